@@ -62,7 +62,9 @@ class App(BaseHTTPRequestHandler):
         for piece in () if last == "early" else self.body():
             received.update(piece)
             size += len(piece)
-        BUSY.add(self)
+        # A node's check is no visitor's request, and no limit holds for it.
+        if last != "up":
+            BUSY.add(self)
         busy = len(BUSY)
         time.sleep(float(wanted.get("wait", 0)))
         BUSY.discard(self)
@@ -85,6 +87,10 @@ class App(BaseHTTPRequestHandler):
         self.send_header("Content-Length", str(len(text)))
         self.send_header("X-App", NAME)
         self.end_headers()
+        if wanted.get("dies") == NAME:
+            os._exit(1)
+        if wanted.get("stalls") == NAME:
+            time.sleep(600)
         if self.command != "HEAD":
             self.wfile.write(text)
         return None

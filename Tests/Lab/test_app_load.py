@@ -66,6 +66,20 @@ def test_a_node_that_is_cut_off_is_not_missed(lab):
         lab.unblackhole(gone)
 
 
+def test_a_copy_that_dies_between_head_and_body_is_not_missed(lab):
+    with running(lab) as (leader, programs):
+        assert ask(lab, f"/guestbook/?dies={leader.name}", timeout=30)["app"] != leader.name
+        assert programs[leader.name].process.wait(30) == 1
+
+
+def test_a_head_does_not_wait_for_its_body_for_ever(single):
+    with running(single), socket_in(single.client, AF_INET, SOCK_STREAM) as wire:
+        wire.settimeout(30)
+        wire.connect((FLOATING, 80))
+        wire.sendall(b"GET /guestbook/?stalls=n1 HTTP/1.1\r\nHost: a\r\n\r\n")
+        assert wire.recv(4096).startswith(b"HTTP/1.1 200 ")
+
+
 def test_an_app_is_updated_on_one_node_after_the_other(lab):
     with running(lab, TURNS) as (leader, programs), crowd(lab) as seen:
         for node in lab.nodes:

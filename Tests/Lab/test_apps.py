@@ -208,7 +208,9 @@ def test_what_leads_nobody_knows_where_is_refused(apps, path):
 
 
 def test_an_answer_that_breaks_off_is_not_taken_for_whole(apps):
-    received = exchange(apps.client, (FLOATING, 80), b"GET /guestbook/short HTTP/1.1\r\nHost: a\r\n\r\n")
+    assert apps.http("/guestbook/short").status == 502
+    # This one can't be repeated, so nothing of its answer is held back.
+    received = exchange(apps.client, (FLOATING, 80), b"POST /guestbook/short HTTP/1.1\r\nHost: a\r\n\r\n")
     assert b"Content-Length: 100" in received and received.endswith(b"\r\n\r\nabc")
 
 

@@ -93,6 +93,7 @@ private final class CheckListener: AppListener {
     func appEnded() { end(nil) }
     func appHasRoom() {}
     var canTakeMore: Bool { true }
+    var isRepeatable: Bool { false }
 }
 
 extension AppRequest {

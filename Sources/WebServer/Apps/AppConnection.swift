@@ -2,24 +2,6 @@ internal import Balancing
 internal import Exchange
 internal import NIOCore
 
-/// Who waits for an app's answer.
-protocol AppListener: AnyObject {
-    /// The answer begins. For 101, all that comes then is the other protocol's.
-    func appAnswered(_ head: AppAnswerHead)
-    /// A part of the answer's body.
-    func appSent(_ content: ByteBuffer)
-    /// What has come can be passed on now: nothing more is here.
-    func appPauses()
-    /// The whole answer is here.
-    func appEnded()
-    /// No answer comes, or no more of it. `wasReused`: the connection had served another request before.
-    func appFailed(_ problem: CopyProblem, wasReused: Bool)
-    /// The app can take more of the request's body.
-    func appHasRoom()
-    /// Whether more of the answer can be passed on.
-    var canTakeMore: Bool { get }
-}
-
 /// A connection to one copy of an app: for one request at a time, whoever asks.
 final class AppConnection: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
@@ -28,6 +10,8 @@ final class AppConnection: ChannelInboundHandler {
     private enum Phase {
         case idle
         case head
+        /// The head is here, and waits for so many bytes of its body: a visitor who has a part of an answer can't get another one.
+        case held(UInt64)
         case body(BodyReader)
         /// Another protocol: bytes go both ways until one side ends.
         case open
@@ -58,6 +42,8 @@ final class AppConnection: ChannelInboundHandler {
 
     /// Node.js keeps a connection for five seconds.
     private static let usual = TimeAmount.seconds(4)
+    /// A longer answer goes to the visitor piece by piece.
+    private static let mostHeld: UInt64 = 64 << 10
     private static let lineEnd = ByteBuffer(string: "\r\n")
 
     /// `keepsDate`: answers keep the time that the app has written into them.
@@ -136,6 +122,13 @@ final class AppConnection: ChannelInboundHandler {
         if listener?.canTakeMore ?? true { read() }
     }
 
+    /// Passes on what is held back of an answer, if anything is.
+    func release() {
+        guard case .held = phase else { return }
+        phase = .held(0)
+        advance()
+    }
+
     private func read() {
         guard !isReading, let context else { return }
         isReading = true
@@ -151,9 +144,9 @@ final class AppConnection: ChannelInboundHandler {
         isReading = false
         advance()
         // Many apps send the head first, and the rest when the system says that the head has come. It would wait with that.
-        if case .body = phase { Acknowledgement.hurry(context.channel) }
+        if answer != nil, listener != nil { Acknowledgement.hurry(context.channel) }
         switch phase {
-        case .idle, .head: read()
+        case .idle, .head, .held: read()
         case .body, .open: if listener?.canTakeMore ?? false { read() }
         case .closed: break
         }
@@ -180,6 +173,10 @@ final class AppConnection: ChannelInboundHandler {
                     input.moveReaderIndex(forwardBy: length)
                     guard take(head, for: listener) else { return fail(.broken) }
                 }
+            case .held(let length):
+                guard bytes.readableBytes >= length, let answer else { return }
+                phase = .body(BodyReader(answer.body))
+                listener.appAnswered(answer)
             case .body(var reader):
                 let step = reader.read(bytes.readableBytesUInt8Span)
                 phase = .body(reader)
@@ -209,8 +206,10 @@ final class AppConnection: ChannelInboundHandler {
         // What comes before the answer is between the app and this server.
         guard head.isFinal else { return true }
         guard head.status == 101 else {
-            (answer, phase) = (head, .body(BodyReader(head.body)))
-            listener.appAnswered(head)
+            (answer, phase) = (head, .held(0))
+            if case .length(let length) = head.body, length <= Self.mostHeld, listener.isRepeatable {
+                phase = .held(length)
+            }
             return true
         }
         guard request?.upgrade != nil else { return false }
@@ -239,7 +238,7 @@ final class AppConnection: ChannelInboundHandler {
     private func fail(_ problem: CopyProblem) {
         let listener = listener
         close()
-        listener?.appFailed(problem, wasReused: requests > 1)
+        listener?.appFailed(problem, wasReused: requests > 1 && answer == nil)
     }
 
     func channelInactive(context: ChannelHandlerContext) {
@@ -254,7 +253,7 @@ final class AppConnection: ChannelInboundHandler {
             self.listener = nil
             listener?.appEnded()
         case .idle, .closed: phase = .closed
-        case .head, .body: fail(.broken)
+        case .head, .held, .body: fail(.broken)
         }
         context.fireChannelInactive()
     }

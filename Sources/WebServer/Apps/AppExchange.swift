@@ -35,6 +35,8 @@ final class AppExchange: AppListener {
     private static let mostLosses = 1
     /// How long a computer that is there may take to accept a connection, or to acknowledge what it was sent. Then another one is asked.
     static let patience = TimeAmount.milliseconds(200)
+    /// How long the beginning of an answer waits for its rest. By then, it is known if the copy's node has died.
+    private static let holding = TimeAmount.seconds(3)
     /// How long a server outside the cluster gets nothing when it has failed.
     private static let rest = TimeAmount.seconds(10)
 
@@ -173,7 +175,7 @@ extension AppExchange {
 // Copies that don't answer.
 extension AppExchange {
     /// Whether the request can be given to another copy without harm.
-    private var isRepeatable: Bool {
+    var isRepeatable: Bool {
         !hasAnswer && !hasSentBody && request.isRepeatable && losses < Self.mostLosses && copy != nil
     }
 
@@ -219,6 +221,7 @@ extension AppExchange {
             if let waitingSince, now - waitingSince > TimeAmount(app.route.queueTimeout) { fail(.full) }
             return
         }
+        if isQuiet(for: min(Self.holding, TimeAmount(app.route.answerTimeout)), at: now) { connection?.release() }
         let limit = TimeAmount(hasAnswer ? app.route.silence : app.route.answerTimeout)
         guard !leaveHungCopy(), connection != nil, now - lastWord > limit else { return }
         // While the visitor still sends, or doesn't take what there is, it is not the app's fault.
