@@ -104,6 +104,15 @@ def test_what_others_send_goes_on_when_the_holder_dies(shared, how):
     assert set(answering(lab)) == rest
 
 
+def test_what_others_send_goes_on_when_the_holder_stops(shared):
+    """If its successor sent them through it, they would stall for all of drain_timeout."""
+    lab, leader, content = shared
+    downloads = downloads_from_all(lab)
+    assert downloads.pop(leader.name).finish() == content
+    assert leader.stop() == 0
+    assert all(download.finish() == content for download in downloads.values()), lab.describe()
+
+
 def test_a_killed_node_refuses_no_new_connection(shared):
     lab, leader, _ = shared
     victim = lab.backups(leader)[0]

@@ -63,6 +63,7 @@ public struct HandoverRules: Hashable, Sendable {
         let link: Link
         let holder: MACAddress
         let local: [SocketAddress]
+        let shared: [UInt16]
     }
 
     private struct Silence: Hashable, Sendable {
@@ -87,12 +88,15 @@ public struct HandoverRules: Hashable, Sendable {
     public var isEmpty: Bool { adoptions.isEmpty && silences.isEmpty }
 
     /// Leaves the connections of `ip` that began elsewhere with `holder`; `local` are the clients' ends of those that
-    /// are here. From now on this node is to answer for the address.
-    public mutating func adopt(_ ip: IPAddress, on link: Link, from holder: MACAddress, local: [SocketAddress]) {
+    /// are here. From now on this node is to answer for the address. Connections to the `shared` ports may be on any node:
+    /// `ShareRules` find it, also when the former holder is gone.
+    public mutating func adopt(
+        _ ip: IPAddress, on link: Link, from holder: MACAddress, local: [SocketAddress], shared: [UInt16] = []
+    ) {
         forget(ip)
         speak(ip)
         count += 1
-        adoptions.append(Adoption(number: count, ip: ip, link: link, holder: holder, local: local))
+        adoptions.append(Adoption(number: count, ip: ip, link: link, holder: holder, local: local, shared: shared))
     }
 
     /// Ends an adoption.
@@ -165,6 +169,7 @@ public struct HandoverRules: Hashable, Sendable {
                 + "flags dynamic,timeout; timeout \(memory)s; size 65535; }",
             "add chain \(table) \(adoption.chain)",
         ]
+        lines += adoption.shared.map { rule(adoption.chain, "tcp dport \($0) accept") }
         lines += [
             // Where there is no room left to remember it, the former holder has it: no connection is lost.
             "tcp flags & (syn | ack) == syn add @\(adoption.set) { \(client) } accept",

@@ -36,6 +36,11 @@ extension Node {
     /// Where the gossip of another member comes from.
     public func address(of node: NodeID) -> SocketAddress? { company.present.first { $0.node == node }?.address }
 
+    /// The node that was last heard to hold a floating address.
+    public func holder(of ip: IPAddress) -> NodeID? {
+        routers.first { $0.addresses.contains { $0.ip == ip } }?.holder
+    }
+
     /// How it stands with that.
     var shareStatus: ShareStatus? {
         guard sharing.part != nil else { return nil }

@@ -8,8 +8,8 @@ internal import Wire
 /// Without the packet filter every job is answered at once, as one that cannot be done.
 final class HandoverKeeper: Sendable {
     enum Job: Sendable {
-        /// Lead the connections of an address that were made at `holder` there, for a time.
-        case adopt(IPAddress, on: HandoverRules.Link, from: IPAddress)
+        /// Lead the connections of an address that were made at `holder` there, for a time; but not those to `shared` ports.
+        case adopt(IPAddress, on: HandoverRules.Link, from: IPAddress, shared: [UInt16])
         /// Answer no questions for an address, and say again and again how many connections to it are under way.
         case silence(IPAddress, on: HandoverRules.Link)
         /// End that.
@@ -119,8 +119,8 @@ private final class HandoverWork {
 
     private func carryOut(_ job: HandoverKeeper.Job) {
         switch job {
-        case .adopt(let ip, let link, let holder):
-            adopt(ip, on: link, from: holder)
+        case .adopt(let ip, let link, let holder, let shared):
+            adopt(ip, on: link, from: holder, shared: shared)
             mailbox.post(.adopted(ip))
         case .silence(let ip, let link):
             change { $0.silence(ip, on: link) }
@@ -136,7 +136,7 @@ private final class HandoverWork {
         }
     }
 
-    private func adopt(_ ip: IPAddress, on link: HandoverRules.Link, from holder: IPAddress) {
+    private func adopt(_ ip: IPAddress, on link: HandoverRules.Link, from holder: IPAddress, shared: [UInt16]) {
         guard filter != nil else { return }
         let began = MonotonicClock.now()
         let hardware: MACAddress?
@@ -154,7 +154,7 @@ private final class HandoverWork {
         // back for as long.
         let local = (try? Connections.underWay(to: [ip]))?[ip] ?? []
         silent.remove(ip)
-        change { $0.adopt(ip, on: link, from: hardware, local: local) }
+        change { $0.adopt(ip, on: link, from: hardware, local: local, shared: shared) }
         guard rules.isAdopted(ip) else { return }
         let now = MonotonicClock.now()
         adoptions[ip] = now.advanced(by: longest)

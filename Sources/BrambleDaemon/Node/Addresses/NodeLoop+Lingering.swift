@@ -51,7 +51,7 @@ extension NodeLoop {
         guard let handover, let link = link(on: place(of: address)?.index) else {
             return setup.mailbox.post(.adopted(address.ip))
         }
-        handover.post(.adopt(address.ip, on: link, from: holder.ip))
+        handover.post(.adopt(address.ip, on: link, from: holder.ip, shared: sharedPorts(at: address.ip)))
     }
 
     func adopted(_ ip: IPAddress, at now: Instant) {

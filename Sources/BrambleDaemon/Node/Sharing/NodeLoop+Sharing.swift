@@ -105,6 +105,15 @@ extension NodeLoop {
         sharing.keeper?.use(.init(plan: plan, addresses: addresses, link: link, services: sharing.services))
     }
 
+    /// The ports of an address whose connections find their node by the plan, also those that began at its holder.
+    func sharedPorts(at ip: IPAddress) -> [UInt16] {
+        guard node.isSharing, let plan = sharing.plan, home(of: ip)?.name == sharing.link,
+            let former = node.holder(of: ip),
+            plan.members.contains(where: { $0.node == former })
+        else { return [] }
+        return setup.configuration.sharedPorts + sharing.services.map(\.port)
+    }
+
     private func tellOfSharing(from old: SharePlan?, to new: SharePlan?) {
         func takers(_ plan: SharePlan?) -> [NodeID] { plan?.members.filter { $0.weight > 0 }.map(\.node) ?? [] }
         let now = takers(new)
