@@ -7,9 +7,9 @@ import subprocess
 import sys
 
 from lab import FLOATING, Lab
-from namespace import socket_in
-from node import toml
-from test_handover import FLOATING6
+from namespace import ip, socket_in
+from node import NoAnswer, toml
+from test_handover import FLOATING6, active, resign
 
 # A service at another port than on the nodes, and one that isn't there.
 SETTINGS = """
@@ -21,16 +21,15 @@ to = 6000
 port = 5001
 """
 PROGRAM = """
-import socket, sys
+import contextlib, socket, sys, threading
 server = socket.create_server((sys.argv[1], 6000), family=socket.AF_INET6 if ":" in sys.argv[1] else socket.AF_INET)
-while True:
-    client, _ = server.accept()
-    try:
+def serve(client):
+    with client, contextlib.suppress(OSError):
         client.sendall(sys.argv[2].encode() + b"\\n")
-        client.recv(100)
-    except OSError:
-        pass
-    client.close()
+        while text := client.recv(100):
+            client.sendall(text)
+while True:
+    threading.Thread(target=serve, args=server.accept()[:1]).start()
 """
 
 
@@ -56,6 +55,8 @@ def who(place: str, port: int = 5000, address: str = FLOATING) -> str:
             return wire.recv(100).decode().strip()
         except ConnectionRefusedError:
             return "refused"
+        except OSError as error:
+            raise NoAnswer(f"{address}:{port}: {error}") from error
 
 
 def test_connections_go_where_the_service_is():
@@ -84,3 +85,45 @@ def test_connections_go_where_the_service_is():
             lab.wait_until(lambda: who(lab.client, address=FLOATING6) == "n3", "IPv6 leads there as well")
         text = first.run_command("check", "--config", first.config_path).stdout
         assert "service at port 5000: not on this node: nothing listens on port 6000" in text
+
+
+def started(lab):
+    """Starts all nodes with the services, and answers the leader."""
+    for node in lab.nodes:
+        node.write_configuration(toml(node.configuration) + SETTINGS)
+        node.start(write=False)
+    return lab.wait_settled()
+
+
+def test_connections_stay_open_when_the_address_moves(lab):
+    """Those of a visitor, and those of programs on both nodes that may become the leader."""
+    leader = started(lab)
+    home, other = lab.backups(leader)
+    places = [lab.client, home.namespace, other.namespace]
+    with program(home, home.address), contextlib.ExitStack() as stack:
+        lab.wait_until(lambda: all(n.status().report["services"][0]["nodes"] for n in lab.nodes), "all know of it")
+        lab.wait_until(lambda: {who(place) for place in places} == {home.name}, "all get there")
+        wires = [stack.enter_context(socket_in(place, socket.AF_INET, socket.SOCK_STREAM)) for place in places]
+        for wire in wires:
+            wire.settimeout(30)
+            wire.connect((FLOATING, 5000))
+            assert wire.recv(100)
+        for _ in range(3):
+            resign(lab, lab.wait_until(lambda: active(lab), "one leads"))
+            for wire in wires:
+                wire.sendall(b"again")
+                assert wire.recv(100) == b"again"
+
+
+def test_a_container_on_the_leader_gets_to_the_service(lab):
+    leader = started(lab)
+    home, box = lab.backups(leader)[0], f"{lab.prefix}-box"
+    ip("netns", "add", box)
+    ip(*f"link add docker0 type veth peer name eth0 netns {box}".split(), inside=leader.namespace)
+    for place, link, address in ((leader.namespace, "docker0", "172.17.0.1/24"), (box, "eth0", "172.17.0.2/24")):
+        ip("address", "add", address, "dev", link, inside=place)
+        ip("link", "set", link, "up", inside=place)
+    ip("route", "add", "default", "via", "172.17.0.1", inside=box)
+    ip("netns", "exec", leader.namespace, "sysctl", "-qw", "net.ipv4.ip_forward=1")
+    with program(home, home.address):
+        lab.wait_until(lambda: who(box) == home.name, "it gets there")

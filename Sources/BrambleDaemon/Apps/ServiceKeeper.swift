@@ -96,13 +96,14 @@ final class ServiceKeeper: Service {
 
     /// One that comes and goes all the time is told of once a minute.
     private func log(_ port: UInt16, _ isHere: Bool, after before: Bool?) {
+        guard isHere || before == true else { return }
         let now = MonotonicClock.now()
         let isNews = state.withLock { state in
             if let told = state.toldAt[port], now < told.advanced(by: .seconds(60)) { return false }
             state.toldAt[port] = now
             return true
         }
-        guard isNews, isHere || before == true else { return }
+        guard isNews else { return }
         logger.notice("the service at port \(port) is \(isHere ? "on this node" : "no longer on this node")")
     }
 

@@ -4,8 +4,8 @@ internal import Wire
 ///
 /// A program may listen at its node's own address alone, and at another port than people connect to. So what arrives at a node
 /// that has the service is given the node's own address and that port as its destination. Programs on the nodes use services as
-/// well. What they send is given another destination at once, if it couldn't get there by the network: on a node that has the service
-/// itself, and on the holder, whose kernel has the address.
+/// well. What they send is given another destination at once, and so is what comes from containers or a VPN: on the holder, whose kernel
+/// has the address, it would stay there, and any node may be the holder a moment later.
 extension FamilyRules {
     var serviceChains: [(name: String, text: String, isHook: Bool)] {
         let numbers = rules.groups.indices.filter { rules.groups[$0].service != nil }
@@ -14,12 +14,12 @@ extension FamilyRules {
         let elsewhere = services.flatMap(\.elsewhere)
         let masking =
             elsewhere.isEmpty
-            ? [] : ["\(family) saddr \(here) \(family) daddr \(Self.set(elsewhere)) ct status dnat masquerade"]
+            ? [] : ["ct original ip daddr \(here) ip daddr \(Self.set(elsewhere)) ct status dnat masquerade"]
         return [
             // Between the following of connections and the change of their destination.
             entry("services", priority: -150, for: numbers),
             hook("arriving", "type nat hook prerouting priority -100", services.flatMap(\.arriving)),
-            hook("refusing", "type filter hook output priority -310", services.flatMap(\.refusing)),
+            hook("unwelcome", "type filter hook input priority -310", services.flatMap(\.unwelcome)),
             hook("leaving", "type nat hook output priority -100", services.flatMap(\.leaving)),
             hook("masking", "type nat hook postrouting priority 100", masking),
         ]
@@ -33,34 +33,33 @@ extension FamilyRules {
     private struct Service {
         /// Packets of others that stay here.
         var arriving: [String] = []
-        /// What this node's own programs send: if nobody has it, and if somebody does.
-        var refusing: [String] = []
+        /// What would get to a program on the holder that doesn't pass the check.
+        var unwelcome: [String] = []
+        /// What this node's own programs send.
         var leaving: [String] = []
         /// The nodes that have it, if this one hasn't.
         var elsewhere: [IPAddress] = []
 
         init(_ group: ShareRules.Group, _ rules: FamilyRules) {
             let port = group.service ?? 0
-            // If this is the holder. What it passes on to another one goes out as well, but not to itself.
-            let local = "oifname \"lo\""
             let match = "\(rules.family) daddr \(rules.here) tcp dport \(FamilyRules.set(group.ports))"
             guard !group.ring.contains(rules.rules.own) else {
                 let own = rules.isIPv4 ? rules.address(rules.rules.own) : nil
                 let change = own.map { "dnat to \($0):\(port)" } ?? "redirect to :\(port)"
-                arriving = ["iifname \"\(rules.rules.link)\" \(match) \(change)"]
-                leaving = ["\(match) \(change)"]
+                arriving = ["\(match) \(change)"]
+                leaving = arriving
                 return
             }
             // IPv6 leads to nodes by their link-local addresses, which mean nothing without an interface.
             elsewhere = rules.isIPv4 ? group.ring.filter(rules.others.contains).compactMap(rules.address) : []
             if elsewhere.count > 1 {
                 let map = elsewhere.enumerated().map { "\($0) : \($1)" }.joined(separator: ", ")
-                leaving = ["\(local) \(match) dnat to numgen inc mod \(elsewhere.count) map { \(map) } : \(port)"]
+                leaving = ["\(match) dnat to numgen inc mod \(elsewhere.count) map { \(map) } : \(port)"]
             } else if let only = elsewhere.first {
-                leaving = ["\(local) \(match) dnat to \(only):\(port)"]
-            } else {
-                refusing = ["\(local) \(match) \(FamilyRules.refusal[0])"]
+                leaving = ["\(match) dnat to \(only):\(port)"]
             }
+            arriving = leaving.map { "iifname != \"\(rules.rules.link)\" \($0)" }
+            unwelcome = ["\(match) \(FamilyRules.refusal[0])"]
         }
     }
 }
