@@ -6,6 +6,10 @@ public struct ShareNote: Hashable, Sendable {
     public var isSharing: Bool
     /// Whether it is still answering visitors.
     public var isBusy = false
+    /// Whether it passes new connections on to others while it holds an address.
+    public var spreads = true
+    /// Which addresses and ports it answers at, as ``scope(of:ports:)`` sums them up.
+    public var scope: UInt32 = 0
     /// How many new connections it takes beside the others: 0 for none, else 1 to 100.
     public var weight: UInt8
     /// Where packets for it go.
@@ -28,10 +32,16 @@ public struct ShareNote: Hashable, Sendable {
     /// What tells a node from others, in few bytes.
     public static func mark(of node: NodeID) -> UInt32 { UInt32(truncatingIfNeeded: node.low) }
 
+    /// The same number for nodes that answer at the same addresses and ports (FNV-1a).
+    public static func scope(of addresses: [IPAddress], ports: [UInt16]) -> UInt32 {
+        let parts = addresses.map(\.bytes) + ports.map { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
+        return parts.reduce(0) { $0 &+ $1.reduce(UInt32(0x811C_9DC5)) { ($0 ^ UInt32($1)) &* 0x0100_0193 } }
+    }
+
     /// The message that says it.
     public var message: [UInt8] {
         var writer = ByteWriter(capacity: 24)
-        writer.integer(UInt8((isSharing ? 1 : 0) | (isBusy ? 2 : 0)))
+        writer.integer(UInt8((isSharing ? 1 : 0) | (isBusy ? 2 : 0) | (spreads ? 4 : 0)))
         writer.integer(weight)
         writer.append(place.ipv4?.bytes ?? [UInt8](repeating: 0, count: 4))
         writer.append(place.ipv6?.bytes ?? [UInt8](repeating: 0, count: 16))
@@ -39,6 +49,7 @@ public struct ShareNote: Hashable, Sendable {
         for port in services.prefix(Self.mostServices) { writer.integer(port) }
         writer.integer(UInt8(min(known.count, SharePlan.mostMembers)))
         for mark in known.sorted().prefix(SharePlan.mostMembers) { writer.integer(mark) }
+        writer.integer(scope)
         return writer.bytes
     }
 
@@ -55,8 +66,9 @@ public struct ShareNote: Hashable, Sendable {
         guard services.count <= mostServices else { throw .badValue }
         var note = ShareNote(
             isSharing: flags & 1 != 0, weight: weight, place: SharePlace(ipv4: ipv4, ipv6: ipv6), services: services)
-        note.isBusy = flags & 2 != 0
+        (note.isBusy, note.spreads) = (flags & 2 != 0, flags & 4 != 0)
         for _ in 0..<(try reader.integer(UInt8.self)) { note.known.insert(try reader.integer()) }
+        note.scope = try reader.integer()
         return note
     }
 }

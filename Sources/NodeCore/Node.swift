@@ -138,7 +138,7 @@ public struct Node: Sendable {
         case MessageKind.appTraffic: receiveTraffic(payload, sender: sender, into: &actions)
         case MessageKind.share: receiveShare(payload, sender: sender, at: now)
         case MessageKind.shareTrial: answerShareTrial(of: sender, into: &actions)
-        case MessageKind.shareHeard: shareTrialPassed(into: &actions)
+        case MessageKind.shareHeard: shareTrialPassed(at: now, into: &actions)
         case MessageKind.command:
             receiveCommand(payload, from: source, sender: sender, at: now, into: &actions)
         default: ignored.count("unknown message kind")

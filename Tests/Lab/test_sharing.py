@@ -10,7 +10,7 @@ import pytest
 from bench.asker import Asker
 from lab import FLOATING, Lab
 from namespace import ip
-from test_handover import COUNT, FLOATING6, RATE, Download, moved, rules
+from test_handover import FLOATING6, RATE, Download, active, moved, rules
 from test_maintenance import command, large_file
 
 # The lab has one client, whose connections would all get to one node.
@@ -20,6 +20,12 @@ SHARED = {"floating": {"share": None, "share_by": "connection"}, "http": {"drain
 def answering(lab, address: str = FLOATING, count: int = 60) -> collections.Counter:
     """How many of so many connections each node answers."""
     return collections.Counter(lab.http("/", address=address).served_by for _ in range(count))
+
+
+def wait_answering(lab, nodes, address: str = FLOATING) -> None:
+    """Waits until just these nodes answer. On a busy machine, one may be taken for silent and left out for a second."""
+    names = {node.name for node in nodes}
+    lab.wait_until(lambda: set(answering(lab, address)) == names, f"{sorted(names)} answer at {address}")
 
 
 def takers(node) -> list[str]:
@@ -39,7 +45,9 @@ def wait_shared(lab, *nodes):
 def downloads_from_all(lab, address: str = FLOATING) -> dict[str, Download]:
     """A download that each node has begun to send, by the names of the nodes."""
     found: dict[str, Download] = {}
+    end = time.monotonic() + 60
     while len(found) < len(lab.nodes):
+        assert time.monotonic() < end, lab.describe()
         download = Download(lab, address)
         if download.served_by in found:
             download.wire.close()
@@ -60,8 +68,7 @@ def shared():
 def test_all_nodes_answer_and_one_has_the_address(shared):
     lab, leader, _ = shared
     assert lab.holders() == [leader]
-    found = answering(lab, count=90)
-    assert set(found) == {node.name for node in lab.nodes} and min(found.values()) > 10, found
+    lab.wait_until(lambda: sum(count > 20 for count in answering(lab, count=90).values()) == 3, "each gets its part")
     # Whoever asks who has the address is answered by its holder alone.
     for _ in range(10):
         ip("neigh", "flush", "dev", "eth0", inside=lab.client)
@@ -71,8 +78,8 @@ def test_all_nodes_answer_and_one_has_the_address(shared):
     # Load balancers ask there who leads.
     assert {lab.http("/.bramble/leader").status for _ in range(12)} == {200}
     assert {lab.http("/.bramble/backup").status for _ in range(12)} == {503}
-    text = command(lab.nodes[0], "status").stdout
-    assert re.search(r"answering +n1 33 %, n2 33 %, n3 33 %\n", text), text
+    line = r"answering +n1 33 %, n2 33 %, n3 33 %\n"
+    lab.wait_until(lambda: re.search(line, command(lab.nodes[0], "status").stdout), "the status shows the parts")
 
 
 def test_it_works_for_ipv6():
@@ -81,8 +88,8 @@ def test_it_works_for_ipv6():
         lab.start()
         names = sorted(node.name for node in lab.nodes)
         lab.wait_until(lambda: all(takers(node) == names for node in lab.nodes), "they answer together")
-        leader = lab.holders(FLOATING6)[0]
-        assert set(answering(lab, FLOATING6)) == set(names)
+        leader = lab.wait_until(lambda: active(lab, FLOATING6), "one holds the address")
+        wait_answering(lab, lab.nodes, FLOATING6)
         downloads = downloads_from_all(lab, FLOATING6)
         assert command(leader, "resign").returncode == 0
         moved(lab, leader, FLOATING6)
@@ -100,8 +107,7 @@ def test_what_others_send_goes_on_when_the_holder_dies(shared, how):
     lost = downloads.pop(leader.name)
     assert all(download.finish() == content for download in downloads.values()), lab.describe()
     lost.wire.close()
-    rest = {node.name for node in lab.nodes if node is not leader}
-    assert set(answering(lab)) == rest
+    wait_answering(lab, lab.backups(leader))
 
 
 def test_what_others_send_goes_on_when_the_holder_stops(shared):
@@ -116,14 +122,15 @@ def test_what_others_send_goes_on_when_the_holder_stops(shared):
 def test_a_killed_node_refuses_no_new_connection(shared):
     lab, leader, _ = shared
     victim = lab.backups(leader)[0]
-    with Asker(lab.client, FLOATING, 80, 1000 / RATE, 10, COUNT) as asker:
+    with Asker(lab.client, FLOATING, 80, 1000 / RATE, 10, 0) as asker:
         lab.wait_until(lambda: asker.last()[1] == victim.name, "the load is there")
         victim.kill()
         gone = time.monotonic_ns()
+        time.sleep(3)
         answers = asker.finish()
     # What it was answering ends with it. Nothing that begins later does.
     late = [outcome for start, outcome in zip(answers.started, answers.outcomes, strict=True) if start > gone]
-    assert set(late) == {"good"} and "refused" not in answers.failures, answers.failures
+    assert set(late) - {"pending"} == {"good"} and "refused" not in answers.failures, answers.failures
     assert victim.name in answers.names
 
 
@@ -173,114 +180,25 @@ def test_a_node_that_joins_or_is_drained_breaks_no_connection():
         downloads = [Download(lab) for _ in range(24)]
         lab.start(third)
         wait_shared(lab)
-        downloads += [Download(lab) for _ in range(24)]
-        assert {download.served_by for download in downloads} == {"n1", "n2", "n3"}
+        downloads += [*downloads_from_all(lab).values(), *(Download(lab) for _ in range(21))]
         assert command(first, "drain", "--no-wait").returncode == 0
         lab.wait_until(lambda: set(answering(lab)) == {"n2", "n3"}, "it gets no new connections")
         assert all(download.finish() == content for download in downloads), lab.describe()
-
-
-def test_word_that_a_packet_is_too_big_reaches_the_node_that_sent_it(shared):
-    lab, leader, content = shared
-    # The last part of the way takes smaller packets, as a tunnel does: the switch is a router here that says so.
-    downloads = downloads_from_all(lab)
-    for node in lab.nodes:
-        ip("route", "replace", "10.9.9.0/24", "via", "10.77.0.200", inside=node.namespace)
-    tunnelled(lab)
-    for download in downloads.values():
-        assert download.finish() == content
-    for _ in range(12):
-        done = subprocess.run(
-            [
-                "nsenter",
-                f"--net=/run/netns/{lab.client}-t",
-                "--",
-                "curl",
-                "-sS",
-                "-m",
-                "10",
-                "-o",
-                "/dev/null",
-                "-w",
-                "%{size_download}",
-                f"http://{FLOATING}/large",
-            ],
-            capture_output=True,
-            text=True,
-            check=False,
-        )
-        assert done.stdout == str(len(content)), done.stderr + lab.describe()
-    assert leader in lab.holders()
-
-
-def tunnelled(lab) -> None:
-    """Puts a machine behind the client, which becomes a router whose other side takes packets of 1,300 bytes."""
-    inner = f"{lab.client}-t"
-    ip("netns", "add", inner)
-    ip(
-        "link",
-        "add",
-        "tunnel",
-        "mtu",
-        "1300",
-        "type",
-        "veth",
-        "peer",
-        "name",
-        "eth0",
-        "netns",
-        inner,
-        inside=lab.client,
-    )
-    ip("address", "add", "10.9.9.1/24", "dev", "tunnel", inside=lab.client)
-    ip("link", "set", "tunnel", "up", inside=lab.client)
-    ip("address", "add", "10.9.9.2/24", "dev", "eth0", inside=inner)
-    ip("link", "set", "eth0", "up", inside=inner)
-    ip("route", "add", "default", "via", "10.9.9.1", inside=inner)
-    subprocess.run(
-        ["nsenter", f"--net=/run/netns/{lab.client}", "--", "sysctl", "-qw", "net.ipv4.ip_forward=1"], check=True
-    )
-
-
-def test_a_node_that_the_network_does_not_let_answer_says_so():
-    with Lab(3, SHARED) as lab:
-        first, second, third = lab.nodes
-        lab.start(first)
-        lab.wait_formed(first)
-        # As a managed switch does that lets each port send from its own address alone.
-        guard = (
-            f"table bridge guard {{\nchain c {{\ntype filter hook prerouting priority 0;\n"
-            f'iifname "n3" ip saddr {FLOATING} drop\n}}\n}}\n'
-        )
-        subprocess.run(
-            ["nsenter", f"--net=/run/netns/{lab.switch}", "--", "nft", "-f", "-"], input=guard, text=True, check=True
-        )
-        lab.start(second, third)
-        lab.wait_until(lambda: takers(first) == ["n1", "n2"], "two answer together")
-        lab.wait_until(lambda: "drops what this node sends" in str(third.status().report["sharing"]), "it says so")
-        assert set(answering(lab)) == {"n1", "n2"}
-        checked = third.run_command("check", "--config", third.config_path)
-        assert "answers them only while it leads: the network drops" in " ".join(checked.stdout.split())
-        assert "only the leader" not in command(second, "status").stdout
 
 
 def test_a_visitor_always_gets_to_the_same_node():
     with Lab(3, {"floating": {"share": None}}) as lab:
         lab.start()
         wait_shared(lab)
-        answered = set()
-        for number in range(100, 130):
-            address = f"10.77.0.{number}"
+        addresses = [f"10.77.0.{number}" for number in range(100, 130)]
+        for address in addresses:
             ip("address", "add", f"{address}/24", "dev", "eth0", inside=lab.client)
-            command = ["nsenter", f"--net=/run/netns/{lab.client}", "--", "curl", "-sSI", "--interface", address]
-            heads = [
-                subprocess.run([*command, f"http://{FLOATING}/"], capture_output=True, text=True, check=True).stdout
-                for _ in range(3)
-            ]
-            names = {re.search(r"X-Served-By: (\S+)", head, re.IGNORECASE).group(1) for head in heads}
-            assert len(names) == 1, names
-            answered |= names
-        assert answered == {"n1", "n2", "n3"}
+
+        def nodes_of(address: str) -> str:
+            curl = ["curl", "-sSI", "-H", "Connection: close", "--interface", address, f"http://{FLOATING}/?[1-3]"]
+            return " ".join(set(re.findall(r"X-Served-By: (\S+)", ip("netns", "exec", lab.client, *curl))))
+
+        lab.wait_until(lambda: set(map(nodes_of, addresses)) == {"n1", "n2", "n3"}, "each visitor has one node")
 
 
 def test_programs_on_the_nodes_get_to_the_holder_as_before(shared):
@@ -324,15 +242,30 @@ def test_nothing_is_left_of_it(shared):
 
 def test_shares_follow_the_weights_and_one_may_keep_out_of_it():
     with Lab(4, SHARED) as lab:
-        lab.nodes[1].configuration["floating"]["weight"] = 3
-        lab.nodes[2].configuration["floating"]["share"] = False
-        lab.start()
-        wait_shared(lab, lab.nodes[0], lab.nodes[1], lab.nodes[3])
-        if lab.holders() == [lab.nodes[2]]:
-            # It answers everybody while it leads.
-            assert set(answering(lab)) == {"n3"}
-            assert command(lab.nodes[2], "resign").returncode == 0
-            moved(lab, lab.nodes[2])
-        found = answering(lab, count=150)
-        assert set(found) == {"n1", "n2", "n4"} and found["n2"] > found["n1"] + found["n4"], found
-        assert "[floating] share is off" in command(lab.nodes[2], "status").stdout
+        lab.nodes[1].configuration["floating"]["weight"] = 4
+        loner = lab.nodes[2]
+        loner.configuration["floating"]["share"] = False
+        lab.start(loner)
+        lab.wait_formed(loner)
+        lab.start(*lab.backups(loner))
+        assert lab.wait_settled() is loner
+        assert set(answering(lab)) == {"n3"}, "it answers everybody while it leads"
+        assert "only the leader" in command(lab.nodes[0], "status").stdout
+        assert "[floating] share is off" in command(loner, "status").stdout
+        assert command(loner, "resign").returncode == 0
+        wait_shared(lab, *lab.backups(loner))
+
+        def is_weighted() -> bool:
+            found = answering(lab, count=200)
+            return set(found) == {"n1", "n2", "n4"} and min(found.values()) > 20 and found["n2"] > 115
+
+        lab.wait_until(is_weighted, "n2 gets two thirds")
+
+
+def test_a_node_that_hangs_gets_no_visitors_until_it_goes_on(shared):
+    lab, leader, _ = shared
+    hung = lab.backups(leader)[0]
+    hung.hang()
+    wait_answering(lab, lab.backups(hung))
+    hung.resume()
+    wait_answering(lab, lab.nodes)

@@ -29,7 +29,7 @@ public final class MarkedRoutes {
     public func add(_ addresses: some Sequence<IPAddress>) throws(SystemError) {
         for ip in addresses {
             try change(rule(RTM_NEWRULE, flags: NLM_F_CREATE | NLM_F_EXCL, ipv4: ip.isIPv4), unless: EEXIST)
-            try change(route(RTM_NEWROUTE, flags: NLM_F_CREATE | NLM_F_REPLACE, to: ip), unless: EEXIST)
+            try change(route(RTM_NEWROUTE, flags: NLM_F_CREATE | NLM_F_EXCL, to: ip), unless: EEXIST)
         }
     }
 

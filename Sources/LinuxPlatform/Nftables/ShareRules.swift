@@ -172,11 +172,12 @@ struct FamilyRules {
     }
 
     /// A node that wants to know whether the network lets it answer for an address sends a datagram from there to the holder.
+    /// The holder answers in the same way. Both arrive as a visitor's packet does, for the floating address: some firewalls drop that.
     private var trials: [String] {
         guard let neighbour = others.first else { return [] }
         return [
             "\(family) saddr \(here) udp dport \(rules.gossip) udp sport set \(ShareRules.trialPort) "
-                + "\(family) saddr set \(text(neighbour))"
+                + "\(family) daddr set \(family) saddr \(family) saddr set \(text(neighbour)) goto keep"
         ]
     }
 

@@ -45,9 +45,11 @@ extension Node {
     var shareStatus: ShareStatus? {
         guard sharing.part != nil else { return nil }
         let busy = sharing.others.filter { $0.value.note.isBusy }.map(\.key)
+        let holders = isHolder ? [] : routers.compactMap(\.holder).map { sharing.others[$0]?.note }
         return ShareStatus(
             plan: isSharing ? sharing.plan : nil, isRefused: sharing.trial.isRefused && !isHolder,
-            busy: Set(busy))
+            differs: holders.contains { $0 != nil && $0?.scope != sharing.part?.scope },
+            isKeptByHolders: !holders.isEmpty && holders.allSatisfy { $0?.spreads != true }, busy: Set(busy))
     }
 
     private mutating func settled(at now: Instant) -> [Action] {
@@ -77,8 +79,8 @@ extension Node {
             if plan == nil { sharing.inForce = nil }
             actions.append(.share(plan))
         }
-        tryToShare(at: now, into: &actions)
         tellShare(at: now, into: &actions)
+        tryToShare(at: now, into: &actions)
     }
 
     /// Who answers for the addresses, as far as this node knows; nil if nobody but their holder does.
@@ -103,7 +105,7 @@ extension Node {
             sharing.planAt = [sharing.planAt, until].compactMap { $0 }.min()
             guard hasPlace, let other = sharing.others[member.id] else { continue }
             var weight: UInt8 = 0
-            if part.weight != nil, member.state == .alive {
+            if part.weight != nil, member.state == .alive, other.note.scope == part.scope {
                 let found = sharing.weight(of: other, patience: sharePatience, at: now)
                 weight = found.weight
                 sharing.planAt = [sharing.planAt, found.until].compactMap { $0 }.min()
@@ -138,7 +140,7 @@ extension Node {
         var note = ShareNote(
             isSharing: isSharing, weight: isSharing && isProven && takesConnections ? part.weight ?? 0 : 0,
             place: part.place, services: isSharing ? part.services : [])
-        note.isBusy = part.isBusy
+        (note.isBusy, note.spreads, note.scope) = (part.isBusy, part.weight != nil, part.scope)
         let own = session.node
         note.known = Set((sharing.inForce?.members ?? []).filter { $0.node != own }.map { ShareNote.mark(of: $0.node) })
         let present = Set(company.present.map(\.node))
@@ -171,14 +173,14 @@ extension Node {
     // MARK: Whether the network allows it
 
     /// Some switches let a machine send from its own address alone. So the node sends something from a floating address to its
-    /// holder, and takes no connections before that says that it has got it.
+    /// holder, and takes connections only while that says that it has got it.
     private mutating func tryToShare(at now: Instant, into actions: inout [Action]) {
         guard isSharing, !isStopping, sharing.trial.next <= now, let (address, holder) = shareTrial() else {
             return
         }
         guard sharing.trial.tries < Sharing.mostTries else {
             if !sharing.trial.isRefused { actions.append(.tell(.share(address, isRefused: true))) }
-            sharing.trial.isRefused = true
+            (sharing.trial.isPassed, sharing.trial.isRefused) = (false, true)
             // From now on once in a while.
             sharing.trial.tries = Sharing.mostTries - 1
             sharing.trial.next = now.advanced(by: Sharing.refusalMemory)
@@ -193,29 +195,36 @@ extension Node {
     /// A floating address that another node holds, and where that one is in the same network. Nil if there is nothing to try. One that
     /// knows nothing of this has said nothing of it.
     private func shareTrial() -> (IPAddress, SocketAddress)? {
-        guard sharing.part?.weight != nil, !sharing.trial.isPassed else { return nil }
-        for router in routers {
-            guard let holder = router.holder, let other = sharing.others[holder],
-                let port = self.address(of: holder)?.port,
-                let address = router.addresses.first?.ip,
-                let ip = address.isIPv4 ? other.note.place.ipv4 : other.note.place.ipv6
+        guard let part = sharing.part, part.weight != nil || part.hasServices else { return nil }
+        return trialWay { $0.holder }
+    }
+
+    /// A floating address to send from, and where the node is that `receiver` names for its router. IPv4 comes first, as for visitors.
+    private func trialWay(to receiver: (FloatingRouter) -> NodeID?) -> (IPAddress, SocketAddress)? {
+        var way: (IPAddress, SocketAddress)?
+        for router in routers where way?.0.isIPv4 != true {
+            guard let node = receiver(router), let note = sharing.others[node]?.note, note.isSharing,
+                let port = self.address(of: node)?.port, let address = router.addresses.first?.ip,
+                let ip = address.isIPv4 ? note.place.ipv4 : note.place.ipv6
             else { continue }
-            return (address, SocketAddress(ip: ip, port: port))
+            way = (address, SocketAddress(ip: ip, port: port))
         }
-        return nil
+        return way
     }
 
     /// Another node has sent this from a floating address, and it has arrived.
     mutating func answerShareTrial(of sender: Session, into actions: inout [Action]) {
-        guard let address = address(of: sender.node) else { return }
-        send([MessageKind.shareHeard], to: .address(address), into: &actions)
+        guard let (address, asker) = trialWay(to: { $0.router.state == .active ? sender.node : nil }),
+            let datagram = try? link.seal([MessageKind.shareHeard])
+        else { return }
+        actions.append(.sendFrom(address, datagram, to: asker))
     }
 
-    mutating func shareTrialPassed(into actions: inout [Action]) {
+    mutating func shareTrialPassed(at now: Instant, into actions: inout [Action]) {
         if sharing.trial.isRefused, let address = addresses.first?.ip {
             actions.append(.tell(.share(address, isRefused: false)))
         }
-        (sharing.trial.isPassed, sharing.trial.isRefused) = (true, false)
+        sharing.trial = Sharing.Trial(isPassed: true, next: now.advanced(by: Sharing.trust))
     }
 
     /// When something is to be done about all this.

@@ -8,6 +8,8 @@ public struct SharePart: Hashable, Sendable {
     /// How many of the web server's new connections it takes beside the others; nil if it answers them only while it holds the
     /// addresses, and then alone.
     public var weight: UInt8?
+    /// Which addresses and ports it answers at (`ShareNote.scope`).
+    public var scope: UInt32 = 0
     /// Whether there are services at the floating addresses.
     public var hasServices = false
     /// Those that this node has, each by its port there.
@@ -23,8 +25,12 @@ public struct SharePart: Hashable, Sendable {
 public struct ShareStatus: Hashable, Sendable {
     /// Who answers for them; nil while nobody but the holder does.
     public let plan: SharePlan?
-    /// Whether the network drops what this node sends from a floating address.
+    /// Whether the network or a firewall drops this node's packets from or to a floating address.
     public let isRefused: Bool
+    /// Whether a holder has other addresses or ports in its settings, and so passes nothing on to this node.
+    public let differs: Bool
+    /// Whether the holders keep all visitors for themselves.
+    public let isKeptByHolders: Bool
     /// The other nodes that are still answering visitors, although they are out of service.
     public let busy: Set<NodeID>
 }
@@ -43,7 +49,7 @@ struct Sharing: Sendable {
 
     /// Whether the network lets this node answer for an address that another one holds.
     struct Trial: Sendable {
-        /// A holder has got what this node sent from its address. Whoever may send from one that isn't his may send from any.
+        /// A holder has got what this node sent from its address, and its answer has come in for that address.
         var isPassed = false
         /// It got nothing, however often that was tried.
         var isRefused = false
@@ -81,6 +87,8 @@ struct Sharing: Sendable {
     /// The holder is asked so often, with so much time between.
     static let mostTries = 20
     static let trialPause = Duration.milliseconds(300)
+    /// What works is tried again after so long: somebody may turn a firewall on.
+    static let trust = Duration.seconds(5)
     /// A network that refuses may be another one later, and a holder that didn't answer may have had other things to do.
     static let refusalMemory = Duration.seconds(10)
     /// Two parts of a cluster that meet again wait for each other: not for ever.

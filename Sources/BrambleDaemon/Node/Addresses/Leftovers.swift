@@ -64,13 +64,16 @@ public enum Leftovers {
     /// connections here, and the rules lead them on: so they stay a little longer.
     private static func endSharing(_ configuration: Configuration, _ floating: Set<IPAddress>) throws -> [String] {
         let port = configuration.cluster.port
-        guard let filter = try? Nftables(), try ShareRules.areInForce(port: port, in: filter) else { return [] }
-        usleep(300_000)
-        try filter.run(ShareRules.removal(port: port))
+        guard let filter = try? Nftables() else { return [] }
+        let areInForce = try ShareRules.areInForce(port: port, in: filter)
+        if areInForce {
+            usleep(300_000)
+            try filter.run(ShareRules.removal(port: port))
+        }
         let routes = try MarkedRoutes(table: port)
         try routes.remove(floating)
         try routes.removeRules()
-        return ["removed the rules by which this node answered together with others"]
+        return areInForce ? ["removed the rules by which this node answered together with others"] : []
     }
 
     /// Dark means dead. A kernel may keep the level of a line whose process has ended: taken once more and given back, it

@@ -7,15 +7,19 @@ internal import Wire
 
 /// How it stands with answering for the floating addresses together, for people and programs.
 enum SharingReporting {
+    private static let refusal = "a firewall or the switch drops this node's packets for the floating address"
+
     /// Nil where there is nobody to share with.
     static func status(_ node: NodeSnapshot, _ names: [NodeID: String], obstacle: String?) -> SharingStatus? {
         let isAlone = !node.members.contains { $0.id != node.session.node && $0.state.isPresent }
         guard !node.floating.isEmpty, !isAlone else { return nil }
         var status = SharingStatus(nodes: [], problem: obstacle)
-        if node.sharing?.isRefused == true {
-            status.problem = "the network drops what this node sends from a floating address that another node holds"
+        if obstacle == nil, node.sharing?.differs == true {
+            status.problem = "the leader has other floating addresses or ports in its settings"
+        } else if obstacle == nil, node.sharing?.isRefused == true {
+            status.problem = refusal
         }
-        if obstacle == nil, let plan = node.sharing?.plan {
+        if obstacle == nil, node.sharing?.isKeptByHolders == false, let plan = node.sharing?.plan {
             status.nodes = zip(plan.members, plan.shares()).map { member, share in
                 .init(id: "\(member.node)", name: names[member.node] ?? member.node.short, share: share)
             }.sorted { NameOrder.isBefore($0.name, $1.name) }
@@ -36,11 +40,14 @@ enum SharingReporting {
     }
 
     /// What people should know of them.
-    static func warnings(_ services: [ServiceStatus]?, _ obstacle: String?) -> [String] {
-        (services ?? []).filter(\.nodes.isEmpty).map { service in
-            let reason = obstacle.map { " (\($0))." } ?? ". `sudo bramble check` on each of them says why."
-            return "No node has the service at port \(service.port)\(reason)"
-        }
+    static func warnings(_ services: [ServiceStatus]?, _ node: NodeSnapshot, _ obstacle: String?) -> [String] {
+        let isDoubtful = services != nil && node.sharing?.isRefused == true
+        let doubt = isDoubtful ? ["Services on this node may be out of reach: \(refusal)."] : []
+        return doubt
+            + (services ?? []).filter(\.nodes.isEmpty).map { service in
+                let reason = obstacle.map { " (\($0))." } ?? ". `sudo bramble check` on each of them says why."
+                return "No node has the service at port \(service.port)\(reason)"
+            }
     }
 
     /// Each node's part in the new connections.

@@ -37,7 +37,7 @@ enum StatusBuilder {
         let apps = AppReporting.status(contents.apps, of: node, at: now)
         warnings += AppReporting.warnings(apps ?? [])
         let services = SharingReporting.services(contents, node)
-        warnings += SharingReporting.warnings(services, node.sharing == nil ? contents.shareObstacle : nil)
+        warnings += SharingReporting.warnings(services, node, node.sharing == nil ? contents.shareObstacle : nil)
         var site = site(contents, at: now)
         let isBehind = node.siteAccess == .behind
         if isBehind || !differences.isEmpty {

@@ -81,6 +81,7 @@ extension NodeLoop {
             place: place, weight: sharing.obstacle == nil ? setup.configuration.floating.weight : nil)
         (part.hasServices, part.services) = (!sharing.services.isEmpty, sharing.servicesHere)
         part.isBusy = sharing.isBusy
+        part.scope = ShareNote.scope(of: sharedAddresses, ports: setup.configuration.sharedPorts)
         setup.facts.update { $0.shareAddress = place.ipv4 }
         perform(node.setSharePart(part, at: now))
         if isNewLink || sharing.plan != nil { useSharePlan() }
@@ -99,15 +100,16 @@ extension NodeLoop {
         useSharePlan()
     }
 
+    private var sharedAddresses: [IPAddress] { floating.map(\.ip).filter { home(of: $0)?.name == sharing.link } }
+
     private func useSharePlan() {
         guard let plan = sharing.plan, let link = sharing.link else { return sharing.keeper?.use(nil) ?? () }
-        let addresses = floating.map(\.ip).filter { home(of: $0)?.name == link }
-        sharing.keeper?.use(.init(plan: plan, addresses: addresses, link: link, services: sharing.services))
+        sharing.keeper?.use(.init(plan: plan, addresses: sharedAddresses, link: link, services: sharing.services))
     }
 
     /// The ports of an address whose connections find their node by the plan, also those that began at its holder.
     func sharedPorts(at ip: IPAddress) -> [UInt16] {
-        guard node.isSharing, let plan = sharing.plan, home(of: ip)?.name == sharing.link,
+        guard node.isSharing, let plan = sharing.plan, sharedAddresses.contains(ip),
             let former = node.holder(of: ip),
             plan.members.contains(where: { $0.node == former })
         else { return [] }

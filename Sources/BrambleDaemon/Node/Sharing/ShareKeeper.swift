@@ -66,7 +66,9 @@ private final class ShareWork {
     /// What couldn't be brought into force, and when that is tried again.
     private var failed: (wanted: ShareKeeper.Wanted, retryAt: Instant)?
     private var countAt = Instant(nanoseconds: .max)
+    private var repairAt = Instant.zero
 
+    private static let repairPause = Duration.seconds(1)
     private static let retryPause = Duration.seconds(5)
     private static let countPause = Duration.milliseconds(100)
 
@@ -92,7 +94,9 @@ private final class ShareWork {
             let now = MonotonicClock.now()
             if let failed, failed.retryAt <= now { bringAbout(failed.wanted) }
             if wishes.isCounting, countAt == Instant(nanoseconds: .max) || countAt <= now { count(at: now) }
-            _ = keeper.inbox.wakeUp.wait(until: min(failed?.retryAt ?? countAt, countAt))
+            if repairAt <= now { repair(at: now) }
+            let next = current == nil ? failed?.retryAt : repairAt
+            _ = keeper.inbox.wakeUp.wait(until: min(next ?? countAt, countAt))
         }
         end()
         keeper.inbox.end()
@@ -119,6 +123,7 @@ private final class ShareWork {
             let routes = try MarkedRoutes(table: port)
             try routes.add(nobody)
             try routes.remove(nobody)
+            try routes.removeRules()
             self.routes = routes
             return nil
         } catch {
@@ -144,6 +149,21 @@ private final class ShareWork {
             end()
             failed = (wanted, MonotonicClock.now().advanced(by: Self.retryPause))
             mailbox.post(.shared(nil))
+        }
+    }
+
+    /// Brings back what others have removed: a firewall that reloads flushes all tables, and systemd-networkd clears routing rules.
+    private func repair(at now: Instant) {
+        repairAt = now.advanced(by: Self.repairPause)
+        guard let current, let filter, let own = current.plan.ownIndex else { return }
+        do {
+            try routes?.add(current.addresses)
+            if try current.addresses.isEmpty || ShareRules.areInForce(port: port, in: filter) { return }
+            try filter.run(rules(current, own).commands)
+            logger.notice("another program removed Bramble's rules from the packet filter, so they were added again")
+        } catch {
+            // The next trial fails, and this node gets no visitors.
+            logger.debug("\(error)")
         }
     }
 
