@@ -27,6 +27,7 @@ public final class Exchange: Sendable {
     private let apps: @Sendable (String) -> UInt16?
     private let bell = ArrivalBell()
     private let sent = SentBytes()
+    private let tunnels = OpenTunnels()
     private let connections: Connections
     private let listening = Mutex<UInt16?>(nil)
 
@@ -65,10 +66,13 @@ public final class Exchange: Sendable {
     /// How many bytes of files it has sent to other nodes.
     public var sentBytes: UInt64 { sent.value }
 
+    /// How many connections other nodes have to an app on this one, or to any. To a copy that rests, they keep none that is idle.
+    public func openTunnels(to app: String? = nil) -> Int { tunnels.count(to: app) }
+
     /// Listens and answers other nodes until the task is cancelled. Throws a ``ListenError`` when the port can't be had.
     public func run() async throws {
         let (guests, entrance) = AsyncStream.makeStream(of: Guest.self)
-        let door = Door(settings.door, keys: keys, guests: entrance, apps: apps)
+        let door = Door(settings.door, keys: keys, guests: entrance, apps: apps, tunnels: tunnels)
         let socket = try await Reception.open(settings.address, port: port, to: door)
         listening.withLock { $0 = socket.localAddress?.port.flatMap(UInt16.init(exactly:)) }
         let host = Host(store: store, keys: keys, bell: bell, sent: sent, visits: visits)

@@ -162,6 +162,8 @@ public struct Node: Sendable {
         settleRouters(at: now, into: &actions)
         // Who else answers for them.
         settleSharing(at: now, into: &actions)
+        // Whether others may use its apps.
+        settleApps(at: now, into: &actions)
         // Whose end it wants to hear of at once.
         chooseLifelines(into: &actions)
         // Whether an address is better off on another node.

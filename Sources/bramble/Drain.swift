@@ -17,7 +17,8 @@ struct Drain: ParsableCommand {
             first, and nothing happens unless you say yes. A script without a terminal isn't asked.
 
             Without a name, this drains the node on this machine. The command waits until the node has no floating \
-            address and no open requests. For another node, it can only wait for the addresses. If that node is off, \
+            address and no open requests. Where only the leader answers, it may not see another node's requests: \
+            run it on that node itself. If the node that you name is off, \
             it is out of service when it comes back, and the command doesn't wait.
 
             With --app, only one of your apps goes out of service on that node: other nodes answer for it, and everything \

@@ -24,7 +24,7 @@ class Crowd:
 
 
 @contextlib.contextmanager
-def crowd(lab: Lab, path: str = "/guestbook/?wait=0.005", visitors: int = 6) -> Iterator[Crowd]:
+def crowd(lab: Lab, path: str = "/guestbook/?wait=0.005", visitors: int = 6, method: str = "GET") -> Iterator[Crowd]:
     """Has visitors ask for as long as the block lasts."""
     stop, seen = threading.Event(), Crowd()
 
@@ -32,7 +32,7 @@ def crowd(lab: Lab, path: str = "/guestbook/?wait=0.005", visitors: int = 6) -> 
         while not stop.is_set():
             began = time.monotonic()
             try:
-                seen.apps.append(ask(lab, path, timeout=30)["app"])
+                seen.apps.append(ask(lab, path, method=method, timeout=30)["app"])
             except (NoAnswer, AssertionError) as error:
                 seen.failures.append(f"{error}")
             seen.times.append(time.monotonic() - began)

@@ -65,7 +65,15 @@ struct WebService: Service {
                 }
                 // Not the server itself: it holds the facts, which would then hold each other for ever.
                 let traffic = server.trafficReader
-                facts.update { $0.traffic = traffic }
+                let (apps, limit) = (apps, http.drainTimeout)
+                facts.update {
+                    $0.traffic = { [weak drain] in
+                        var now = traffic()
+                        // What apps answer for other nodes gets as much time as this node's own visitors.
+                        if let time = drain?.timeOutOfService, time < limit { now.requestsInFlight += apps.guests() }
+                        return now
+                    }
+                }
                 drain.server = server
                 return try await server.run()
             } catch let error as BindError {
@@ -123,6 +131,7 @@ final class DrainSwitch: Sendable {
     private struct State {
         var server: HTTPServer?
         var setting = Setting.off
+        var boundedSince: ContinuousClock.Instant?
     }
 
     private let state = Mutex(State())
@@ -138,10 +147,14 @@ final class DrainSwitch: Sendable {
         }
     }
 
+    /// For how long the node has been out of service; nil if it isn't.
+    var timeOutOfService: Duration? { state.withLock { $0.boundedSince?.duration(to: .now) } }
+
     /// Turns it.
     func set(_ setting: Setting) {
         state.withLock {
             $0.setting = setting
+            $0.boundedSince = setting == .bounded ? $0.boundedSince ?? .now : nil
             if setting == .off {
                 $0.server?.endDrain()
             } else {

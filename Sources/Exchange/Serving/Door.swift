@@ -36,16 +36,18 @@ final class Door: Sendable {
     private let keys: @Sendable () -> SealingKeys
     private let guests: AsyncStream<Guest>.Continuation
     private let apps: TunnelDoor.Ports
+    private let tunnels: OpenTunnels
     private let state = Mutex(State())
 
     init(
         _ limits: Limits, keys: @escaping @Sendable () -> SealingKeys, guests: AsyncStream<Guest>.Continuation,
-        apps: @escaping TunnelDoor.Ports = { _ in nil }
+        apps: @escaping TunnelDoor.Ports = { _ in nil }, tunnels: OpenTunnels = OpenTunnels()
     ) {
         self.limits = limits
         self.keys = keys
         self.guests = guests
         self.apps = apps
+        self.tunnels = tunnels
     }
 
     /// How many are inside, proven or not.
@@ -76,7 +78,7 @@ final class Door: Sendable {
         stream = ByteStream(channel, inlet, ByteStream.Limits(reading: limits.idle))
         let fork = TunnelFork {
             tardy.cancel()
-            return self.passOn(channel) ? TunnelDoor(self.apps) : nil
+            return self.passOn(channel) ? TunnelDoor(self.apps, among: self.tunnels) : nil
         }
         try channel.pipeline.syncOperations.addHandlers(StreamSecurity.server(keys(), proven: key), fork, inlet)
     }

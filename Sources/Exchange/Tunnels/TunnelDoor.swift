@@ -16,12 +16,13 @@ final class TunnelDoor: ChannelInboundHandler, RemovableChannelHandler {
     typealias Ports = @Sendable (String) -> UInt16?
 
     private let ports: Ports
+    private let open: OpenTunnels
     private var input = ByteBuffer()
     private var isConnecting = false
     private let patience: TimeAmount
 
-    init(_ ports: @escaping Ports, patience: TimeAmount = .seconds(1)) {
-        (self.ports, self.patience) = (ports, patience)
+    init(_ ports: @escaping Ports, among open: OpenTunnels, patience: TimeAmount = .seconds(1)) {
+        (self.ports, self.open, self.patience) = (ports, open, patience)
     }
 
     func handlerAdded(context: ChannelHandlerContext) { if context.channel.isActive { context.read() } }
@@ -44,6 +45,7 @@ final class TunnelDoor: ChannelInboundHandler, RemovableChannelHandler {
         input.moveReaderIndex(forwardBy: Int(length) + 1)
         guard let port = ports(name) else { return refuse(.unknown, context) }
         isConnecting = true
+        open.add(context.channel, to: name)
         let eventLoop = context.eventLoop
         let context = NIOLoopBound(context, eventLoop: eventLoop)
         LocalConnection.open(to: port, within: patience, on: eventLoop).assumeIsolated().whenComplete { result in

@@ -8,6 +8,8 @@ struct AppNews: Sendable {
     var own: [CopyReport] = []
     /// The programs of apps that this node runs.
     var programs: [ProgramReport]?
+    /// Whether the others were told that all of them rest.
+    var isResting = false
     /// When the others are told again: a datagram may get lost.
     var nextAt: Instant?
     /// The nodes that have said something, and when they did last.
@@ -72,11 +74,23 @@ extension Node {
         return command(.setAppDraining(node, app: app, draining), to: node)
     }
 
+    /// Whether other nodes may pass requests on to apps on this one.
+    public var lendsApps: Bool { !apps.own.isEmpty && company.isPresent }
+
+    /// The copies on a node that goes out of service or stops rest at once, not only after their next check.
+    mutating func settleApps(at now: Instant, into actions: inout [Action]) {
+        guard apps.isResting != (isDraining || isStopping) else { return }
+        apps.isResting.toggle()
+        if !apps.own.isEmpty { sendApps(at: now, into: &actions) }
+    }
+
     private mutating func sendApps(at now: Instant, into actions: inout [Action]) {
         apps.nextAt = apps.own.isEmpty ? nil : now.advanced(by: AppNews.interval)
         let others = company.present.compactMap { $0.address.map(Destination.address) }
         guard !others.isEmpty else { return }
-        send([MessageKind.apps] + CopyReport.message(of: apps.own), to: others, into: &actions)
+        var reports = apps.own
+        for index in reports.indices where apps.isResting { reports[index].isResting = true }
+        send([MessageKind.apps] + CopyReport.message(of: reports), to: others, into: &actions)
         guard let programs = apps.programs else { return }
         send([MessageKind.programs] + ProgramReport.message(of: programs), to: others, into: &actions)
     }

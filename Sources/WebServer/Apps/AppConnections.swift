@@ -55,10 +55,11 @@ final class AppConnections {
     /// Whether none waits for a request.
     var isEmpty: Bool { idle.isEmpty }
 
-    /// Ends those that have waited for long.
+    /// Ends those that have waited for long, and those to a copy that rests: its node waits until none is left.
     func sweep(_ now: NIODeadline) {
         for (copy, waiting) in idle {
-            let kept = waiting.connections.filter { $0.isIdle && now - $0.idleSince < $0.keptFor }
+            let isResting = waiting.connections.first.map { apps.table.isResting($0.copy) } ?? false
+            let kept = waiting.connections.filter { !isResting && $0.isIdle && now - $0.idleSince < $0.keptFor }
             guard kept.count < waiting.connections.count || kept.isEmpty else { continue }
             for connection in waiting.connections where !kept.contains(where: { $0 === connection }) {
                 connection.close()

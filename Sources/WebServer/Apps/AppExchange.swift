@@ -181,15 +181,14 @@ extension AppExchange {
 
     private func mayRepeat() -> Bool { isRepeatable && app.mayRepeat() }
 
-    /// Asks another copy if the computer of this one has vanished. If an answer has begun, its visitor must know that no more comes.
+    /// Asks another copy if the computer of this one has vanished. If that can't be done, the visitor must know that nothing comes.
     func leaveIfGone(_ now: NIODeadline) {
         guard let connection, let copy else { return connections.unwatch(self) }
-        if hasAnswer {
-            guard isQuiet(for: Self.patience, at: now), apps.isLost(copy) else { return }
+        if leaveHungCopy() { return }
+        if isQuiet(for: Self.patience, at: now), apps.isLost(copy) {
             connection.close()
             return fail(.broken)
         }
-        if leaveHungCopy() { return }
         guard isRepeatable, isQuiet(for: Self.patience, at: now), connection.isOwed,
             app.hasOther(than: copy, besides: tried), mayRepeat()
         else { return }

@@ -107,6 +107,12 @@ final class AppTable: Sendable {
 
     func app(named name: String) -> ServedApp? { apps.first { $0.route.name == name } }
 
+    /// Whether a copy on another node is out of service.
+    func isResting(_ copy: ServedCopy) -> Bool {
+        guard case .node(_, let name) = copy.place, let node = copy.node else { return false }
+        return app(named: name)?.copies[node]?.isResting ?? false
+    }
+
     /// The app that answers all that is asked for at a host.
     func app(at host: String) -> ServedApp? { hosts[host] }
 }

@@ -154,6 +154,9 @@ public final class Apps: Sendable {
         return app.places.first { $0.node == own }?.meter.underWay ?? 0
     }
 
+    /// How many connections other nodes have to this node's copy of an app, or to any.
+    public func guests(of app: String? = nil) -> Int { exchange?.openTunnels(to: app) ?? 0 }
+
     // MARK: For event loops
 
     /// The apps as of now.

@@ -1,4 +1,5 @@
 internal import Balancing
+internal import Exchange
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
@@ -24,6 +25,8 @@ struct SharingHere {
     var isBusy = false
     /// Since when the node finishes what is under way, on its way out.
     var finishesSince: Instant?
+    /// How many connections to the addresses it has then; nil while that isn't known.
+    var connections: Int?
 
     init(_ setup: NodeSetup) {
         let configuration = setup.configuration
@@ -150,6 +153,7 @@ extension NodeLoop {
 
     /// Others wait until this node can be switched off.
     func noteRequestsInFlight(at now: Instant) {
+        endFinishing(at: now)
         let isBusy = node.isDraining && (setup.facts.now.traffic?().requestsInFlight ?? 0) > 0
         guard isBusy != sharing.isBusy else { return }
         sharing.isBusy = isBusy
@@ -158,19 +162,24 @@ extension NodeLoop {
 
     /// Before the node stops: it finishes what is under way here, while others answer new visitors.
     func beginFinishing(at now: Instant) {
-        guard node.isSharing, let keeper = sharing.keeper else { return }
+        guard node.isSharing || node.lendsApps else { return }
         let deadline = now.advanced(by: setup.configuration.http.drainTimeout + Lingering.reserve)
         sharing.finishesSince = now
         stopsAt = max(stopsAt ?? deadline, deadline)
         perform(node.setFinishing(true, at: now))
-        keeper.count()
+        if node.isSharing { sharing.keeper?.count() } else { sharing.connections = 0 }
     }
 
     /// So many connections are under way here; nil if that can't be told.
     func finishSharing(_ count: Int?, at now: Instant) {
-        guard let since = sharing.finishesSince, count == 0, since.advanced(by: Lingering.shortest) <= now else {
-            return
-        }
+        sharing.connections = count
+        endFinishing(at: now)
+    }
+
+    private func endFinishing(at now: Instant) {
+        guard let since = sharing.finishesSince, since.advanced(by: Lingering.shortest) <= now,
+            sharing.connections == 0, setup.fetcher.exchange.openTunnels() == 0
+        else { return }
         sharing.finishesSince = nil
         perform(node.setFinishing(false, at: now))
     }
