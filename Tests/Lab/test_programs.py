@@ -10,9 +10,10 @@ from collections.abc import Iterator
 import pytest
 from lab import Lab
 from node import Node, toml
-from programs import SETTINGS, ask, well
-from test_app_load import crowd
+from programs import ask, well
+from test_app_load import TURNS, crowd
 
+SETTINGS = TURNS + 'start_timeout = "10s"\nqueue_timeout = "25s"\n'
 RUN = """#!/bin/sh
 exec /usr/bin/python3 app.py {name} "$PORT"
 """
@@ -82,7 +83,7 @@ def cluster(lab: Lab) -> Iterator[Node]:
     systems = [System(node) for node in lab.nodes]
     try:
         for node, system in zip(lab.nodes, systems, strict=True):
-            node.write_configuration(toml(node.configuration) + SETTINGS + 'start_timeout = "8s"\n')
+            node.write_configuration(toml(node.configuration) + SETTINGS)
             node.start(write=False, environment={"BRAMBLE_STARTED_APPS": system.started})
         yield lab.wait_formed()
     finally:
@@ -118,7 +119,8 @@ def test_all_nodes_run_the_same_program(lab, program):
         done = publish(leader, program("one"))
         assert done.returncode == 0 and "3 nodes" in done.stdout, done
         assert {ask(lab, address=node.address)["app"] for node in lab.nodes} == {"one"}
-        with crowd(lab) as seen:
+        assert os.stat(f"{leader.data_path}/apps/guestbook/current/run").st_mtime > 0
+        with crowd(lab, "/guestbook/?wait=0.3", method="POST") as seen:
             assert publish(lab.backups(leader)[0], program("two")).returncode == 0
         assert not seen.failures and seen.apps[-1] == "two"
 
@@ -143,6 +145,7 @@ def test_one_node_changes_its_program_without_a_failed_request(single, program):
         assert publish(node, program("one")).returncode == 0
         with crowd(single) as seen:
             assert publish(node, program("two")).returncode == 0
+            single.wait_until(lambda: "two" in seen.apps, "the new one answers")
         assert not seen.failures and set(seen.apps) == {"one", "two"}, seen.failures[:3]
         node.stop()
         node.start(write=False, environment={"BRAMBLE_STARTED_APPS": f"{node.directory}/started"})

@@ -14,14 +14,17 @@ extension AppKeeper {
 
     /// How it stands with an app whose program is to become this release.
     func view(of app: String, wanted: ReleaseID?) -> ProgramUpdate.View {
-        state.withLock { state in
+        let isAwaited = apps.standings.contains { $0.route.name == app && $0.waiting > 0 }
+        return state.withLock { state in
+            let others = state.programs.filter { $0.key != node }.values.joined().filter { $0.app == app }
             let ahead = state.programs.count { node, programs in
                 guard node < self.node, let program = programs.first(where: { $0.app == app }) else { return false }
                 let isDone = [program.release, program.refused].contains(wanted?.prefix)
                 return program.release != 0 && !isDone
             }
             return ProgramUpdate.View(
-                wanted: wanted, ahead: ahead, load: apps.load(of: app), wellSince: state.wellSince[app])
+                wanted: wanted, ahead: ahead, isRefusedElsewhere: others.contains { $0.refused == wanted?.prefix },
+                load: apps.load(of: app) + apps.guests(of: app), isAwaited: isAwaited, wellSince: state.wellSince[app])
         }
     }
 

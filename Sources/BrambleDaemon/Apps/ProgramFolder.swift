@@ -59,7 +59,9 @@ struct ProgramFolder: Sendable {
     func unpack(_ release: ReleaseID) throws(Failure) {
         let (place, new) = ("\(folder)/\(release)", "\(folder)/new")
         guard access(place, F_OK) != 0 else { return }
-        for path in [root, folder] { try make(path) }
+        // Programs bring their secrets along. systemd shows each its own folder.
+        try make(root, mode: 0o700)
+        try make(folder)
         try remove(new)
         try make(new)
         let manifest: Manifest
@@ -71,10 +73,11 @@ struct ProgramFolder: Sendable {
             throw Failure(description: "release \(release.short) has no program")
         }
         do throws(Failure) {
-            // The app gets a user of its own, who may read them.
-            try run("/usr/bin/tar", "-x", "--no-same-owner", "--preserve-permissions", "-C", new, "-f", archive)
+            // The app gets a user of its own, who may read them. By their dates, browsers learn that they are new.
+            try run(
+                "/usr/bin/tar", "-x", "--touch", "--no-same-owner", "--preserve-permissions", "-C", new, "-f", archive)
             guard access("\(new)/run", X_OK) == 0 else {
-                throw Failure(description: "it has no program called run that may be executed")
+                throw Failure(description: "it has no executable file called run")
             }
             // It must not be there in part after a power cut.
             try run("/usr/bin/sync", "--file-system", new)
@@ -140,9 +143,9 @@ struct ProgramFolder: Sendable {
         guard symlink("\(release)", new) == 0, rename(new, link) == 0 else { throw Self.current("make \(link)") }
     }
 
-    private func make(_ path: String) throws(Failure) {
-        guard mkdir(path, 0o755) == 0 || errno == EEXIST else { throw Self.current("make \(path)") }
-        chmod(path, 0o755)
+    private func make(_ path: String, mode: mode_t = 0o755) throws(Failure) {
+        guard mkdir(path, mode) == 0 || errno == EEXIST else { throw Self.current("make \(path)") }
+        chmod(path, mode)
     }
 
     private func remove(_ path: String) throws(Failure) { try run("/usr/bin/rm", "-rf", "--", path) }

@@ -10,8 +10,12 @@ struct ProgramUpdate {
         var wanted: ReleaseID?
         /// How many nodes come before this one and are yet to change.
         var ahead = 0
-        /// How many requests the running program is answering.
+        /// Whether another node has refused it, and may be about to take it back.
+        var isRefusedElsewhere = false
+        /// How many requests the running program is answering, for the visitors of any node.
         var load = 0
+        /// Whether requests wait for the new program, because no other copy can answer.
+        var isAwaited = false
         /// Whether the settings say something else than when it was started.
         var isStale = false
         /// Whether the system has started what was wanted last.
@@ -54,8 +58,11 @@ struct ProgramUpdate {
     /// The same, until another one is tried: people want to know.
     private(set) var lastRefused: ReleaseID?
 
-    /// How long the next of the nodes ahead may take beside its program's start, and this one's last requests.
-    private static let patience = (turn: Duration.seconds(60), load: Duration.seconds(10))
+    /// How long the next of the nodes ahead may take beside its program's start, and this one's last requests; less if others wait
+    /// meanwhile, for a WebSocket never ends.
+    private static let patience = (turn: Duration.seconds(60), load: Duration.seconds(10), awaited: Duration.seconds(2))
+    /// How long it takes until the others have heard that this copy rests, and that a release was taken back.
+    private static let news = (rest: Duration.milliseconds(500), refusal: Duration.seconds(5))
     /// How long a new program must have answered its check each time.
     private static let proof = Duration.seconds(3)
 
@@ -79,21 +86,30 @@ struct ProgramUpdate {
                 phase = .settled
                 return next(view, at: now)
             }
-            guard view.ahead == ahead || view.ahead == 0 else {
+            guard view.ahead == ahead else {
                 // The others get on.
                 phase = .waiting(release, since: now, ahead: view.ahead)
-                return nil
+                return next(view, at: now)
             }
+            if view.isRefusedElsewhere, now < since.advanced(by: Self.news.refusal) { return nil }
             let limit = Self.patience.turn + view.startTimeout
             guard view.ahead == 0 || now >= since.advanced(by: limit) else { return nil }
             phase = .resting(release, since: now)
             return current == nil ? next(view, at: now) : .rest
         case .resting(let release, let since):
-            guard current == nil || view.load == 0 || now >= since.advanced(by: Self.patience.load) else { return nil }
+            if let current, view.wanted != release {
+                phase = .settled
+                return .settle(current)
+            }
+            let limit = view.load == 0 ? Self.news.rest : view.isAwaited ? Self.patience.awaited : Self.patience.load
+            guard current == nil || now >= since.advanced(by: limit) else { return nil }
             phase = .starting(release, since: now)
             return .start(release)
         case .starting(let release, let since):
-            let isOver = now >= since.advanced(by: view.startTimeout)
+            // One that has begun to answer in time may finish its proof. One that nobody wants any more isn't waited for.
+            let isSilent = view.wellSince == nil
+            let limit = view.startTimeout + (isSilent ? .zero : Self.proof)
+            let isOver = now >= since.advanced(by: limit) || isSilent && view.wanted != release
             if isProven(view, since, now) || isOver && release == current {
                 (phase, current) = (.settled, release)
                 return .settle(release)

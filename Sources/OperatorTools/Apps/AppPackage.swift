@@ -33,7 +33,7 @@ public struct AppPackage {
         guard access("\(program)/run", X_OK) == 0 else {
             throw Failure(
                 description:
-                    "\(VisibleText.of(program))/run may not be executed. Run `chmod +x \(VisibleText.of(program))/run`."
+                    "\(VisibleText.of(program))/run isn't executable. Run `chmod +x \(VisibleText.of(program))/run`."
             )
         }
         do throws(SystemError) { place = try PassingFolder() } catch { throw Failure(description: "\(error)") }

@@ -73,6 +73,38 @@ struct ProgramUpdateTests {
             ])
     }
 
+    @Test("a release that the node before has refused isn't started while it is being taken back")
+    func refusedElsewhere() {
+        let (old, bad) = (Self.releases[0], Self.releases[1])
+        var desk = Desk(update: ProgramUpdate(current: old))
+        (desk.view.wanted, desk.view.ahead) = (bad, 1)
+        #expect(desk.steps(in: 60) == [.unpack(bad)])
+        (desk.view.ahead, desk.view.isRefusedElsewhere) = (0, true)
+        #expect(desk.steps(in: 3).isEmpty)
+        desk.view.wanted = old
+        #expect(desk.steps(in: 10).isEmpty && !desk.update.isBusy)
+    }
+
+    @Test("a corrected release doesn't wait until the bad one has had all its time")
+    func corrected() {
+        let (old, bad) = (Self.releases[0], Self.releases[1])
+        var desk = Desk(update: ProgramUpdate(current: old))
+        desk.view.wanted = bad
+        #expect(desk.steps(in: 5).last == .start(bad))
+        desk.view.wanted = Self.releases[2]
+        #expect(desk.steps(in: 1) == [.goBack(from: bad, to: old)])
+    }
+
+    @Test("visitors don't wait for a WebSocket's end, and a program that answers in time may finish its proof")
+    func shortTimes() {
+        let new = Self.releases[1]
+        var desk = Desk(update: ProgramUpdate(current: Self.releases[0]))
+        (desk.view.wanted, desk.view.load, desk.view.isAwaited, desk.view.startTimeout) = (new, 1, true, .seconds(2))
+        #expect(desk.steps(in: 3).last == .start(new))
+        (desk.view.isStarted, desk.view.wellSince) = (true, desk.now)
+        #expect(desk.steps(in: 4) == [.settle(new)])
+    }
+
     @Test("a node that never gets ready holds the others up for two minutes at most")
     func patience() {
         var desk = Desk(update: ProgramUpdate(current: Self.releases[0]))
