@@ -118,8 +118,8 @@ public enum Event: Equatable, Sendable {
                 ?? "\(address.ip): no other node takes it over"
         case .share(let address, let isRefused):
             return isRefused
-                ? "the network drops what this node sends from \(address) while another node holds that address, so this "
-                    + "node answers no visitors until it holds it. Some managed switches do that (\"IP source guard\")"
+                ? "this node's packets for \(address) get lost while another node holds that address, so it gets no visitors "
+                    + "until it leads. Firewalls such as ufw do that, and some managed switches (\"IP source guard\")"
                 : "the network lets this node answer for \(address) again"
         case .draining(let isDraining):
             return isDraining
