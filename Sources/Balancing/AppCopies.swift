@@ -65,6 +65,7 @@ public struct AppCopies: Sendable {
     /// Somebody has looked at a copy: its own node, or this one at its own.
     public mutating func note(_ report: CopyReport, of node: NodeID, at now: Instant) {
         var copy = self[node] ?? Copy(node: node, since: now)
+        if copy.problem == nil, copy.isResting != report.isResting { copy.since = now }
         (copy.isResting, copy.load) = (report.isResting, Int(report.load))
         let isDoubted = copy.problem != nil && report.problem == nil && now < copy.doubtedUntil
         if !isDoubted, (copy.problem == nil) != (report.problem == nil) { copy.since = now }
@@ -81,7 +82,15 @@ public struct AppCopies: Sendable {
         }
     }
 
-    /// This node has the app no more, or can't be reached.
+    /// This node can't be reached. Its copy stays in the list, for people want to know since when.
+    public mutating func miss(_ node: NodeID, at now: Instant) {
+        guard var copy = self[node] else { return }
+        if copy.problem == nil { copy.since = now }
+        (copy.problem, copy.hasVanished, copy.doubtedUntil) = (.absent, true, .zero)
+        set(copy)
+    }
+
+    /// This node has the app no more.
     public mutating func forget(_ node: NodeID) {
         copies.removeAll { $0.node == node }
         home = copies.firstIndex { $0.node == own }
@@ -91,7 +100,7 @@ public struct AppCopies: Sendable {
     public mutating func failed(
         _ node: NodeID, _ problem: CopyProblem, hasVanished: Bool = false, at now: Instant
     ) {
-        guard var copy = self[node] else { return }
+        guard var copy = self[node], copy.problem != .absent else { return }
         if copy.problem == nil { copy.since = now }
         (copy.problem, copy.doubtedUntil) = (problem, now.advanced(by: node == own ? .zero : Self.doubt))
         copy.hasVanished = copy.hasVanished || hasVanished

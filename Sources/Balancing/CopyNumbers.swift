@@ -1,37 +1,71 @@
 /// What copies of an app have done for visitors in some time.
 public struct CopyNumbers: Hashable, Sendable {
-    /// Requests that were given to them.
-    public var requests: UInt64 = 0
-    /// Those that got no answer, or only a part of one.
-    public var failures: UInt64 = 0
-    /// Those of them that were given to another copy: most visitors notice nothing.
-    public var repeats: UInt64 = 0
-    /// Answers that say that the app itself has failed: their status is 500 or more.
-    public var errors: UInt64 = 0
-    /// Bytes that visitors have sent to them, without the heads.
-    public var received: UInt64 = 0
-    /// Bytes that visitors got, without the heads.
-    public var sent: UInt64 = 0
+    /// What is counted. Nodes send the counts in this order, so new ones go at the end.
+    public enum Count: Int, CaseIterable, Sendable {
+        /// Requests that were given to them.
+        case requests
+        /// Those that got no answer, or only a part of one.
+        case failures
+        /// Failed requests that were given to another copy: their visitors notice nothing.
+        case repeats
+        /// Requests whose visitor left before the answer's end.
+        case abandoned
+        /// Answers by the first digit of their status.
+        case upgrades, successes, redirects, clientErrors, errors
+        /// Bytes that visitors have sent and got, without the heads.
+        case received, sent
+        /// Connections that were made to them, and attempts that failed.
+        case connections, failedConnections
+        /// Requests that had to wait in line.
+        case queued
+        /// Requests that no copy could take, and those that lacked a password.
+        case turnedAway, denied
+        /// Answers that came to their end.
+        case finished
+        /// Health checks, and those that failed.
+        case checks, failedChecks
+        /// Sums of microseconds: to connect, in line, until answers began, until they ended, for checks.
+        case connectTime, queueTime, answerTime, totalTime, checkTime
+        /// How often they went down, and for how many microseconds.
+        case outages, downTime
+
+        /// Where an answer with this status counts.
+        public init(status: UInt16) {
+            self =
+                switch status {
+                case ..<200: .upgrades
+                case ..<300: .successes
+                case ..<400: .redirects
+                case ..<500: .clientErrors
+                default: .errors
+                }
+        }
+    }
+
+    var counts = [UInt64](repeating: 0, count: Count.allCases.count)
     /// How long it took until their answers began.
     public var latencies = Latencies()
 
     /// Nothing done.
     public init() {}
 
+    /// One of the counts.
+    public subscript(count: Count) -> UInt64 {
+        get { counts[count.rawValue] }
+        set { counts[count.rawValue] = newValue }
+    }
+
     /// All that either has done.
     public static func + (one: CopyNumbers, other: CopyNumbers) -> CopyNumbers { one.combined(with: other, &+) }
 
-    /// What has been done since `earlier`.
-    public static func - (now: CopyNumbers, earlier: CopyNumbers) -> CopyNumbers { now.combined(with: earlier, &-) }
+    /// What has been done since `earlier`; nothing where the count has begun anew.
+    public static func - (now: CopyNumbers, earlier: CopyNumbers) -> CopyNumbers {
+        now.combined(with: earlier) { $0 - min($0, $1) }
+    }
 
     private func combined(with other: CopyNumbers, _ operation: (UInt64, UInt64) -> UInt64) -> CopyNumbers {
         var result = CopyNumbers()
-        result.requests = operation(requests, other.requests)
-        result.failures = operation(failures, other.failures)
-        result.repeats = operation(repeats, other.repeats)
-        result.errors = operation(errors, other.errors)
-        result.received = operation(received, other.received)
-        result.sent = operation(sent, other.sent)
+        result.counts = zip(counts, other.counts).map(operation)
         result.latencies.counts = zip(latencies.counts, other.latencies.counts).map(operation)
         return result
     }

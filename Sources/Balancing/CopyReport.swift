@@ -14,6 +14,8 @@ public enum CopyProblem: Error, Hashable, Sendable {
     case unknownHost
     /// Its certificate isn't valid for its name, or nobody trusts it.
     case untrusted
+    /// Its node is off, or can't be reached.
+    case absent
     /// One that a later version knows.
     case other
 
@@ -26,6 +28,7 @@ public enum CopyProblem: Error, Hashable, Sendable {
         case .broken: "it ends connections, or doesn't speak HTTP"
         case .unknownHost: "no host has this name"
         case .untrusted: "its certificate isn't valid"
+        case .absent: "its node is off or out of reach"
         case .other: "its node says so"
         }
     }
@@ -39,7 +42,7 @@ public enum CopyProblem: Error, Hashable, Sendable {
         case .broken: (4, 0)
         case .unknownHost: (5, 0)
         case .untrusted: (6, 0)
-        case .other: (.max, 0)
+        case .absent, .other: (.max, 0)
         }
     }
 

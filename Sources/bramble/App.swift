@@ -14,11 +14,12 @@ struct App: ParsableCommand {
 
             EXAMPLES
               bramble app publish guestbook guestbook
+              bramble app status guestbook
               bramble app releases guestbook
               bramble app rollback guestbook
               bramble app remove guestbook
             """,
-        subcommands: [Publish.self, Releases.self, Rollback.self, Remove.self])
+        subcommands: [Publish.self, Status.self, Releases.self, Rollback.self, Remove.self])
 
     /// The app's name, as the settings have it.
     static func host(_ name: String) throws -> HostName {
@@ -97,6 +98,30 @@ struct App: ParsableCommand {
             }
             try ProgramWatch(name: name, before: before, timeout: timeout, json: json, client: options.client)
                 .follow(String(release.prefix(8)))
+        }
+    }
+
+    struct Status: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show the statistics of an app, for each node and for the whole cluster.",
+            discussion: """
+                EXAMPLES
+                  bramble app status guestbook
+                  bramble app status --json guestbook
+                """)
+
+        @Argument(help: "The app's name in the settings.")
+        var name: String
+
+        @Flag(name: .long, help: "Print them as JSON, on one line.")
+        var json = false
+
+        @OptionGroup var options: DaemonOptions
+
+        func run() throws {
+            let app = try ProgramWatch.app(name, of: options.client)
+            if json { return Output.line(try JSONText.text(app)) }
+            Output.write(AppDetails(app, shape: .of(descriptor: STDOUT_FILENO)).text)
         }
     }
 

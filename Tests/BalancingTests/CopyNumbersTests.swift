@@ -8,13 +8,13 @@ struct CopyNumbersTests {
 
     private static func numbers(_ requests: UInt64) -> CopyNumbers {
         var numbers = CopyNumbers()
-        (numbers.requests, numbers.sent, numbers.latencies.counts[3]) = (requests, requests * 100, requests)
+        (numbers[.requests], numbers[.sent], numbers.latencies.counts[3]) = (requests, requests * 100, requests)
         return numbers
     }
 
     @Test("the last hour has what came in the last sixty minutes, and not what came before")
     func lastHour() {
-        var hour = LastHour(at: Self.minute(0))
+        var hour = SlidingSum.hour
         // One request more in each minute than in the one before.
         var sum: UInt64 = 0
         for minute in 0...200 {
@@ -39,17 +39,21 @@ struct CopyNumbersTests {
         #expect(latencies.microseconds(within: 0.9) == 10_000_000)
     }
 
-    @Test("what nodes tell each other comes through as it was, in one datagram")
+    @Test("what nodes tell each other comes through as it was, in datagrams that fit")
     func messages() throws {
-        let traffic = (1...CopyTraffic.most).map { number in
-            CopyTraffic(
-                app: String(repeating: "x", count: 31) + "\(number)", node: NodeID(high: UInt64(number), low: .max),
-                underWay: UInt16(number), hour: Self.numbers(UInt64(number) * 1000))
+        var traffic = (1...40).map { (number: UInt64) in
+            var copy = CopyTraffic(
+                CopyKey(app: String(repeating: "x", count: 32), node: NodeID(high: number, low: .max)))
+            (copy.underWay, copy.peak, copy.recent, copy.hour) = (3, 7, Self.numbers(number), Self.numbers(1 << number))
+            return copy
         }
-        let message = CopyTraffic.message(of: traffic)
-        #expect(message.count <= 1150)
-        #expect(try CopyTraffic.decode(message[...]) == traffic)
-        #expect(throws: DecodeError.self) { try CopyTraffic.decode(message.dropLast()) }
+        for count in CopyNumbers.Count.allCases { traffic[9].hour[count] = .max }
+        traffic[9].hour.latencies.counts = traffic[9].hour.latencies.counts.map { _ in .max }
+        traffic[9].recent = traffic[9].hour
+        let messages = CopyTraffic.messages(of: traffic)
+        #expect(messages.count < 12 && messages.allSatisfy { $0.count <= 1100 })
+        #expect(try messages.flatMap { try CopyTraffic.decode($0[...]) } == traffic)
+        #expect(throws: DecodeError.self) { try CopyTraffic.decode(messages[0].dropLast()) }
     }
 
     @Test("one request in five may be repeated, and what was saved up when a copy dies")

@@ -138,23 +138,9 @@ def test_requests_wait_for_a_busy_app(single):
 
         assert {answer["busy"] for answer in together(12, 0.1)} == {1, 2}
         assert sorted(map(str, (a if a == 503 else 200 for a in together(5, 8)))) == ["200", "200", "503", "503", "503"]
-
-
-def test_any_node_knows_what_all_visitors_got(lab):
-    with running(lab) as (leader, _):
-        for node in lab.nodes:
-            for _ in range(4):
-                lab.http("/guestbook/?bytes=1000", address=node.address)
-        lab.http("/guestbook/?status=500", address=leader.address)
-
-        def hours(node) -> list[tuple[int, int, int]]:
-            hours = [copy["hour"] for copy in node.status().report["apps"][0]["copies"]]
-            return sorted((hour["requests"], hour["errors"], hour["sent_bytes"] // 1000) for hour in hours)
-
-        for node in lab.nodes:
-            lab.wait_until(lambda node=node: hours(node) == [(4, 0, 4), (4, 0, 4), (5, 1, 4)], f"{node.name} knows all")
-        text = lab.nodes[1].run_command("status", "--socket", lab.nodes[1].socket_path).stdout
-        assert "last hour" in text and "95 %" in text
+        single.wait_until(lambda: node.status().report["apps"][0]["hour"]["turned_away"] == 3, "they are counted")
+        hour = node.status().report["apps"][0]["hour"]
+        assert hour["most_under_way"] == 2 and hour["most_waiting"] >= 3 and hour["queue_ms"] > 0
 
 
 def test_a_websocket_stays_open_while_the_address_moves(lab):

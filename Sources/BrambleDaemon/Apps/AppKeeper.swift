@@ -18,14 +18,12 @@ final class AppKeeper: Service {
         var known: Set<String> = []
         /// Those that people have taken out of service on this node.
         var drained: Set<String> = []
-        var traffic = AppTraffic()
+        var traffic = AppStatistics()
         /// Since when each has answered its check every time.
         var wellSince: [String: Instant] = [:]
         /// Which of them get another program just now, and which programs nodes run.
         var changing: Set<String> = []
         var programs: [NodeID: [ProgramReport]] = [:]
-        var toldTrafficAt = Instant.zero
-        var toldOfWork = false
     }
 
     /// What the node thread has heard of another node's copies.
@@ -54,9 +52,6 @@ final class AppKeeper: Service {
 
     /// Between two looks at an app that is well, and at one that isn't: its visitors wait for it.
     private static let pause = (usual: Duration.seconds(1), impatient: Duration.milliseconds(250))
-
-    /// Between two reports of what the apps did for this node's visitors.
-    private static let trafficPause = (busy: Duration.milliseconds(900), idle: Duration.seconds(5))
 
     /// `drained`: the apps that were out of service on this node when the daemon last ran.
     init(
@@ -150,6 +145,7 @@ final class AppKeeper: Service {
         let names = state.withLock { $0.apps.map(\.name) }
         tell()
         await withDiscardingTaskGroup { group in
+            if !names.isEmpty { group.addTask { await self.keepStatistics() } }
             for name in names {
                 group.addTask {
                     while !Task.isCancelled {
@@ -158,6 +154,18 @@ final class AppKeeper: Service {
                     }
                 }
             }
+        }
+    }
+
+    private func keepStatistics() async {
+        while !Task.isCancelled {
+            let readings = apps.takeReadings()
+            let (news, totals) = state.withLock {
+                ($0.traffic.look(at: readings, MonotonicClock.now()), $0.traffic.totals)
+            }
+            if !news.isEmpty { mailbox.post(.traffic(news)) }
+            facts.update { $0.apps.totals = totals }
+            try? await Task.sleep(for: AppStatistics.pause)
         }
     }
 
@@ -183,7 +191,7 @@ final class AppKeeper: Service {
             if problem == nil { state.known.insert(name) }
             return state.reports[name]
         }
-        apps.note(report, at: MonotonicClock.now())
+        apps.note(report, since: began, at: MonotonicClock.now())
         if before?.problem != problem { log(report, app) }
         tell()
         return problem == nil
@@ -201,23 +209,14 @@ final class AppKeeper: Service {
             (state.reports.values.sorted { $0.app < $1.app }, state.known)
         }
         mailbox.post(.apps(reports))
-        let (standings, now) = (apps.standings, MonotonicClock.now())
-        let (totals, programs, news) = state.withLock { state in
-            let own = state.traffic.look(at: standings, now)
-            // Whoever takes a copy out of service waits for its last request.
-            let isBusy = own.contains { $0.underWay > 0 }
-            let pause = isBusy || state.toldOfWork ? Self.trafficPause.busy : Self.trafficPause.idle
-            let isDue = now >= state.toldTrafficAt.advanced(by: pause)
-            if isDue { (state.toldTrafficAt, state.toldOfWork) = (now, isBusy) }
-            return (state.traffic.totals, state.programs, isDue ? own : [])
-        }
-        if !news.isEmpty { mailbox.post(.traffic(news)) }
+        let standings = apps.standings
+        let programs = state.withLock(\.programs)
         let isLost = reports.contains { $0.problem != nil && known.contains($0.app) }
         let isNowhere = standings.contains { standing in
             !standing.copies.isEmpty && standing.copies.allSatisfy { $0.copy.problem != nil }
         }
         facts.update {
-            $0.apps = AppFacts(standings: standings, totals: totals, programs: programs)
+            ($0.apps.standings, $0.apps.programs) = (standings, programs)
             $0.lacksApp = isLost || isNowhere
         }
     }

@@ -35,7 +35,11 @@ public struct AppStatus: Codable, Hashable, Sendable {
         /// The same of a release that didn't answer its check there; nil for none.
         public var refusedRelease: String?
         /// What it did in the last hour for the visitors of all nodes; nil if an earlier version says this.
-        public var hour: Hour?
+        public var hour: AppNumbers?
+        /// The same for the last ten seconds.
+        public var now: AppNumbers?
+        /// True if its node is off or can't be reached; else nil.
+        public var absent: Bool?
 
         /// A copy that has done nothing yet.
         public init(node: String, name: String, state: State, sinceSeconds: UInt64, problem: String? = nil) {
@@ -44,44 +48,10 @@ public struct AppStatus: Codable, Hashable, Sendable {
         }
 
         enum CodingKeys: String, CodingKey {
-            case node, name, state, problem, requests, failures, release, hour
+            case node, name, state, problem, requests, failures, release, hour, now, absent
             case sinceSeconds = "since_seconds"
             case underWay = "under_way"
             case refusedRelease = "refused_release"
-        }
-    }
-
-    /// What happened in an hour.
-    public struct Hour: Codable, Hashable, Sendable {
-        /// Requests that the copy was given.
-        public var requests: UInt64 = 0
-        /// Those that it hasn't answered, or only in part.
-        public var failures: UInt64 = 0
-        /// Those of them that were sent again to another copy.
-        public var repeated: UInt64 = 0
-        /// Answers with a status of 500 or more.
-        public var errors: UInt64 = 0
-        /// Bytes of requests' bodies.
-        public var receivedBytes: UInt64 = 0
-        /// Bytes of answers' bodies.
-        public var sentBytes: UInt64 = 0
-        /// Half of the answers began within this time (ms), 95 and 99 of a hundred within the others; nil if there was none.
-        public var medianMilliseconds: Double?
-        /// See ``medianMilliseconds``.
-        public var p95Milliseconds: Double?
-        /// See ``medianMilliseconds``.
-        public var p99Milliseconds: Double?
-
-        /// Nothing happened.
-        public init() {}
-
-        enum CodingKeys: String, CodingKey {
-            case requests, failures, repeated, errors
-            case receivedBytes = "received_bytes"
-            case sentBytes = "sent_bytes"
-            case medianMilliseconds = "median_ms"
-            case p95Milliseconds = "p95_ms"
-            case p99Milliseconds = "p99_ms"
         }
     }
 
@@ -99,8 +69,14 @@ public struct AppStatus: Codable, Hashable, Sendable {
     public var releases: [ReleaseStatus]?
     /// Nodes whose settings don't have the app; nil if there are none.
     public var missing: [String]?
-    /// How many requests wait on this node until a copy has room for them.
+    /// How many requests wait on all nodes until a copy has room for them.
     public var waiting: Int?
+    /// How many requests a copy gets at once from each node; nil if there is no limit.
+    public var limit: Int?
+    /// What all copies and backups did together in the last hour; nil if an earlier version says this.
+    public var hour: AppNumbers?
+    /// The same for the last ten seconds.
+    public var now: AppNumbers?
 
     /// All of it.
     public init(name: String, places: [String], port: UInt16, copies: [Copy], waiting: Int? = nil) {

@@ -37,8 +37,8 @@ extension Node {
         let others = company.present.compactMap { $0.address.map(Destination.address) }
         guard !isStopped, !others.isEmpty else { return [] }
         var actions: [Action] = []
-        for start in stride(from: 0, to: traffic.count, by: CopyTraffic.most) {
-            send([MessageKind.appTraffic] + CopyTraffic.message(of: traffic[start...]), to: others, into: &actions)
+        for message in CopyTraffic.messages(of: traffic) {
+            send([MessageKind.appTraffic] + message, to: others, into: &actions)
         }
         return actions
     }

@@ -18,25 +18,32 @@ struct AppTable {
                 let place = index == 0 ? VisibleText.of(app.places.joined(separator: ", ")) : ""
                 table.add([index == 0 ? title : StyledText("")] + cells(copy, of: app) + [StyledText(place)])
             }
+            if let hour = app.hour, app.copies.count > 1 || hour.turnedAway > 0 {
+                table.add(
+                    ["", "all", "", ""].map { StyledText($0) } + cells(app.copies.reduce(0) { $0 + $1.underWay }, hour))
+            }
         }
         return table.lines(width: shape.width, inColour: shape.hasColour) + apps.flatMap(notes)
     }
 
     private func cells(_ copy: AppStatus.Copy, of app: AppStatus) -> [StyledText] {
         let style: StyledText.Style = copy.state == .up ? .good : copy.state == .down ? .bad : .caution
-        let hour = copy.hour ?? AppStatus.Hour()
-        let failures = hour.failures - min(hour.failures, hour.repeated) + hour.errors
         return [
             StyledText(VisibleText.of(copy.name)), StyledText(Self.state(copy, of: app), style),
-            StyledText(PlainNumbers.duration(seconds: copy.sinceSeconds)), StyledText("\(copy.underWay)"),
-            StyledText("\(hour.requests)"), StyledText("\(failures)"), StyledText(Self.times(hour)),
-            StyledText(PlainNumbers.size(hour.sentBytes)),
-        ]
+            StyledText(PlainNumbers.duration(seconds: copy.sinceSeconds)),
+        ] + cells(copy.underWay, copy.hour ?? AppNumbers())
+    }
+
+    private func cells(_ underWay: Int, _ hour: AppNumbers) -> [StyledText] {
+        ["\(underWay)", "\(hour.requests)", "\(hour.noticed)", Self.times(hour), PlainNumbers.size(hour.sentBytes)]
+            .map { StyledText($0) }
     }
 
     /// `up`, `up, release 4f894497`, or what is wrong.
-    private static func state(_ copy: AppStatus.Copy, of app: AppStatus) -> String {
-        if let wanted = app.release, copy.release != wanted, copy.refusedRelease != wanted {
+    static func state(_ copy: AppStatus.Copy, of app: AppStatus) -> String {
+        if let wanted = app.release, copy.absent == nil, !copy.node.isEmpty, copy.release != wanted,
+            copy.refusedRelease != wanted
+        {
             return "\(copy.state.rawValue), changing to release \(VisibleText.of(wanted))"
         }
         if let problem = copy.problem { return "down: \(VisibleText.of(problem))" }
@@ -53,19 +60,19 @@ struct AppTable {
         }
         guard let waiting = app.waiting, waiting > 0 else { return backups }
         return backups + [
-            "  \(name): \(PlainNumbers.count(waiting, "request")) must wait, for its copies have enough to do"
+            "  \(name): \(PlainNumbers.count(waiting, "request")) in the queue: no copy has room for more"
         ]
     }
 
     /// `12 ms, 95 %: 80 ms`
-    private static func times(_ hour: AppStatus.Hour) -> String {
+    private static func times(_ hour: AppNumbers) -> String {
         guard let median = hour.medianMilliseconds, let most = hour.p95Milliseconds else { return "-" }
         return "\(time(median)), 95 %: \(time(most))"
     }
 
-    private static func time(_ milliseconds: Double) -> String {
+    static func time(_ milliseconds: Double) -> String {
         switch milliseconds {
-        case ..<1: "1 ms"
+        case ..<1: "<1 ms"
         case ..<1000: "\(Int(milliseconds.rounded(.up))) ms"
         default: "\((milliseconds / 100).rounded() / 10) s"
         }

@@ -34,7 +34,7 @@ public struct ProgramProgress: Codable, Hashable, Sendable {
     /// What the report says of it. `before`: the release that the nodes had, if any.
     public init(of app: String, _ release: String, after before: String?, in report: StatusReport) {
         let status = report.apps?.first { $0.name == app }
-        let copies = (status?.copies ?? []).filter { !$0.node.isEmpty }
+        let copies = (status?.copies ?? []).filter { !$0.node.isEmpty && $0.absent == nil }
         // One that is out of service runs it, too.
         let isDone = { (copy: AppStatus.Copy) in copy.release == release && copy.state != .down }
         (self.app, self.release, isFirst) = (app, release, before == nil)

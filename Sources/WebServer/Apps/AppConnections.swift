@@ -86,6 +86,7 @@ final class AppConnections {
             guard count - freed < self.limit else { return done(.failure(.busy)) }
         }
         count += 1
+        let began = NIODeadline.now()
         connect(to: copy.place, within: limit).assumeIsolated().whenComplete { result in
             switch result {
             case .success(let channel):
@@ -96,9 +97,12 @@ final class AppConnections {
                     channel.close(promise: nil)
                     return done(.failure(.copy(.broken)))
                 }
+                copy.meter.add(.connections)
+                copy.meter.add(.connectTime, .now() - began)
                 done(.success(connection))
             case .failure(let error):
                 self.count -= 1
+                copy.meter.add(.failedConnections)
                 done(.failure(NoConnection(error)))
             }
         }

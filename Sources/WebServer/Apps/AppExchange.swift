@@ -64,13 +64,18 @@ final class AppExchange: AppListener {
     private func give(to copy: ServedCopy) {
         if case .outside = copy.place, request.passings >= AppRequest.mostPassings { return fail(.circle) }
         guard copy.meter.begin(atMost: copy.node == nil ? .max : app.copies.limit) else { return wait() }
-        (ticket, waitingSince) = (nil, nil)
-        former?.meter.countRepeat()
+        ticket = nil
+        endWait()
+        former?.meter.add(.repeats)
         (former, self.copy) = (nil, copy)
         let canComeTwice = request.isRepeatable && request.body == .none
         if losses == 0, let connection = connections.take(to: copy, isRepeatable: canComeTwice) {
             return begin(over: connection)
         }
+        connect(to: copy)
+    }
+
+    private func connect(to copy: ServedCopy, isAgain: Bool = false) {
         let limit = TimeAmount(app.route.connectTimeout)
         // Whoever isn't there says nothing at all.
         let isHasty = copy.place.canVanish && app.hasOther(than: copy, besides: tried)
@@ -84,7 +89,10 @@ final class AppExchange: AppListener {
             case .failure(.busy): self.fail(.busy)
             // A computer that is only slow gets its next chance with the next request.
             case .failure(.copy(.silent)) where isHasty: self.goElsewhere(nil)
-            case .failure(.copy(let problem)): self.goElsewhere(problem)
+            case .failure(.copy(let problem)):
+                // It was no stale connection: the copy has died with this request.
+                if isAgain { self.losses += 1 }
+                self.goElsewhere(problem)
             }
         }
     }
@@ -115,11 +123,13 @@ final class AppExchange: AppListener {
         guard let copy else { return }
         self.copy = nil
         copy.meter.end()
-        if isFailure { copy.meter.countFailure() }
+        if isFailure { copy.meter.add(.failures) }
         app.callWaiting()
     }
 
     private func fail(_ failure: AppFailure) {
+        // What a copy has failed at is counted there.
+        if copy == nil, former == nil { app.state.meter.add(.turnedAway) }
         endChoice(isFailure: true)
         endWait()
         apps.noteFailure(failure, of: app.route)
@@ -131,6 +141,7 @@ final class AppExchange: AppListener {
     /// The visitor is gone.
     func cancel() {
         visitor = nil
+        if !isOpen { copy?.meter.add(.abandoned) }
         endChoice(isFailure: false)
         endWait()
         connection?.close()
@@ -146,7 +157,10 @@ extension AppExchange {
             me.eventLoop.execute { me.value.tryAgain() }
         }
         self.ticket = ticket
-        waitingSince = waitingSince ?? .now()
+        if waitingSince == nil {
+            waitingSince = .now()
+            app.state.meter.begin(.queued)
+        }
         guard app.state.line.join(ticket) else { return fail(.full) }
         // A copy may have become free just before this one had its place in the line.
         app = apps.table.app(named: app.route.name) ?? app
@@ -166,9 +180,11 @@ extension AppExchange {
     }
 
     private func endWait() {
-        guard let ticket else { return }
-        self.ticket = nil
-        app.state.line.leave(ticket)
+        guard let since = waitingSince else { return }
+        if let ticket { app.state.line.leave(ticket) }
+        (ticket, waitingSince) = (nil, nil)
+        app.state.meter.end()
+        app.state.meter.add(.queueTime, .now() - since)
     }
 }
 
@@ -240,7 +256,7 @@ extension AppExchange {
     func send(_ content: ByteBuffer) {
         hasSentBody = true
         lastWord = .now()
-        copy?.meter.countReceived(content.readableBytes)
+        copy?.meter.add(.received, content.readableBytes)
         if isOpen { connection?.sendRaw(content) } else { connection?.send(content) }
     }
 
@@ -268,7 +284,7 @@ extension AppExchange {
 
     func appSent(_ content: ByteBuffer) {
         lastWord = .now()
-        copy?.meter.countSent(content.readableBytes)
+        copy?.meter.add(.sent, content.readableBytes)
         visitor?.take(content, of: self)
     }
 
@@ -276,6 +292,10 @@ extension AppExchange {
 
     func appEnded() {
         if let connection, connection.isIdle { connections.keep(connection) }
+        if !isOpen {
+            copy?.meter.add(.finished)
+            copy?.meter.add(.totalTime, lastWord - beganAt)
+        }
         endChoice(isFailure: false)
         let visitor = visitor
         (self.visitor, connection) = (nil, nil)
@@ -287,10 +307,11 @@ extension AppExchange {
         // An app may end a connection that waits at any time. Whether it is well shows with a new one.
         let isStale = wasReused && isRepeatable
         guard isStale || mayRepeat() else { return fail(.broken) }
-        losses += 1
-        guard isStale else { return goElsewhere(nil) }
-        endChoice(isFailure: false)
-        start()
+        guard isStale, let copy else {
+            losses += 1
+            return goElsewhere(nil)
+        }
+        connect(to: copy, isAgain: true)
     }
 
     func appHasRoom() { visitor?.goOn(self) }

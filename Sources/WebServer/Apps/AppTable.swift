@@ -6,6 +6,8 @@ internal import Wire
 /// What stays of an app while its copies come and go.
 final class AppState: Sendable {
     let line = WaitingLine()
+    /// Counts the requests that no copy has: those in the line, and those that are turned away.
+    let meter = CopyMeter()
     /// Another number for each request.
     let turn = Atomic<Int>(0)
     let budget = Mutex(RepeatBudget(at: Instant(.now())))
@@ -66,7 +68,7 @@ final class ServedApp: Sendable {
 
     /// Whether a request may be sent once more, to another copy.
     func mayRepeat() -> Bool {
-        let requests = places.reduce(0) { $0 &+ $1.meter.numbers.requests }
+        let requests = places.reduce(0) { $0 &+ $1.meter[.requests] }
         return state.budget.withLock { $0.take(requests: requests, at: Instant(.now())) }
     }
 

@@ -6,40 +6,6 @@ public import Wire
 
 /// The apps behind the web server, and how it stands with their copies. It may change at any time, and belongs to no thread.
 public final class Apps: Sendable {
-    /// What is known of an app.
-    public struct Standing: Sendable {
-        /// Which app.
-        public let route: AppRoute
-        /// Its copies, in the order of their nodes.
-        public let copies: [CopyStanding]
-        /// The servers that answer if no copy can.
-        public let backups: [BackupStanding]
-        /// How many requests wait until a copy has room for them.
-        public let waiting: Int
-    }
-
-    /// What is known of a copy.
-    public struct CopyStanding: Sendable {
-        /// How it is.
-        public let copy: AppCopies.Copy
-        /// How many requests of this node's visitors it is answering.
-        public let underWay: Int
-        /// What it has done for them since the start.
-        public let numbers: CopyNumbers
-    }
-
-    /// What is known of a server outside the cluster.
-    public struct BackupStanding: Sendable {
-        /// Its address.
-        public let origin: WebOrigin
-        /// Why it gets no requests for a moment; nil if it does.
-        public let problem: CopyProblem?
-        /// How many requests of this node's visitors it is answering.
-        public let underWay: Int
-        /// What it has done for them since the start.
-        public let numbers: CopyNumbers
-    }
-
     private struct Contents {
         var routes: [AppRoute] = []
         var copies: [String: AppCopies] = [:]
@@ -102,9 +68,17 @@ public final class Apps: Sendable {
         }
     }
 
-    /// Somebody has looked at this node's copy of an app.
-    public func note(_ report: CopyReport, at now: Instant) {
+    /// Somebody has looked at this node's copy of an app, from `began` until now.
+    public func note(_ report: CopyReport, since began: Instant, at now: Instant) {
         change { $0.copies[report.app]?.note(report, of: own, at: now) }
+        guard let meter = ownMeter(of: report.app) else { return }
+        meter.add(.checks)
+        meter.add(.checkTime, TimeAmount(began.duration(to: now)))
+        if report.problem != nil { meter.add(.failedChecks) }
+    }
+
+    private func ownMeter(of app: String) -> CopyMeter? {
+        table.app(named: app)?.places.first { $0.node == own }?.meter
     }
 
     /// Another node has these copies, and no others. Its exchange listens at `address`.
@@ -122,7 +96,7 @@ public final class Apps: Sendable {
     public func forget(_ node: NodeID) {
         change { contents in
             if contents.addresses.removeValue(forKey: node) != nil { contents.lost[node] = Instant(.now()) }
-            for name in contents.copies.keys { contents.copies[name]?.forget(node) }
+            for name in contents.copies.keys { contents.copies[name]?.miss(node, at: Instant(.now())) }
         }
     }
 
@@ -133,26 +107,8 @@ public final class Apps: Sendable {
         }
     }
 
-    /// How it stands with each app, in the order of the alphabet.
-    public var standings: [Standing] {
-        table.apps.sorted { $0.route.name < $1.route.name }.map { app in
-            let copies = zip(app.copies.copies, app.places).map { copy, served in
-                CopyStanding(copy: copy, underWay: served.meter.underWay, numbers: served.meter.numbers)
-            }
-            let backups = zip(app.route.backups, app.backups).map { origin, served in
-                BackupStanding(
-                    origin: origin, problem: served.meter.problem, underWay: served.meter.underWay,
-                    numbers: served.meter.numbers)
-            }
-            return Standing(route: app.route, copies: copies, backups: backups, waiting: app.state.line.count)
-        }
-    }
-
     /// How many requests this node's copy of an app is answering for this node's visitors.
-    public func load(of app: String) -> Int {
-        guard let app = table.app(named: app) else { return 0 }
-        return app.places.first { $0.node == own }?.meter.underWay ?? 0
-    }
+    public func load(of app: String) -> Int { ownMeter(of: app)?.underWay ?? 0 }
 
     /// How many connections other nodes have to this node's copy of an app, or to any.
     public func guests(of app: String? = nil) -> Int { exchange?.openTunnels(to: app) ?? 0 }
@@ -182,7 +138,7 @@ public final class Apps: Sendable {
     /// Whether a copy that had been chosen doesn't answer any more, and another one does.
     func isDown(_ copy: ServedCopy, of name: String, besides tried: [ObjectIdentifier]) -> Bool {
         guard let node = copy.node, let app = table.app(named: name) else { return false }
-        // One whose node is gone is missing. One that is shutting down may finish what it has begun, and so may one that does one thing
+        // One that is shutting down may finish what it has begun, and so may one that does one thing
         // at a time: its check has to wait, too.
         if let known = app.copies[node] {
             let isHung = known.problem == .silent && known.since.advanced(by: Self.hanging) <= Instant(.now())

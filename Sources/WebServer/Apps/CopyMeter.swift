@@ -16,43 +16,46 @@ final class CopyMeter: Sendable {
     /// Until when a copy that has just failed is left alone if there is another one, in nanoseconds of the monotonic clock.
     private let restsUntil = Atomic<UInt64>(0)
     private let lastProblem = Mutex<CopyProblem?>(nil)
-    private let requests = Count()
-    private let failures = Count()
-    private let repeats = Count()
-    private let errors = Count()
-    private let received = Count()
-    private let sent = Count()
+    private let peak = Atomic<Int>(0)
+    /// With room for each of `CopyNumbers.Count`.
+    private let counts = InlineArray<32, Count> { _ in Count() }
     private let groups = InlineArray<15, Count> { _ in Count() }
 
     /// How many requests the copy is answering for this node's visitors.
     var underWay: Int { open.load(ordering: .relaxed) }
 
     /// Counts a request that the copy is given; false, and nothing counted, if it has as many already as it may have.
-    func begin(atMost limit: Int) -> Bool {
-        guard open.add(1, ordering: .relaxed).newValue <= limit else {
+    @discardableResult
+    func begin(_ kind: CopyNumbers.Count = .requests, atMost limit: Int = .max) -> Bool {
+        let count = open.add(1, ordering: .relaxed).newValue
+        guard count <= limit else {
             open.subtract(1, ordering: .relaxed)
             return false
         }
-        requests.add()
+        if count > peak.load(ordering: .relaxed) { peak.max(count, ordering: .relaxed) }
+        add(kind)
         return true
     }
 
     /// A request has come to its end, of which `begin` was told.
     func end() { open.subtract(1, ordering: .relaxed) }
 
-    /// It got no answer, or only a part of one.
-    func countFailure() { failures.add() }
-    /// Another copy got a request that was counted as a failure.
-    func countRepeat() { repeats.add() }
+    func add(_ kind: CopyNumbers.Count, _ count: Int = 1) { counts[kind.rawValue].add(count) }
+    func add(_ kind: CopyNumbers.Count, _ time: TimeAmount) { add(kind, Int(time.nanoseconds / 1000)) }
+
+    subscript(kind: CopyNumbers.Count) -> UInt64 { counts[kind.rawValue].read() }
 
     /// An answer has begun.
     func count(_ status: UInt16, after time: TimeAmount) {
-        if status >= 500 { errors.add() }
+        add(CopyNumbers.Count(status: status))
+        add(.answerTime, time)
         groups[Latencies.group(microseconds: UInt64(max(0, time.nanoseconds / 1000)))].add()
     }
 
-    func countReceived(_ bytes: Int) { received.add(bytes) }
-    func countSent(_ bytes: Int) { sent.add(bytes) }
+    /// For the statistics. The next peak begins here.
+    func read(as key: CopyKey, isDown: Bool) -> AppStatistics.Reading {
+        .init(key, numbers, underWay: underWay, peak: peak.exchange(0, ordering: .relaxed), isDown: isDown)
+    }
 
     /// It has failed, and nobody looks at it but its visitors.
     func rest(for time: TimeAmount, because problem: CopyProblem?) {
@@ -68,8 +71,7 @@ final class CopyMeter: Sendable {
     /// All that was counted up to now.
     var numbers: CopyNumbers {
         var numbers = CopyNumbers()
-        (numbers.requests, numbers.failures, numbers.repeats) = (requests.read(), failures.read(), repeats.read())
-        (numbers.errors, numbers.received, numbers.sent) = (errors.read(), received.read(), sent.read())
+        for kind in CopyNumbers.Count.allCases { numbers[kind] = self[kind] }
         for index in numbers.latencies.counts.indices { numbers.latencies.counts[index] = groups[index].read() }
         return numbers
     }

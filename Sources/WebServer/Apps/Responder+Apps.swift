@@ -1,3 +1,4 @@
+internal import Balancing
 internal import NIOCore
 internal import SiteRules
 internal import Wire
@@ -48,6 +49,7 @@ extension Responder {
         for path in isPlain ? [path] : [Self.appPath(head.path, of: bytes) ?? path, path] {
             guard let area = privatePages.area(of: path) else { continue }
             if let refusal = refusal(area, head, in: bytes, for: visitor) {
+                if refusal.question == nil { app.state.meter.add(.denied) }
                 return refusal.question.map { .password($0) } ?? .response(refusal)
             }
             (errand.isGuarded, errand.hidesPassword) = (true, true)

@@ -59,7 +59,7 @@ enum Metrics {
             }
         }
         hooks(contents.hooks, &page)
-        page.write(contents.apps, node.names)
+        page.write(contents.apps, of: node)
         if let lease = node.lease { LeaseReporting.write(lease, to: &page, at: now) }
         page.family("bramble_dropped_datagrams_total", "counter", "Datagrams that were dropped, by reason.")
         for drop in node.drops {
