@@ -192,7 +192,8 @@ let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
     "SiteRules", "Certificates",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
-    "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Wire", nioCore,
+    "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Wire", nioCore, nioHTTP1,
+    .product(name: "NIOEmbedded", package: "swift-nio"),
 ]
 let fuzzing: [Target] =
     isFuzzing

@@ -6,7 +6,7 @@ import Wire
 
 /// What stands between a visitor and an app: both must read the same in what is passed on.
 extension FuzzTarget {
-    /// A visitor's request. The head that the app gets is read by a second parser, which must find what the first one found.
+    /// A visitor's request. The head that the app gets must ask for the same, and name the real visitor.
     static let appRequest = FuzzTarget("app-request", longest: 1200) {
         [
             "GET /app/a%2Fb?c HTTP/1.1\r\nHost: a\r\nConnection: Upgrade, X-Mine\r\nUpgrade: websocket\r\nX-Mine: 1\r\n\r\n",
@@ -69,6 +69,29 @@ extension FuzzTarget {
         guard let reports = try? CopyReport.decode(bytes[...]) else { return }
         let again = (try? CopyReport.decode(CopyReport.message(of: reports)[...])) ?? []
         try demand(again == Array(reports.prefix(CopyReport.most)), "\(reports) became \(again)")
+    }
+
+    /// What another node says of its traffic and of its share in the floating addresses.
+    static let appNotes = FuzzTarget("app-notes", longest: 1200) {
+        var traffic = CopyTraffic(.line(of: "book"))
+        traffic.hour[.sent] = 1 << 40
+        let place = SharePlace(ipv4: .v4(0x0A00_0001), ipv6: nil)
+        return CopyTraffic.messages(of: [traffic]) + [
+            ShareNote(isSharing: true, weight: 2, place: place, services: [5432]).message
+        ]
+    } check: { bytes throws(Finding) in
+        if let note = try? ShareNote.decode(bytes[...]) {
+            try demand((try? ShareNote.decode(note.message[...]))?.message == note.message, "\(note) changes")
+        }
+        guard let traffic = try? CopyTraffic.decode(bytes[...]) else { return }
+        let again = try? CopyTraffic.messages(of: traffic).flatMap { try CopyTraffic.decode($0[...]) }
+        try demand(again == traffic, "\(traffic) changes")
+        // No number is too large to be added up.
+        var statistics = AppStatistics()
+        for _ in 0..<2 {
+            statistics.hear(traffic, from: NodeID(high: 1, low: 0), at: .zero)
+            _ = statistics.look(at: traffic.map { .init($0.key, $0.hour) }, .zero)
+        }
     }
 
     private struct FoundAnswer: Equatable {

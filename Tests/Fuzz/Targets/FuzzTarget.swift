@@ -32,7 +32,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         dhcpFrame, dhcpClient, messages, node, manifest, configuration, request, texts, control, rawPacket, pairing,
         body, frames, listLine,
         siteMessage, keptSite, siteAgreement, exchange, sitePaths, redirects, headers,
-        appRequest, appAnswer, copyReports,
+        appRequest, appAnswer, requestFraming, answerFraming, copyReports, appNotes,
     ]
 }
 
