@@ -20,6 +20,16 @@ def exchange(namespace: str, address: tuple[str, int], request: bytes, timeout: 
         return b"".join(parts)
 
 
+def until(wire: socket.socket, wanted: bytes) -> bytes:
+    """Reads until these bytes have come; fails if the connection ends first."""
+    received = b""
+    while wanted not in received:
+        part = wire.recv(65536)
+        assert part, f"the connection ended after {received[-200:]!r}"
+        received += part
+    return received
+
+
 def replies(received: bytes, methods: list[str]) -> list[Answer]:
     """Takes the responses to requests with these methods apart (RFC 9112 §6.3); fails if they don't add up."""
     found = []

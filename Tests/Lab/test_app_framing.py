@@ -75,17 +75,14 @@ def recorded() -> Iterator[tuple[Lab, Recorder]]:
 
 
 def say(lab: Lab, app: Recorder, request: bytes) -> tuple[bytes, list[bytes]]:
-    """Sends this and reads on until there is nothing more; answers that, and what the app has heard of it."""
+    """Sends this, half-closes, and reads to the end; answers that, and what the app has heard of it."""
     app.heard.clear()
     with socket_in(lab.client, socket.AF_INET, socket.SOCK_STREAM) as wire:
         wire.settimeout(10)
         wire.connect((FLOATING, 80))
         wire.sendall(request)
-        wire.settimeout(0.5)
-        received = b""
-        with contextlib.suppress(TimeoutError):
-            while piece := wire.recv(65536):
-                received += piece
+        wire.shutdown(socket.SHUT_WR)
+        received = b"".join(iter(lambda: wire.recv(65536), b""))
     return received, [heard for heard in app.heard if b"GET / " not in heard]
 
 

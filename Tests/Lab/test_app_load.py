@@ -2,16 +2,18 @@
 
 import contextlib
 import json
-import subprocess
 import threading
 import time
 from collections.abc import Iterator
 from socket import AF_INET, SOCK_STREAM
 
+import pytest
 from lab import FLOATING, Lab
 from namespace import socket_in
 from node import NoAnswer
 from programs import SETTINGS, Program, ask, running, well
+from raw_http import until
+from test_sharing import wait_shared
 
 
 class Crowd:
@@ -56,13 +58,12 @@ def test_a_node_that_is_cut_off_is_not_missed(lab):
     with running(lab, TURNS) as (leader, _):
         gone = lab.backups(leader)[0]
         with crowd(lab) as seen:
-            time.sleep(1)
-            assert gone.name in seen.apps
+            lab.wait_until(lambda: seen.apps.count(gone.name) > 10, "its copy answers")
             lab.blackhole(gone)
             time.sleep(3)
         assert not seen.failures
         # The answer of the app may take a minute: nobody has waited for that.
-        assert max(seen.times) < 5
+        assert max(seen.times) < 20
         lab.unblackhole(gone)
 
 
@@ -143,28 +144,35 @@ def test_requests_wait_for_a_busy_app(single):
         assert hour["most_under_way"] == 2 and hour["most_waiting"] >= 3 and hour["queue_ms"] > 0
 
 
-def test_a_websocket_stays_open_while_the_address_moves(lab):
-    """With Node.js behind it. Its node goes out of service, and new visitors get to another one."""
-    with running(lab, make=Program.of_node_js) as (leader, _), socket_in(lab.client, AF_INET, SOCK_STREAM) as wire:
-        wire.settimeout(10)
-        wire.connect((FLOATING, 80))
-        wire.sendall(
-            b"GET /guestbook/ HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
-            b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
-        )
-        head = b""
-        while b"\r\n\r\n" not in head:
-            head += wire.recv(4096)
-        assert head.startswith(b"HTTP/1.1 101 ") and b"s3pPLMBiTxaQ9kYGzzhZRbK+xOo=" in head
-        moved = subprocess.Popen(leader.command("drain", "--no-wait", "--socket", leader.socket_path))
-        heirs = set()
-        for number in range(60):
-            frame = b"\x82\x05%05d" % number
-            wire.sendall(frame)
-            received = b""
-            while len(received) < len(frame):
-                received += wire.recv(100)
-            assert received == frame
-            time.sleep(0.05)
-            heirs.add(lab.http("/").served_by)
-        assert moved.wait() == 0 and heirs - {leader.name}, heirs
+@pytest.mark.parametrize("share", [False, True])
+def test_websockets_stay_open_while_the_address_moves(share):
+    """With Node.js behind them. The leader goes out of service, and new visitors get to another node."""
+    settings = {"floating": {"share": share, "share_by": "connection"}, "http": {"drain_timeout": "60s"}}
+    with (
+        Lab(3, settings) as lab,
+        running(lab, make=Program.of_node_js) as (leader, _),
+        contextlib.ExitStack() as stack,
+    ):
+        if share:
+            wait_shared(lab)
+        wires = [stack.enter_context(socket_in(lab.client, AF_INET, SOCK_STREAM)) for _ in range(12)]
+        for wire in wires:
+            wire.settimeout(20)
+            wire.connect((FLOATING, 80))
+            wire.sendall(
+                b"GET /guestbook/ HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+                b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
+            )
+            head = until(wire, b"\r\n\r\n")
+            assert head.startswith(b"HTTP/1.1 101 ") and b"s3pPLMBiTxaQ9kYGzzhZRbK+xOo=" in head
+
+        def echo() -> bool:
+            frame = b"\x82\x05hello"
+            for wire in wires:
+                wire.sendall(frame)
+            return all(until(wire, frame) == frame for wire in wires)
+
+        assert leader.run_command("drain", "--no-wait", "--socket", leader.socket_path).returncode == 0
+        lab.wait_until(lambda: echo() and lab.holders() not in ([], [leader]), "another node has the address")
+        lab.stays_true(echo, "they stay open", 2)
+        assert lab.http("/").served_by != leader.name

@@ -5,6 +5,7 @@ import shutil
 
 import pytest
 from lab import FLOATING, TEST_SITE, Lab
+from namespace import ip
 from programs import SETTINGS, Program, ask, running
 
 CLOUD = "10.77.0.200:8000"
@@ -14,8 +15,11 @@ CLOUD = "10.77.0.200:8000"
 def cloud(single):
     """A server that is no node."""
     program = Program.outside(single.client, "cloud")
-    yield program
-    program.kill()
+    try:
+        single.wait_until(lambda: ip("netns", "exec", single.client, "ss", "-Hltn", "sport", "8000"), "it listens")
+        yield program
+    finally:
+        program.kill()
 
 
 @pytest.mark.usefixtures("cloud")

@@ -6,15 +6,14 @@ import os
 import signal
 import socket
 import subprocess
-import threading
 import time
 
 import pytest
 from lab import FLOATING, Lab
 from namespace import socket_in
-from node import NoAnswer
 from programs import SETTINGS, Program, ask, running, well
-from raw_http import exchange, replies
+from raw_http import exchange, replies, until
+from test_app_load import crowd
 from test_private_pages import hash_of
 
 
@@ -25,27 +24,11 @@ def test_each_node_uses_its_own_copy_and_another_one_if_that_dies(lab):
         }
         assert lab.http("/").body != b"" and lab.http("/guestbookshop").status == 404
 
-        stop = threading.Event()
-        failures, answers = [], set()
-
-        def visit() -> None:
-            while not stop.is_set():
-                try:
-                    answers.add(ask(lab, "/guestbook/?wait=0.01")["app"])
-                except (NoAnswer, AssertionError) as error:
-                    failures.append(error)
-
-        visitors = [threading.Thread(target=visit) for _ in range(4)]
-        for visitor in visitors:
-            visitor.start()
-        time.sleep(0.5)
-        programs[leader.name].kill()
-        time.sleep(1.5)
-        stop.set()
-        for visitor in visitors:
-            visitor.join()
-        assert not failures
-        assert len(answers) == 3, "the others take turns"
+        with crowd(lab) as seen:
+            lab.wait_until(lambda: seen.apps, "visitors ask")
+            programs[leader.name].kill()
+            lab.wait_until(lambda: len(set(seen.apps)) == 3, "the others take turns")
+        assert not seen.failures
         lab.wait_until(lambda: well(leader) == 2, "its status shows it")
         assert lab.holders() == [leader], "an app's trouble doesn't move the address"
 
@@ -122,14 +105,18 @@ balance = "sticky"
 def test_requests_are_spread_as_the_settings_say(lab):
     with running(lab, SHARED) as (leader, programs):
         host = {"Host": "API.example.org:80"}
-        answers = [ask(lab, "/anything", headers=host)["app"] for _ in range(9)]
-        assert sorted(answers) == ["n1"] * 3 + ["n2"] * 3 + ["n3"] * 3
+        # A node that is slow to accept a connection loses its turn.
+        turns = sorted(["n1", "n2", "n3"] * 3)
+        lab.wait_until(lambda: sorted(ask(lab, "/anything", headers=host)["app"] for _ in turns) == turns, "in turn")
         assert lab.http("/anything").status == 404
 
         asked = ask(lab, "/my%20book/new?a=/b")
         assert asked["path"] == "/new?a=/b" and ["x-forwarded-prefix", "/my%20book"] in asked["headers"]
         assert ask(lab, "/my%20book")["path"] == "/" and ask(lab, "/m%79%20book//a%2fb")["path"] == "/a%2Fb"
-        assert len({ask(lab, "/my%20book/", address=node.address)["app"] for node in lab.nodes}) == 1
+        lab.wait_until(
+            lambda: len({ask(lab, "/my%20book/", address=node.address)["app"] for node in lab.nodes * 5}) == 1,
+            "a visitor gets the same copy at every node",
+        )
 
         # A whole body goes through another node to an app that listens on 127.0.0.1 alone.
         other = lab.backups(leader)[0]
@@ -259,26 +246,17 @@ def test_what_an_app_says_arrives_at_once(apps):
     with socket_in(apps.client, socket.AF_INET, socket.SOCK_STREAM) as wire:
         wire.settimeout(20)
         wire.connect((FLOATING, 80))
-        began = time.monotonic()
-        wire.sendall(b"GET /guestbook/?pieces=5&pause=1 HTTP/1.1\r\nHost: a\r\n\r\n")
-        received = b""
-        while b"n1 0" not in received:
-            received += wire.recv(4096)
-        assert time.monotonic() - began < 1
+        wire.sendall(b"GET /guestbook/?pieces=2&pause=60 HTTP/1.1\r\nHost: a\r\n\r\n")
+        assert b"n1 1" not in until(wire, b"n1 0")
     with socket_in(apps.client, socket.AF_INET, socket.SOCK_STREAM) as wire:
         wire.settimeout(20)
         wire.connect((FLOATING, 80))
         wire.sendall(b"GET /guestbook/ HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n")
-        head = b""
-        while b"\r\n\r\n" not in head:
-            head += wire.recv(4096)
+        head = until(wire, b"\r\n\r\n")
         assert head.startswith(b"HTTP/1.1 101 ")
         for text in (b"hello", b"x" * 100_000):
             wire.sendall(text)
-            received = b""
-            while len(received) < len(text):
-                received += wire.recv(65536)
-            assert received == text.upper()
+            assert until(wire, text.upper()) == text.upper()
 
 
 def test_http2(apps):

@@ -4,6 +4,7 @@ import pytest
 from lab import FLOATING, Lab
 from node import toml
 from patroni import POSTGRESQL, databases
+from test_handover import active
 from test_maintenance import command
 
 SERVICE = """
@@ -66,7 +67,7 @@ def test_the_floating_address_leads_to_the_primary_also_when_that_is_another(sha
         second = cluster.primary()
 
         # Whoever holds the address, it leads there.
-        assert command(lab.holders()[0], "resign").returncode == 0
+        assert command(lab.wait_until(lambda: active(lab), "one leads"), "resign").returncode == 0
         for place in places:
             lab.wait_until(lambda place=place: ask("insert into notes values ('last') returning words", place), place)
         assert second is cluster.primary()
