@@ -4,6 +4,7 @@
 import hashlib
 import json
 import os
+import socket
 import socketserver
 import sys
 import time
@@ -26,6 +27,7 @@ ODD = {
     "until-end": b"HTTP/1.0 200 OK\r\nContent-Type: text/plain\r\n\r\nuntil the end",
     "bare-lines": b"HTTP/1.1 200 OK\nContent-Length: 4\nConnection: close\n\nbare",
     "hints": b"HTTP/1.1 103 Early Hints\r\nLink: </a.css>\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhints",
+    "trailers": b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\nX-Sum: 7\r\n\r\n",
     "not-modified": b'HTTP/1.1 304 Not Modified\r\nETag: "a"\r\n\r\n',
 }
 
@@ -52,6 +54,10 @@ class App(BaseHTTPRequestHandler):
         if last in WRONG or last in ODD:
             self.close_connection = True
             self.wfile.write((WRONG | ODD)[last])
+            return None
+        if last == "half-closed":
+            self.wfile.write(ODD["until-end"])
+            self.connection.shutdown(socket.SHUT_WR)
             return None
         if last == "crash":
             os._exit(1)

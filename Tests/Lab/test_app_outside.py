@@ -2,10 +2,13 @@
 
 import json
 import shutil
+import subprocess
 
 import pytest
+from certificates import make_certificate
 from lab import FLOATING, TEST_SITE, Lab
 from namespace import ip
+from node import toml
 from programs import SETTINGS, Program, ask, running
 
 CLOUD = "10.77.0.200:8000"
@@ -42,6 +45,30 @@ def test_a_backup_answers_when_no_node_can(single):
         single.wait_until(lambda: CLOUD in " ".join(leader.status().report["warnings"]), "its status says who answers")
         programs["again"] = Program(leader)
         single.wait_until(lambda: ask(single)["app"] == "n1", "the node answers again")
+
+
+@pytest.mark.parametrize(("name", "is_trusted"), [("10.77.0.200", True), ("10.77.0.200", False), ("10.77.0.9", True)])
+def test_a_backup_over_https_needs_a_valid_certificate(single, tmp_path, name, is_trusted):
+    (node,) = single.nodes
+    make_certificate(str(tmp_path), name)
+    # In mounts of its own, the node trusts this certificate alone.
+    trust = f'mount --bind {tmp_path}/cert.pem /etc/ssl/certs/ca-certificates.crt && exec "$@"'
+    settings = SETTINGS + 'backup = ["https://10.77.0.200:4433"]\nconnect_timeout = "10s"\n'
+    node.write_configuration(toml(node.configuration) + settings)
+    node.start(write=False, through=("unshare", "--mount", "sh", "-c", trust, "sh") if is_trusted else ())
+    command = f"ip netns exec {single.client} openssl s_server -www -quiet -cert cert.pem -key key.pem".split()
+
+    def outcome() -> str | None:
+        if b"s_server" in single.http("/guestbook/").body:
+            return "answered"
+        return node.status().report["apps"][0]["copies"][-1].get("problem")
+
+    with subprocess.Popen(command, cwd=tmp_path, stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
+        try:
+            wanted = "answered" if is_trusted and name == "10.77.0.200" else "its certificate isn't valid"
+            single.wait_until(lambda: outcome() == wanted, wanted)
+        finally:
+            server.kill()
 
 
 def test_a_circle_ends(single):

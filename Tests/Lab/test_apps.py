@@ -165,6 +165,8 @@ def test_a_drained_node_gets_no_requests_for_its_app(lab):
         ("nothing", 502, None),
         ("folded", 502, None),
         ("until-end", 200, b"until the end"),
+        ("half-closed", 200, b"until the end"),
+        ("trailers", 200, b"abc"),
         ("bare-lines", 200, b"bare"),
         ("hints", 200, b"hints"),
         ("not-modified", 304, b""),
