@@ -157,7 +157,7 @@ bench-failover-stress: setup-bench $(MEASURED) ## false take-overs on a saturate
 bench-web: setup-bench $(MEASURED) ## requests a second beside nginx, lighttpd and Caddy, quarter of an hour (ROUNDS=2 ONLY=HTTPS)
 	@exec $(BENCH) Tests/Lab/bench_web.py $(if $(ROUNDS),--rounds $(ROUNDS)) $(if $(ONLY),--only "$(ONLY)")
 
-bench-balance: setup-bench $(MEASURED) ## requests to an app through Bramble, nginx and HAProxy, five minutes (ROUNDS=2)
+bench-balance: setup-bench $(MEASURED) ## apps beside nginx and HAProxy, their failures, and three nodes at one address, ten minutes (ROUNDS=2)
 	@exec $(BENCH) Tests/Lab/bench_balance.py $(if $(ROUNDS),--rounds $(ROUNDS))
 
 bench-publish: setup-bench $(MEASURED) ## a new site on all nodes, beside rsync, half an hour (SHORT=1: three nodes only)

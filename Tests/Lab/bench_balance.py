@@ -8,6 +8,7 @@ writes .build/bench/balance.json. What is wanted stands beside each figure. To m
 import argparse
 import json
 import os
+import statistics
 import sys
 import tempfile
 import time
@@ -17,12 +18,13 @@ from bench.children import HarnessError
 from bench.demands import demand
 from bench.progress import say
 from bench.web_servers import Bramble, Nginx, Server
-from bench_web import Load, compare, enter_private_network, make_site
+from bench_web import Load, compare, enter_private_network, make_site, measure
 from certificates import make_certificate
 from node import PROJECT
 
 OUTPUT = os.path.join(PROJECT, ".build", "bench", "balance.json")
 APP = 8090
+OF_HAPROXY = 0.9
 LOADS = [
     Load("small answers", "/small", 1.0),
     Load("100 KB", "/page.html", 1.0),
@@ -91,6 +93,24 @@ backend app
         return ["haproxy", "-db", "-f", self.file]
 
 
+def added_latency(app: Server, proxies: list[Server], rounds: int, seconds: int) -> dict[str, float]:
+    """By how many microseconds the 99th percentile is longer than without a proxy, for one request at a time."""
+    load = Load("one at a time", "/small", 1.0, connections=1)
+    times = [[measure(server, load, seconds).slowest * 1000 for server in (app, *proxies)] for _ in range(rounds)]
+    direct, *others = (statistics.median(column) for column in zip(*times, strict=True))
+    added = {proxy.name: through - direct for proxy, through in zip(proxies, others, strict=True)}
+    verdict = "ok" if added["bramble"] <= added["haproxy"] else "MISSED"
+    figures = ", ".join(f"{name} {more:.0f} µs" for name, more in added.items())
+    say(f"added latency, p99: {figures} (wanted HAProxy's at most: {verdict})")
+    return added
+
+
+def beside_haproxy(row: dict) -> None:
+    """Says how one kind of request compares with HAProxy."""
+    ratio = row["bramble"]["rate"] / row["haproxy"]["rate"]
+    say(f"{row['load']}: {ratio:.2f} × HAProxy (wanted {OF_HAPROXY}: {'ok' if ratio >= OF_HAPROXY else 'MISSED'})")
+
+
 def main() -> int:
     """Measures all, and writes what came of it."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
@@ -103,7 +123,7 @@ def main() -> int:
     enter_private_network()
     failures = app_failures.measure() if options.only in "an app is killed" else []
     shared = sharing.measure() if options.only in "one address, all nodes" else None
-    limited = None
+    limited = latency = None
     if options.only in "three nodes, small answers":
         try:
             limited = quotas.measure()
@@ -121,6 +141,10 @@ def main() -> int:
             time.sleep(3)
             loads = [load for load in LOADS if options.only in load.name]
             rows = compare(servers[1:], loads, options.rounds, options.seconds)
+            for row in rows:
+                beside_haproxy(row)
+            if options.only in "added latency":
+                latency = added_latency(servers[0], servers[1:], options.rounds, options.seconds)
         except HarnessError as error:
             say(str(error))
             return 1
@@ -129,7 +153,8 @@ def main() -> int:
                 server.end()
     os.makedirs(os.path.dirname(options.output), exist_ok=True)
     with open(options.output, "w", encoding="utf-8") as file:
-        json.dump({"loads": rows, "failures": failures, "sharing": shared, "limited": limited}, file, indent=2)
+        results = {"loads": rows, "latency": latency, "failures": failures, "sharing": shared, "limited": limited}
+        json.dump(results, file, indent=2)
     return 0
 
 

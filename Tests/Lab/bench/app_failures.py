@@ -37,7 +37,7 @@ backend app
 """
 RATE = 500
 # What is wanted of Bramble: the slowest request in milliseconds.
-WANTED = {"killed": 100, "cut off": 350}
+WANTED = {"killed": 100, "killed on the leader": 100, "cut off": 350}
 
 
 def visit(lab: Lab, address: str, seconds: int) -> subprocess.Popen:
@@ -106,12 +106,12 @@ def strike(lab: Lab, fault: str, copies: Copies, victim: Node, address: str) -> 
     """Has visitors ask for a few seconds, takes one copy away after the first, and answers what they noticed."""
     visitors = visit(lab, address, 5)
     time.sleep(1.5)
-    if fault == "killed":
+    if fault.startswith("killed"):
         copies.kill(victim)
     else:
         lab.blackhole(victim)
     output, _ = visitors.communicate(timeout=120)
-    if fault == "killed":
+    if fault.startswith("killed"):
         copies.revive(victim)
     else:
         lab.unblackhole(victim)
@@ -120,7 +120,7 @@ def strike(lab: Lab, fault: str, copies: Copies, victim: Node, address: str) -> 
 
 
 def measure() -> list[dict]:
-    """Both faults, with a line for each."""
+    """All faults, with a line for each."""
     rows = []
     with Lab(3) as lab:
         copies = Copies(lab)
@@ -133,7 +133,7 @@ def measure() -> list[dict]:
                 lab.wait_until(lambda: lab.http("/").status == 200 == lab.http("/", PROXY).status, "both answer")
                 time.sleep(3)
                 for fault, wanted in WANTED.items():
-                    victim = lab.backups(leader)[0]
+                    victim = leader if "leader" in fault else lab.backups(leader)[0]
                     ours = strike(lab, fault, copies, victim, FLOATING)
                     peer = strike(lab, fault, copies, victim, PROXY)
                     is_ok = ours["failed"] == 0 and ours["slowest"] <= wanted
