@@ -124,7 +124,9 @@ extension Node {
         return membership.members.compactMap { member in
             let end = member.since.advanced(by: Sharing.grace)
             guard member.state == .dead, now < end, let note = sharing.others[member.id]?.note else { return nil }
-            let services = note.services.filter { !there.contains($0) }
+            // What another node has had since doesn't come back.
+            let kept = sharing.plan?.members.first { $0.node == member.id }?.services ?? []
+            let services = kept.filter { !there.contains($0) }
             guard !services.isEmpty else { return nil }
             sharing.planAt = min(sharing.planAt ?? end, end)
             var lost = SharePlan.Member(node: member.id, weight: 0, place: note.place, services: services)
