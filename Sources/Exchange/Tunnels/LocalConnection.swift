@@ -37,7 +37,8 @@ package enum LocalConnection {
         }
     }
 
-    private static func open(
+    /// Connects to this address and no other.
+    package static func open(
         _ ip: String, _ port: UInt16, _ limit: TimeAmount, _ eventLoop: any EventLoop
     ) -> EventLoopFuture<any Channel> {
         do {

@@ -2,6 +2,7 @@ internal import Balancing
 internal import LinuxPlatform
 internal import Settings
 internal import WebServer
+internal import Wire
 
 /// Whether this node has the services that the floating address leads to. It need not have them.
 enum ServiceChecks {
@@ -11,11 +12,18 @@ enum ServiceChecks {
         let floating = Set(configuration.floating.addresses)
         let address = interfaces.lazy.compactMap { $0.ownAddress(ipv4: true, except: floating)?.ip }.first
         return configuration.services.map { service in
+            let subject = "service at port \(service.port)"
+            if let address, AppCheck.isForLocalhostOnly(port: service.target, besides: address) {
+                return .warning(
+                    subject, "its program listens on port \(service.target) of localhost, but not of \(address)",
+                    unaffected: "the site and your apps",
+                    advice: "Let it listen on all addresses. For PostgreSQL, set listen_addresses = '*'.")
+            }
             let hasCheck = service.checkPort != 0
             let port = hasCheck ? service.checkPort : service.target
             let problem = AppCheck.wait(port: port, path: service.checkPath, at: address, highest: 200)
             let place = problem.map { "not on this node: \($0.text(at: port))" } ?? "on this node"
-            return .good("service at port \(service.port)", place)
+            return .good(subject, place)
         }
     }
 }

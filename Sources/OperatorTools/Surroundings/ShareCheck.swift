@@ -12,6 +12,8 @@ enum ShareCheck {
         else { return .good(subject, "answered by \(sharing.text)") }
         return .warning(
             subject, "this node answers them only while it leads: \(problem)", unaffected: "the site",
-            advice: "Correct that, or set [floating] share = false if it's meant to be so.")
+            advice:
+                "See \"All nodes answer\" in configuration.md of the manual. If you want it this way, set [floating] share = false."
+        )
     }
 }

@@ -38,6 +38,10 @@ extension Configuration {
             let complaint = Complaint("does nothing with [floating] \(setting)", advice: "Remove one of them.")
             reader.report("service[0]", nil, complaint, severity: .warning)
         }
+        if !services.isEmpty, !http.addresses.isEmpty {
+            let complaint = Complaint("does nothing with [http] addresses", advice: "Remove one of them.")
+            reader.report("service[0]", nil, complaint, severity: .warning)
+        }
         if services.count > ShareNote.mostServices {
             let complaint = Complaint("is there \(services.count) times, and \(ShareNote.mostServices) are the most")
             reader.report("service[\(ShareNote.mostServices)]", nil, complaint)

@@ -228,8 +228,10 @@ struct SettingReader {
         if let nearest = NearestName.find(key, among: table.keys) {
             return Complaint(complaint, advice: "Did you mean \(nearest)?")
         }
-        // A host's folder is no setting, and that of the main site is another one.
-        if !table.hasNames, let home = known.first(where: { $0.keys.contains(key) })?.title {
+        // A host's folder is no setting, and that of the main site is another one. Neither is a service's name the node's.
+        if !table.hasNames, !table.title.hasPrefix("[[") || key != "name",
+            let home = known.first(where: { $0.keys.contains(key) })?.title
+        {
             return Complaint(complaint, advice: "It belongs under \(home).")
         }
         return Complaint(complaint, advice: "Known settings: \(table.keys.joined(separator: ", ")).")

@@ -29,6 +29,13 @@ public enum AppCheck {
         do { return try begin(port, path, address, highest).wait() } catch { return .broken }
     }
 
+    /// Whether a program listens at this port for the machine itself, and not at its `address` for others. It waits.
+    public static func isForLocalhostOnly(port: UInt16, besides address: IPAddress) -> Bool {
+        let channel = try? LocalConnection.open("\(address)", port, patience, LocalConnection.eventLoop).wait()
+        channel?.close(promise: nil)
+        return channel == nil && wait(port: port, path: "") == nil
+    }
+
     private static func begin(
         _ port: UInt16, _ path: String, _ address: IPAddress?, _ highest: UInt16
     ) -> EventLoopFuture<CopyProblem?> {

@@ -45,7 +45,7 @@ enum Metrics {
                 "bramble_advertisements_late_seconds", ["address": "\(floating.address.ip)"],
                 Double(floating.lateness.wholeNanoseconds) / 1e9)
         }
-        SharingReporting.write(node, to: &page)
+        SharingReporting.write(contents, node, to: &page)
         write(contents.lifelines, to: &page)
         page.family(
             "bramble_transitions_by_reason_total", "counter",

@@ -41,8 +41,10 @@ enum SharingReporting {
 
     /// What people should know of them.
     static func warnings(_ services: [ServiceStatus]?, _ node: NodeSnapshot, _ obstacle: String?) -> [String] {
-        let isDoubtful = services != nil && node.sharing?.isRefused == true
-        let doubt = isDoubtful ? ["Services on this node may be out of reach: \(refusal)."] : []
+        let own = node.sharing?.plan?.members.first { $0.node == node.session.node }
+        let isDoubtful = own?.services.isEmpty == false && node.sharing?.isRefused == true
+        let doubt =
+            isDoubtful ? ["Services on this node may be out of reach: \(refusal). If that's ufw, they still work."] : []
         return doubt
             + (services ?? []).filter(\.nodes.isEmpty).map { service in
                 let reason = obstacle.map { " (\($0))." } ?? ". `sudo bramble check` on each of them says why."
@@ -50,8 +52,14 @@ enum SharingReporting {
             }
     }
 
-    /// Each node's part in the new connections.
-    static func write(_ node: NodeSnapshot, to page: inout MetricsPage) {
+    /// On how many nodes each service is, and each node's part in the new connections.
+    static func write(_ contents: Facts.Contents, _ node: NodeSnapshot, to page: inout MetricsPage) {
+        if let services = services(contents, node) {
+            page.family("bramble_service_nodes", "gauge", "How many nodes pass the check of a service.")
+            for service in services {
+                page.sample("bramble_service_nodes", ["port": "\(service.port)"], Double(service.nodes.count))
+            }
+        }
         guard let plan = node.sharing?.plan else { return }
         page.family(
             "bramble_connection_share", "gauge",
