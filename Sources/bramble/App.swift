@@ -73,7 +73,14 @@ struct App: ParsableCommand {
 
         func run() throws {
             let host = try App.host(name)
-            let before = try ProgramWatch.app(name, of: options.client).release
+            let app = try ProgramWatch.app(name, of: options.client)
+            let (before, all) = (app.release, (try? options.client.status())?.apps ?? [])
+            if let other = all.first(where: { $0.name != name && $0.port == app.port && $0.release != nil }) {
+                Output.note(
+                    "bramble: the program of \(other.name) already uses port \(app.port), so nothing was published. "
+                        + "Give \(name) another port under [[app]].")
+                throw ExitCode(1)
+            }
             let package: AppPackage
             do throws(AppPackage.Failure) { package = try AppPackage(of: folder) } catch { throw Output.failure(error) }
             defer { package.remove() }
@@ -144,6 +151,7 @@ struct App: ParsableCommand {
         func run() throws {
             let releases = try ProgramWatch.app(name, of: options.client).releases ?? []
             if json { return Output.line(try JSONText.text(releases)) }
+            if releases.isEmpty { return Output.say("No program is published for \(name).") }
             Output.write(ReleaseTable(releases, shape: .of(descriptor: STDOUT_FILENO)).text)
         }
     }

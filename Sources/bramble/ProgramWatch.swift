@@ -28,6 +28,8 @@ struct ProgramWatch {
         let line = ProgressLine()
         let end = ContinuousClock.now + .seconds(timeout)
         var last: ProgramProgress?
+        // Which node has refused a release may be known a moment later than that it was taken back.
+        var looksForName = 16
         while ContinuousClock.now < end {
             let report: StatusReport
             do throws(ControlClient.Failure) { report = try client.status() } catch {
@@ -37,7 +39,9 @@ struct ProgramWatch {
             let progress = ProgramProgress(of: name, release, after: before, in: report)
             last = progress
             line.show(progress.text)
-            if progress.state != .changing {
+            if progress.state == .refused, progress.refusing.isEmpty, looksForName > 0 {
+                looksForName -= 1
+            } else if progress.state != .changing {
                 line.clear()
                 if json { Output.line(try JSONText.text(progress)) }
                 guard progress.state == .live else {

@@ -128,7 +128,7 @@ def test_all_nodes_run_the_same_program(lab, program):
         bad = RUN.replace("app.py {name}", "-m http.server")
         with crowd(lab) as seen:
             done = publish(leader, program("bad", bad))
-        assert done.returncode == 1 and "journalctl" in done.stderr + done.stdout, done
+        assert done.returncode == 1 and "@guestbook` on n" in done.stderr + done.stdout, done
         assert not seen.failures and set(seen.apps) == {"two"}
 
         back = leader.run_command("app", "rollback", "guestbook", "--socket", leader.socket_path)
@@ -163,6 +163,7 @@ def test_what_is_no_program_is_refused(single, program, tmp_path):
         for folder, word in (
             (tmp_path / "empty", "called run"),
             (tmp_path / "plain", "chmod"),
+            (program("windows", RUN.replace("\n", "\r\n")), "CRLF"),
             (tmp_path / "no", "folder"),
         ):
             done = publish(node, str(folder))

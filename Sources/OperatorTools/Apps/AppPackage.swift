@@ -36,6 +36,14 @@ public struct AppPackage {
                     "\(VisibleText.of(program))/run isn't executable. Run `chmod +x \(VisibleText.of(program))/run`."
             )
         }
+        if let script = try? WholeFile.read("\(program)/run", limit: 64 << 10), script.starts(with: "#!".utf8),
+            script.prefix(while: { $0 != UInt8(ascii: "\n") }).last == UInt8(ascii: "\r")
+        {
+            throw Failure(
+                description:
+                    "\(VisibleText.of(program))/run has Windows line ends (CRLF), so Linux can't start it. Save it with LF."
+            )
+        }
         do throws(SystemError) { place = try PassingFolder() } catch { throw Failure(description: "\(error)") }
         do throws(SystemError) {
             try ChildProcess.run([
