@@ -6,6 +6,7 @@ import socket
 import subprocess
 import sys
 
+import pytest
 from lab import FLOATING, Lab
 from namespace import ip, socket_in
 from node import NoAnswer, toml
@@ -119,6 +120,25 @@ def test_connections_stay_open_when_the_address_moves(lab):
             for wire in wires:
                 wire.sendall(b"again")
                 assert wire.recv(100) == b"again"
+
+
+def test_who_is_connected_to_a_dead_node_hears_that_the_service_has_moved(lab):
+    leader = started(lab)
+    home, heir = lab.backups(leader)
+    places = [lab.client, leader.namespace, heir.namespace]
+    with program(home, home.address), contextlib.ExitStack() as stack:
+        lab.wait_until(lambda: {who(place) for place in places} == {home.name}, "all get there")
+        wires = [stack.enter_context(socket_in(place, socket.AF_INET, socket.SOCK_STREAM)) for place in places]
+        for wire in wires:
+            wire.settimeout(30)
+            wire.connect((FLOATING, 5000))
+            assert wire.recv(100)
+        lab.blackhole(home)
+        with program(heir, heir.address):
+            for wire in wires:
+                wire.sendall(b"anybody there?")
+                with pytest.raises(ConnectionResetError):
+                    wire.recv(100)
 
 
 def test_a_container_on_the_leader_gets_to_the_service(lab):

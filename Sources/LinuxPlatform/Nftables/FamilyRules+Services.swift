@@ -21,6 +21,8 @@ extension FamilyRules {
             hook("arriving", "type nat hook prerouting priority -100", services.flatMap(\.arriving)),
             hook("unwelcome", "type filter hook input priority -310", services.flatMap(\.unwelcome)),
             hook("leaving", "type nat hook output priority -100", services.flatMap(\.leaving)),
+            hook("stale-own", "type filter hook output priority -90", services.flatMap(\.stale)),
+            hook("stale-passed", "type filter hook forward priority -90", services.flatMap(\.stale)),
             hook("masking", "type nat hook postrouting priority 100", masking),
         ]
     }
@@ -37,12 +39,22 @@ extension FamilyRules {
         var unwelcome: [String] = []
         /// What this node's own programs send.
         var leaving: [String] = []
+        /// Their connections keep their destination. If the service has moved, they must not wait for a node that may be dead.
+        var stale: [String] = []
         /// The nodes that have it, if this one hasn't.
         var elsewhere: [IPAddress] = []
 
         init(_ group: ShareRules.Group, _ rules: FamilyRules) {
             let port = group.service ?? 0
             let match = "\(rules.family) daddr \(rules.here) tcp dport \(FamilyRules.set(group.ports))"
+            let homes = rules.isIPv4 ? group.ring.compactMap(rules.address) : []
+            if !homes.isEmpty {
+                stale = [
+                    "meta l4proto tcp ct status dnat ct direction original ct original ip daddr \(rules.here) "
+                        + "ct original proto-dst \(FamilyRules.set(group.ports)) "
+                        + "ip daddr != \(FamilyRules.set(homes)) reject with tcp reset"
+                ]
+            }
             guard !group.ring.contains(rules.rules.own) else {
                 let own = rules.isIPv4 ? rules.address(rules.rules.own) : nil
                 let change = own.map { "dnat to \($0):\(port)" } ?? "redirect to :\(port)"
