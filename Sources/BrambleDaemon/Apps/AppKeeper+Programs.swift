@@ -14,7 +14,9 @@ extension AppKeeper {
 
     /// How it stands with an app whose program is to become this release.
     func view(of app: String, wanted: ReleaseID?) -> ProgramUpdate.View {
-        let isAwaited = apps.standings.contains { $0.route.name == app && $0.waiting > 0 }
+        let isAwaited =
+            apps.standings.contains { $0.route.name == app && $0.waiting > 0 }
+            && !otherCopies(of: app).contains { $0.problem == nil }
         return state.withLock { state in
             let others = state.programs.filter { $0.key != node }.values.joined().filter { $0.app == app }
             let ahead = state.programs.count { node, programs in
@@ -26,6 +28,12 @@ extension AppKeeper {
                 wanted: wanted, ahead: ahead, isRefusedElsewhere: others.contains { $0.refused == wanted?.prefix },
                 load: apps.load(of: app) + apps.guests(of: app), isAwaited: isAwaited, wellSince: state.wellSince[app])
         }
+    }
+
+    /// The copies on the other nodes that are there.
+    func otherCopies(of app: String) -> [AppCopies.Copy] {
+        let all = apps.standings.first { $0.route.name == app }?.copies.map(\.copy) ?? []
+        return all.filter { $0.node != node && $0.problem != .absent }
     }
 
     /// Whether another node runs this release.
@@ -44,8 +52,11 @@ extension AppKeeper {
     func setChanging(_ app: String, _ isChanging: Bool) {
         state.withLock { state in
             if isChanging { state.changing.insert(app) } else { state.changing.remove(app) }
+            // The others must not have to wait for the end of the next check.
+            if isChanging { state.reports[app]?.isResting = true }
         }
         apps.setChanging(app, isChanging)
+        tell()
         doubt.yield(app)
     }
 }

@@ -204,7 +204,7 @@ final class AppKeeper: Service {
         logger.warning("the app \(app.name) gets no requests on this node: \(problem.text(at: app.port))")
     }
 
-    private func tell() {
+    func tell() {
         let (reports, known) = state.withLock { state in
             (state.reports.values.sorted { $0.app < $1.app }, state.known)
         }

@@ -15,6 +15,8 @@ struct ProgramFolder: Sendable {
     /// Why a program can't be brought in.
     struct Failure: Error, CustomStringConvertible {
         let description: String
+        /// Whether it would be the same on any node.
+        var isInRelease = false
     }
 
     let app: String
@@ -70,14 +72,14 @@ struct ProgramFolder: Sendable {
         }
         guard let archive = manifest.files.first(where: { $0.path == AppSite.file }).map({ store.place(of: $0.object) })
         else {
-            throw Failure(description: "release \(release.short) has no program")
+            throw Failure(description: "release \(release.short) has no program", isInRelease: true)
         }
         do throws(Failure) {
             // The app gets a user of its own, who may read them. By their dates, browsers learn that they are new.
             try run(
                 "/usr/bin/tar", "-x", "--touch", "--no-same-owner", "--preserve-permissions", "-C", new, "-f", archive)
             guard access("\(new)/run", X_OK) == 0 else {
-                throw Failure(description: "it has no executable file called run")
+                throw Failure(description: "it has no executable file called run", isInRelease: true)
             }
             // It must not be there in part after a power cut.
             try run("/usr/bin/sync", "--file-system", new)

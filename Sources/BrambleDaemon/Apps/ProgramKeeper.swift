@@ -146,8 +146,11 @@ final class ProgramKeeper: ThreadService {
                     try folder.prove(release)
                     logger.notice("the program of \(app) is release \(release.short) on this node")
                 case .goBack(let release, let before):
-                    logger.error("release \(release.short) of \(app) doesn't answer on this node, so it's taken back")
-                    if release == wanted { bad = takeBack(release, of: app, to: before) }
+                    if release == wanted {
+                        logger.error(
+                            "release \(release.short) of \(app) doesn't answer on this node, so it's taken back")
+                        bad = takeBack(release, of: app, to: before)
+                    }
                     if let before { try start(before, folder, settings) } else { folder.clear() }
                     if before == nil { apps.setChanging(app, false) }
                 case .clear:
@@ -160,8 +163,8 @@ final class ProgramKeeper: ThreadService {
                 guard let wanted, update.lastRefused != wanted, wanted != update.current else { return bad }
                 update.refuse(wanted)
                 apps.setChanging(app, false)
-                // A full card says nothing about the release.
-                if case .unpack = step { continue }
+                // A full card says nothing about the release: the others may run it.
+                if case .unpack = step, !error.isInRelease, !apps.otherCopies(of: app).isEmpty { continue }
                 bad = takeBack(wanted, of: app, to: update.current)
             }
         }

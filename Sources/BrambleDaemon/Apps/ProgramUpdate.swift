@@ -115,7 +115,7 @@ struct ProgramUpdate {
                 return .settle(release)
             }
             guard isOver else { return nil }
-            refused = release
+            if view.wanted == release { refused = release }
             phase = current == nil ? .settled : .returning(since: now)
             return .goBack(from: release, to: current)
         case .returning(let since):
