@@ -145,7 +145,7 @@ extension ConnectionHandler {
 
     /// Whether the client may be answered now: it keeps up, and no file is on its way, of which there is one at a time.
     private func canAnswer(_ context: ChannelHandlerContext) -> Bool {
-        isOpen && context.channel.isWritable && !output.isSendingFile && upload == nil && app == nil && !isAsking
+        isOpen && app == nil && !output.isSendingFile && upload == nil && !isAsking && context.channel.isWritable
     }
 
     /// Answers the requests in `input` until the client must take some of the responses. True if more input is needed.

@@ -13,6 +13,8 @@ final class ConnectionOutput {
     private let isEncrypted: Bool
     private let spare: SpareBuffer
     private var buffer = ByteBuffer()
+    /// How many of the written bytes were flushed, or will be by a batch.
+    private var flushed: UInt64 = 0
     /// How many bytes were handed to the channel.
     private(set) var written: UInt64 = 0
     /// Whether a file is on its way. At most one is: each holds a descriptor, however few of its bytes are asked for.
@@ -129,15 +131,18 @@ final class ConnectionOutput {
         spare.giveBack(&buffer)
     }
 
-    /// Sends all.
-    func flush(_ context: ChannelHandlerContext) {
-        guard buffer.readableBytes > 0 else {
-            context.flush()
-            return
+    /// Sends all; with a `batch`, together with what other connections send.
+    func flush(_ context: ChannelHandlerContext, in batch: FlushBatch? = nil) {
+        if batch != nil {
+            // The channel keeps what it gets until the round ends, and the next connection needs the spare buffer before that.
+            let copy = buffer.withUnsafeReadableBytes { ByteBuffer(bytes: $0) }
+            spare.giveBack(&buffer)
+            buffer = copy
         }
-        written += UInt64(buffer.readableBytes)
-        context.writeAndFlush(wrap(buffer), promise: nil)
-        spare.giveBack(&buffer)
+        write(to: context)
+        guard flushed != written || isSendingFile else { return }
+        flushed = written
+        if let batch { batch.flush(context) } else { context.flush() }
     }
 
     /// Sends all; the result comes when the system has taken the last byte.

@@ -67,13 +67,15 @@ final class AppConnection: ChannelInboundHandler {
     // MARK: The request
 
     /// Sends the head of a request, whose answer goes to `listener`.
-    func begin(_ request: AppRequest, for listener: any AppListener) {
+    func begin(_ request: AppRequest, for listener: any AppListener, in batch: FlushBatch? = nil) {
         (self.request, self.listener) = (request, listener)
         (phase, hasWholeRequest) = (.head, request.body == .none)
         requests += 1
         if case .outside(let host) = copy.place { write(request.head(for: host)) } else { write(request.head) }
         // The beginning of its body may be here already.
-        if hasWholeRequest { flush() }
+        if hasWholeRequest, let context {
+            if let batch { batch.flush(context) } else { context.flush() }
+        }
         read()
     }
 

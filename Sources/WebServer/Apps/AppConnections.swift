@@ -7,6 +7,7 @@ internal import Wire
 /// The connections from one event loop to apps. Those that wait for a request are used again.
 final class AppConnections {
     let eventLoop: any EventLoop
+    let flushes = FlushBatch()
     private let apps: Apps
     /// Each list belongs to one ``ServedCopy``, which its connections keep alive.
     private var idle: [ObjectIdentifier: IdleConnections] = [:]

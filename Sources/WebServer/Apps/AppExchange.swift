@@ -100,7 +100,7 @@ final class AppExchange: AppListener {
     private func begin(over connection: AppConnection) {
         self.connection = connection
         lastWord = .now()
-        connection.begin(request, for: self)
+        connection.begin(request, for: self, in: connections.flushes)
         if copy?.place.canVanish ?? false { connections.watch(self) }
         // After an attempt that failed, nobody says it again.
         if hasWholeRequest { connection.endRequest() } else { visitor?.goOn(self) }

@@ -188,7 +188,9 @@ extension ConnectionHandler: AppVisitor {
         guard ended.keepsAlive else {
             return end(context, lingers: !ended.exchange.hasWholeRequest || input.readableBytes > 0)
         }
-        output.flush(context)
+        // A next request that is here already may end the connection, and a large answer would seem to fill it.
+        let canWait = input.readableBytes == 0 && ended.log.bytes < ConnectionOutput.gathered
+        output.flush(context, in: canWait ? loop.appConnections.flushes : nil)
         guard isAdvancing else { return advance(context) }
         // It has looked at the input already.
         context.eventLoop.assumeIsolated().execute { if self.isOpen { self.advance(context) } }
