@@ -8,35 +8,31 @@ final class AppExchange: AppListener {
     let request: AppRequest
     /// For the one who asks on behalf of several.
     let stream: UInt32
-    private let apps: Apps
-    private let connections: AppConnections
-    private var visitor: (any AppVisitor)?
-    private var connection: AppConnection?
+    let apps: Apps
+    let connections: AppConnections
+    private(set) var visitor: (any AppVisitor)?
+    var connection: AppConnection?
     /// The copy that has the request.
-    private var copy: ServedCopy?
-    private var ticket: WaitingLine.Ticket?
-    private var waitingSince: NIODeadline?
+    private(set) var copy: ServedCopy?
+    private(set) var ticket: WaitingLine.Ticket?
+    private(set) var waitingSince: NIODeadline?
     /// The copy that has failed at it, as long as no other one has it.
     private var former: ServedCopy?
-    private var tried: [ObjectIdentifier] = []
+    private(set) var tried: [ObjectIdentifier] = []
     /// How often a copy has broken off before its answer.
-    private var losses = 0
+    var losses = 0
     /// Whether the app may have seen a part of the request's body.
-    private var hasSentBody = false
+    private(set) var hasSentBody = false
     private(set) var hasWholeRequest: Bool
     private(set) var hasAnswer = false
     /// Whether both sides speak another protocol now.
     private(set) var isOpen = false
     /// When the app last said something, or was asked.
-    private var lastWord: NIODeadline
+    private(set) var lastWord: NIODeadline
     private let beganAt: NIODeadline
 
-    /// A request that brings apps down must not get to all of them.
-    private static let mostLosses = 1
     /// How long a computer that is there may take to accept a connection, or to acknowledge what it was sent. Then another one is asked.
     static let patience = TimeAmount.milliseconds(200)
-    /// How long the beginning of an answer waits for its rest. By then, it is known if the copy's node has died.
-    private static let holding = TimeAmount.seconds(3)
     /// How long a server outside the cluster gets nothing when it has failed.
     private static let rest = TimeAmount.seconds(10)
 
@@ -107,7 +103,7 @@ final class AppExchange: AppListener {
     }
 
     /// `problem`: what is wrong with the copy, if something is.
-    private func goElsewhere(_ problem: CopyProblem?, hasVanished: Bool = false) {
+    func goElsewhere(_ problem: CopyProblem?, hasVanished: Bool = false) {
         guard let copy else { return }
         if let problem { apps.failed(copy, of: app.route.name, problem, hasVanished: hasVanished) }
         if copy.node == nil { copy.meter.rest(for: Self.rest, because: problem) }
@@ -127,7 +123,7 @@ final class AppExchange: AppListener {
         app.callWaiting()
     }
 
-    private func fail(_ failure: AppFailure) {
+    func fail(_ failure: AppFailure) {
         // What a copy has failed at is counted there.
         if copy == nil, former == nil { app.state.meter.add(.turnedAway) }
         endChoice(isFailure: true)
@@ -185,64 +181,6 @@ extension AppExchange {
         (ticket, waitingSince) = (nil, nil)
         app.state.meter.end()
         app.state.meter.add(.queueTime, .now() - since)
-    }
-}
-
-// Copies that don't answer.
-extension AppExchange {
-    /// Whether the request can be given to another copy without harm.
-    var isRepeatable: Bool {
-        !hasAnswer && !hasSentBody && request.isRepeatable && losses < Self.mostLosses && copy != nil
-    }
-
-    private func mayRepeat() -> Bool { isRepeatable && app.mayRepeat() }
-
-    /// Asks another copy if the computer of this one has vanished. If that can't be done, the visitor must know that nothing comes.
-    func leaveIfGone(_ now: NIODeadline) {
-        guard let connection, let copy else { return connections.unwatch(self) }
-        if leaveHungCopy() { return }
-        if isQuiet(for: Self.patience, at: now), apps.isLost(copy) {
-            connection.close()
-            return fail(.broken)
-        }
-        guard isRepeatable, isQuiet(for: Self.patience, at: now), connection.isOwed,
-            app.hasOther(than: copy, besides: tried), mayRepeat()
-        else { return }
-        leave(copy, .silent, hasVanished: true)
-    }
-
-    /// A copy that has been found not to answer won't answer this request either. Another one may.
-    private func leaveHungCopy() -> Bool {
-        guard isRepeatable, let copy, connection != nil, apps.isDown(copy, of: app.route.name, besides: tried),
-            mayRepeat()
-        else { return false }
-        leave(copy, nil)
-        return true
-    }
-
-    private func leave(_ copy: ServedCopy, _ problem: CopyProblem?, hasVanished: Bool = false) {
-        losses += 1
-        connection?.close()
-        connection = nil
-        goElsewhere(problem, hasVanished: hasVanished)
-    }
-
-    /// Whether the app has said nothing for so long.
-    func isQuiet(for time: TimeAmount, at now: NIODeadline) -> Bool { now - lastWord > time }
-
-    /// Ends it if the app is too slow.
-    func checkDeadlines(_ now: NIODeadline) {
-        if ticket != nil {
-            if let waitingSince, now - waitingSince > TimeAmount(app.route.queueTimeout) { fail(.full) }
-            return
-        }
-        if isQuiet(for: min(Self.holding, TimeAmount(app.route.answerTimeout)), at: now) { connection?.release() }
-        let limit = TimeAmount(hasAnswer ? app.route.silence : app.route.answerTimeout)
-        guard !leaveHungCopy(), connection != nil, now - lastWord > limit else { return }
-        // While the visitor still sends, or doesn't take what there is, it is not the app's fault.
-        guard hasWholeRequest || hasAnswer || !hasRoom, visitor?.canTakeMore(of: self) ?? false else { return }
-        connection?.close()
-        fail(.late)
     }
 }
 
