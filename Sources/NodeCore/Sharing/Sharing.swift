@@ -14,7 +14,7 @@ public struct SharePart: Hashable, Sendable {
     public var hasServices = false
     /// Those that this node has, each by its port there.
     public var services: [UInt16] = []
-    /// Whether it is answering visitors, although it is out of service.
+    /// Whether it may be answering visitors: it is in service, or has yet to finish.
     public var isBusy = false
 
     /// A node with this part.
@@ -31,7 +31,7 @@ public struct ShareStatus: Hashable, Sendable {
     public let differs: Bool
     /// Whether the holders keep all visitors for themselves.
     public let isKeptByHolders: Bool
-    /// The other nodes that are still answering visitors, although they are out of service.
+    /// The other nodes that haven't said that they have answered their last visitor.
     public let busy: Set<NodeID>
 }
 

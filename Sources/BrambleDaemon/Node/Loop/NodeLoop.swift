@@ -221,10 +221,8 @@ final class NodeLoop {
         lingerOn(at: now)
         lights.drive(at: now)
         desk.tell(watchdog.feed(with: checked, isSilent: node.siteAccess != .open, at: now))
-        if before == publishedAt, publishedAt.advanced(by: Self.shortestSilence) <= now {
-            noteRequestsInFlight(at: now)
-            publish(at: now)
-        }
+        noteRequestsInFlight(at: now)
+        if before == publishedAt, publishedAt.advanced(by: Self.shortestSilence) <= now { publish(at: now) }
     }
 
     /// Hands the node the datagrams that have arrived.

@@ -109,7 +109,9 @@ enum StatusBuilder {
                 ? nil : String((String(repeating: "0", count: 16 - release.count) + release).prefix(12)),
             isSelf: member.id == node.session.node)
         status.sharesSite = member.info.sharesSite
-        if member.info.draining, node.sharing?.busy.contains(member.id) == true { status.isFinishing = true }
+        if member.info.draining, member.state.isPresent, node.sharing?.busy.contains(member.id) == true {
+            status.isFinishing = true
+        }
         // What the site's part of the node knows is newer than what the members say of each other.
         if let served = node.site.nodes.first(where: { $0.node == member.id })?.served {
             (status.releaseNumber, status.release) = (served.number, String(served.release.description.prefix(12)))

@@ -21,8 +21,10 @@ struct SharingHere {
     /// What there is beside the web server, and what of that is here.
     var services: [Configuration.Service] = []
     var servicesHere: [UInt16] = []
-    /// Whether it answers visitors, although it is out of service.
-    var isBusy = false
+    /// False once it is out of service and has answered its last visitor.
+    var isBusy = true
+    /// When that was looked at last, and whether it was out of service then.
+    var lastLook = (at: Instant.zero, wasDraining: false)
     /// Since when the node finishes what is under way, on its way out.
     var finishesSince: Instant?
     /// How many connections to the addresses it has then; nil while that isn't known.
@@ -153,8 +155,12 @@ extension NodeLoop {
 
     /// Others wait until this node can be switched off.
     func noteRequestsInFlight(at now: Instant) {
+        guard sharing.lastLook.at.advanced(by: .milliseconds(100)) <= now else { return }
         endFinishing(at: now)
-        let isBusy = node.isDraining && (setup.facts.now.traffic?().requestsInFlight ?? 0) > 0
+        // The web server needs a moment to count its requests.
+        let isCounted = node.isDraining && sharing.lastLook.wasDraining
+        sharing.lastLook = (now, node.isDraining)
+        let isBusy = !isCounted || (setup.facts.now.traffic?().requestsInFlight ?? 0) > 0
         guard isBusy != sharing.isBusy else { return }
         sharing.isBusy = isBusy
         updateSharing(at: now)
