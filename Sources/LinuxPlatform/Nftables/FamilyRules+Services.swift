@@ -54,6 +54,9 @@ extension FamilyRules {
                         + "ct original proto-dst \(FamilyRules.set(group.ports)) "
                         + "ip daddr != \(FamilyRules.set(homes)) reject with tcp reset"
                 ]
+            } else if group.ring.isEmpty {
+                // The holder may know more already. But what goes by way of it could never be led back to this node.
+                stale = ["ct state new \(match) \(FamilyRules.refusal[0])"]
             }
             guard !group.ring.contains(rules.rules.own) else {
                 let own = rules.isIPv4 ? rules.address(rules.rules.own) : nil

@@ -204,13 +204,15 @@ struct FamilyRules {
         let last = "\(ttl) <= \(rules.ownerTTL - UInt8(clamping: group.ring.count))"
         // The kernel has the last word where the port is open: it may have to do without a list of those who connect (SYN cookies).
         let end = group.service == nil ? ["\(last) socket wildcard 1 goto keep"] : []
+        // The holder may know of a service here before these rules do. What is let in now would never get its other destination.
+        let isEarly = group.service != nil && !group.ring.contains(rules.own)
         let arrived = [
             "\(ttl) <= \(Self.adopted) goto here-\(number)", "\(ttl) <= \(rules.ownerTTL) goto known-\(number)",
         ]
         return [
             chain("arrived-\(number)", arrived + ownVisitors(number) + finding(group, number)),
             chain("here-\(number)", ["\(ttl) set \(rules.ownerTTL)", "goto known-\(number)"]),
-            chain("known-\(number)", known),
+            chain("known-\(number)", isEarly ? ["drop"] : known),
             chain(
                 "elsewhere-\(number)",
                 next.map { end + ["\(last) reject with tcp reset", "goto to-\($0)"] } ?? ["goto keep"]),
