@@ -102,12 +102,10 @@ def started(lab):
     return lab.wait_settled()
 
 
-def test_connections_stay_open_when_the_address_moves(lab):
-    """Those of a visitor, and those of programs on both nodes that may become the leader."""
-    leader = started(lab)
-    home, other = lab.backups(leader)
-    places = [lab.client, home.namespace, other.namespace]
-    with program(home, home.address), contextlib.ExitStack() as stack:
+@contextlib.contextmanager
+def connected(lab, places: list[str], home):
+    """A connection from each of these namespaces to the service on `home`."""
+    with contextlib.ExitStack() as stack:
         lab.wait_until(lambda: all(n.status().report["services"][0]["nodes"] for n in lab.nodes), "all know of it")
         lab.wait_until(lambda: {who(place) for place in places} == {home.name}, "all get there")
         wires = [stack.enter_context(socket_in(place, socket.AF_INET, socket.SOCK_STREAM)) for place in places]
@@ -115,6 +113,15 @@ def test_connections_stay_open_when_the_address_moves(lab):
             wire.settimeout(30)
             wire.connect((FLOATING, 5000))
             assert wire.recv(100)
+        yield wires
+
+
+def test_connections_stay_open_when_the_address_moves(lab):
+    """Those of a visitor, and those of programs on both nodes that may become the leader."""
+    leader = started(lab)
+    home, other = lab.backups(leader)
+    places = [lab.client, home.namespace, other.namespace]
+    with program(home, home.address), connected(lab, places, home) as wires:
         for _ in range(3):
             resign(lab, lab.wait_until(lambda: active(lab), "one leads"))
             for wire in wires:
@@ -126,13 +133,7 @@ def test_who_is_connected_to_a_dead_node_hears_that_the_service_has_moved(lab):
     leader = started(lab)
     home, heir = lab.backups(leader)
     places = [lab.client, leader.namespace, heir.namespace]
-    with program(home, home.address), contextlib.ExitStack() as stack:
-        lab.wait_until(lambda: {who(place) for place in places} == {home.name}, "all get there")
-        wires = [stack.enter_context(socket_in(place, socket.AF_INET, socket.SOCK_STREAM)) for place in places]
-        for wire in wires:
-            wire.settimeout(30)
-            wire.connect((FLOATING, 5000))
-            assert wire.recv(100)
+    with program(home, home.address), connected(lab, places, home) as wires:
         lab.blackhole(home)
         with program(heir, heir.address):
             for wire in wires:
