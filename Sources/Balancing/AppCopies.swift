@@ -82,7 +82,7 @@ public struct AppCopies: Sendable {
         }
     }
 
-    /// This node can't be reached. Its copy stays in the list, for people want to know since when.
+    /// This node can't be reached. Its copy stays in the list, so the status can show how long it has been down.
     public mutating func miss(_ node: NodeID, at now: Instant) {
         guard var copy = self[node] else { return }
         if copy.problem == nil { copy.since = now }

@@ -55,7 +55,7 @@ extension FamilyRules {
                         + "ip daddr != \(FamilyRules.set(homes)) reject with tcp reset"
                 ]
             } else if group.ring.isEmpty {
-                // The holder may know more already. But what goes by way of it could never be led back to this node.
+                // The holder may know more already. But a connection through it would hang if the service moved here.
                 stale = ["ct state new \(match) \(FamilyRules.refusal[0])"]
             }
             guard !group.ring.contains(rules.rules.own) else {

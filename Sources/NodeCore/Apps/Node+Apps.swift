@@ -77,7 +77,7 @@ extension Node {
     /// Whether other nodes may pass requests on to apps on this one.
     public var lendsApps: Bool { !apps.own.isEmpty && company.isPresent }
 
-    /// The copies on a node that goes out of service or stops rest at once, not only after their next check.
+    /// When this node drains or stops, tells the others at once not to use its apps.
     mutating func settleApps(at now: Instant, into actions: inout [Action]) {
         guard apps.isResting != (isDraining || isStopping) else { return }
         apps.isResting.toggle()

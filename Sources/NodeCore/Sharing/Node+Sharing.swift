@@ -124,7 +124,7 @@ extension Node {
         return membership.members.compactMap { member in
             let end = member.since.advanced(by: Sharing.grace)
             guard member.state == .dead, now < end, let note = sharing.others[member.id]?.note else { return nil }
-            // What another node has had since doesn't come back.
+            // A service that moved to another node doesn't come back here.
             let kept = sharing.plan?.members.first { $0.node == member.id }?.services ?? []
             let services = kept.filter { !there.contains($0) }
             guard !services.isEmpty else { return nil }
@@ -175,7 +175,7 @@ extension Node {
     // MARK: Whether the network allows it
 
     /// Some switches let a machine send from its own address alone. So the node sends something from a floating address to its
-    /// holder, and takes connections only while that says that it has got it.
+    /// holder, and takes connections only while the holder answers.
     private mutating func tryToShare(at now: Instant, into actions: inout [Action]) {
         guard isSharing, !isStopping, sharing.trial.next <= now, let (address, holder) = shareTrial() else {
             return
