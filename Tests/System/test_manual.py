@@ -11,6 +11,7 @@ from node import PROJECT
 
 sys.path.append(os.path.join(PROJECT, "Tests", "Manual"))
 
+from blocks import block  # noqa: E402
 from pages import Page  # noqa: E402
 
 
@@ -32,7 +33,7 @@ def make_user(computer: Computer, name: str) -> None:
     """An ordinary user, who has done what the page on commands says."""
     computer.machine.run("useradd", "--create-home", "--shell", "/bin/bash", name, check=True)
     computer.let_in(name, f"/home/{name}")
-    *_, join = page("commands.md").commands("Commands")
+    join = block("commands.md", "usermod")
     computer.machine.run("env", f"USER={name}", "sh", "-ec", join, check=True)
 
 
@@ -88,9 +89,8 @@ def test_a_site_is_copied_into_the_folder_with_rsync(computer: Computer) -> None
 
 @pytest.mark.short
 def test_a_hook_starts_and_stops_a_service(installed: Machine) -> None:
-    text = page("configuration.md")
-    rule, = text.blocks("Hooks", "js")
-    hooks, = text.blocks("Hooks", "toml")
+    rule = block("configuration.md", "polkit.addRule")
+    hooks = block("configuration.md", "on_leader")
     Path(installed.path("/etc/polkit-1/rules.d/bramble.rules")).write_text(rule, encoding="utf-8")
     service = Path(installed.path("/etc/systemd/system/my-app.service"))
     service.write_text("[Service]\nExecStart=sleep infinity\n", encoding="utf-8")
