@@ -16,7 +16,7 @@ from test_upload import API, curl, new_token, pack
 
 sys.path.insert(0, os.path.join(PROJECT, "Tests", "Manual"))
 
-from pages import Page  # noqa: E402
+from blocks import block  # noqa: E402
 
 
 def send(lab: Lab, address: str, token: str, *arguments: str) -> tuple[int, str]:
@@ -205,7 +205,7 @@ class Runner:
 
 def workflows() -> list[str]:
     """The manual's workflow, and the same with the last step for a cluster's own certificates."""
-    whole, last = Page(Path(PROJECT, "docs/publish.md")).blocks("From GitHub Actions", "yaml")
+    whole, last = block("publish.md", "name: Publish"), block("publish.md", "BRAMBLE_AUTHORITY")
     return [whole, whole[: whole.rindex("      - env:")] + last]
 
 
@@ -239,7 +239,7 @@ def test_the_manuals_workflow_publishes_to_a_cluster_with_its_own_certificates(o
     trusted = authority(lab, node, FLOATING)
     reached = ("--cacert", trusted, "--resolve", f"bramble.local:443:{node.address}", "https://bramble.local/")
     lab.wait_until(lambda: ask(lab, *reached).returncode == 0, "it has a certificate of the authority")
-    (command,) = Page(Path(PROJECT, "docs/publish.md")).commands("From GitHub Actions")
+    command = block("publish.md", "/.bramble/authority")
     printed = subprocess.run(
         [
             "nsenter",

@@ -6,7 +6,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from pages import PROJECT, Page
+from blocks import block
+from pages import PROJECT
 
 sys.path.insert(0, str(PROJECT / "Tests" / "Lab"))
 
@@ -14,9 +15,7 @@ from terminal import Terminal  # noqa: E402
 
 
 def test_the_quick_start_shows_a_page_and_leaves_nothing_running() -> None:
-    commands = Page(PROJECT / "README.md").commands("Try it")
-    assert commands
-    with Terminal(["bash", "-e", "-c", "".join(commands)], directory=str(PROJECT)) as terminal:
+    with Terminal(["bash", "-e", "-c", block("README.md", "make run")], directory=str(PROJECT)) as terminal:
         port = int(terminal.wait_for(r"http://127\.0\.0\.1:(\d+)/.*held by n\d", seconds=480).group(1))
         files = Path(terminal.wait_for(r"--socket (/\S+)/n1/socket").group(1))
         assert files.is_dir()
