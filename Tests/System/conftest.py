@@ -18,7 +18,7 @@ from node import PROJECT  # noqa: E402
 
 def package() -> str:
     """The package for this machine's processor, and for the system of the machines."""
-    folder = "host" if SYSTEM == "here" else "amd64"
+    folder = "amd64" if SYSTEM == "root" else "host"
     found = glob.glob(os.path.join(PROJECT, ".build", folder, "bramble_*.deb"))
     return found[0] if found else ""
 

@@ -12,12 +12,12 @@ from lab import Lab
 from leftovers import CGROUPS
 from node import BRAMBLE, NoAnswer, Node, PROJECT
 
-# What `root` has made: Debian 13, or the Debian of this machine.
+# What `root` has made: root and here are Debian 13, host is the Debian of this machine.
 SYSTEM = os.environ.get("SYSTEM") or "root"
 ROOT = os.path.join(PROJECT, ".build", "system", SYSTEM)
 # The program of the short tests is the one that the compiler has made for this machine.
 RUNTIME = re.findall(r"=> (.*)/libswiftCore\.so", subprocess.run(["ldd", BRAMBLE], capture_output=True, text=True, check=True).stdout) \
-    if SYSTEM == "here" else []
+    if SYSTEM != "root" else []
 CAPABILITIES = "CAP_NET_ADMIN,CAP_NET_RAW,CAP_NET_BROADCAST,CAP_IPC_LOCK,CAP_SYS_NICE"
 
 
