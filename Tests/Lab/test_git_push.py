@@ -127,6 +127,18 @@ def test_of_a_refused_site_git_takes_nothing_and_the_next_push_tries_it_again(on
     assert 'no push option "farce"' in clone.fail("main", "-o", "farce")
 
 
+def test_for_the_sources_of_a_generator_the_advice_is_to_build_them(one):
+    lab, node = one
+    before = pages(lab)
+    clone = Clone(node)
+    clone.commit({"_config.yml": "title: Garden\n", "index.md": "---\nlayout: home\n---\n",
+                  "_layouts/home.html": "{{ content }}", "_posts/2025-01-01-plums.md": "---\ntitle: Plums\n---\n"})
+    said = clone.fail("main")
+    assert "looks like the sources of" in said and "git push -o force" in said, said
+    assert "set build and folder" in said and "Is your site in a folder" not in said, said
+    assert pages(lab) == before
+
+
 def test_other_branches_are_kept_and_not_published(one):
     lab, node = one
     clone = Clone(node)
