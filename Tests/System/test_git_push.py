@@ -1,5 +1,8 @@
 """Sites that are pushed with git, over real SSH, and the unit that builds them."""
 
+import os
+import signal
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -166,6 +169,77 @@ true
     assert "open:" not in seen and "secret" not in seen and machine.lab.key not in seen, seen
     limits = machine.systemctl("show", "--property=MemoryMax,TasksMax,RuntimeMaxUSec", "bramble-build@x.service")
     assert "infinity" not in limits, limits
+
+
+def builds(machine: Machine) -> list[str]:
+    """The units of the builds that are running."""
+    return [line.split()[0] for line in machine.systemctl("list-units", "--plain", "--no-legend", "bramble-build@*").splitlines()]
+
+
+@pytest.mark.short
+def test_a_build_has_all_the_room_of_var_tmp_and_leaves_nothing_there(author: Author) -> None:
+    machine = author.machine
+    settings(machine, build="sh ./look", folder="out")
+    size = "stat --file-system --format='%b*%S'"
+    (author.folder / "look").write_text(f'mkdir out; {size} . "$HOME" "$TMPDIR" >out/index.html', encoding="utf-8")
+    author.push(there("root"))
+    room = machine.run("sh", "-c", f"{size} /var/tmp", check=True).stdout.strip()
+    assert machine.lab.http("/", address=machine.address).body.decode().split() == [room] * 3
+    machine.lab.wait_until(lambda: not machine.run("find", "/var/tmp", "-name", "look").stdout, "its files are gone")
+
+
+@pytest.mark.short
+def test_two_builds_at_once_have_two_users(installed: Machine) -> None:
+    connect = 'use IO::Socket::UNIX; my @open = map { IO::Socket::UNIX->new("/run/bramble-build.sock") or die } 1, 2; sleep'
+    # The caller's user ID is part of a build's user name, so take a long one.
+    installed.run("systemd-run", "setpriv", "--reuid=4000000000", "--regid=bramble", "--clear-groups", "perl", "-e", connect, check=True)
+
+    def users() -> list[str] | None:
+        found = installed.run("ps", "--no-headers", "-o", "uid", "-C", "build-site").stdout.split()
+        return found if len(found) == 2 else None
+
+    first, second = installed.lab.wait_until(users, "two builds run")
+    assert first != second
+
+
+@pytest.mark.short
+def test_a_push_that_is_stopped_ends_its_build_and_publishes_nothing(author: Author) -> None:
+    machine = author.machine
+    settings(machine, build="sh ./make", folder="out", time_limit="3600s")
+    finish = "mkdir out; cp index.html out"
+    (author.folder / "make").write_text(finish, encoding="utf-8")
+    author.push(there("root"))
+    before = author.paste("git rev-parse HEAD")
+    machine.run("git", "clone", "--quiet", REPOSITORY, "/root/clone", check=True)
+    write(author.folder / "index.html", "The second")
+    clients = {
+        "ssh": ["env", f"GIT_SSH={author.computer.folder}/ssh", "git", "-C", str(author.folder), "push", there("root"), "main"],
+        "local": ["nsenter", f"--target={machine.leader}", "--all", "--", "git", "-C", "/root/clone", "push", "origin", "origin/next:refs/heads/main"],
+    }
+    # Neither build ends by itself: one is silent, and one fills every pipe on the way to the client.
+    for work in ("sleep infinity", "yes"):
+        (author.folder / "make").write_text(f"trap '' TERM; {work}; {finish}", encoding="utf-8")
+        author.paste(f"{COMMIT}; git push {there('root')} main:next")
+        machine.run("git", "-C", "/root/clone", "fetch", check=True)
+        for way, command in clients.items():
+            for number in (signal.SIGINT, signal.SIGKILL):
+                case = f"{way}, {number.name}, {work}"
+                client = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                                          start_new_session=True, preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
+                machine.lab.wait_until(lambda: machine.run("pgrep", "--full", f"^{work}$").stdout, f"it builds ({case})")
+                if (way, number) == ("local", signal.SIGKILL):
+                    # Only the client: the hook is in its process group.
+                    machine.run("kill", "-KILL", machine.run("pgrep", "--full", "^git -C /root/clone push").stdout.strip(), check=True)
+                else:
+                    os.killpg(client.pid, number)
+                client.wait()
+                machine.lab.wait_until(lambda: not builds(machine), f"the build ends ({case})")
+                machine.lab.wait_until(lambda: not machine.run("pgrep", "--full", "receive-pack|publish").stdout, f"the hook ends ({case})")
+                assert has(machine, "/", b"The first"), case
+                assert machine.run("git", "-C", REPOSITORY, "rev-parse", "main").stdout == before, case
+    (author.folder / "make").write_text(finish, encoding="utf-8")
+    author.push(there("root"))
+    assert has(machine, "/", b"The second")
 
 
 @pytest.mark.short

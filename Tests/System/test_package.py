@@ -38,7 +38,7 @@ def repacked(deb: str, version: str, directory: str) -> str:
     with open(control, "w", encoding="utf-8") as file:
         file.write(text)
     path = os.path.join(directory, f"bramble_{version}_amd64.deb")
-    subprocess.run(["dpkg-deb", "--root-owner-group", "--build", tree, path], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run(["dpkg-deb", "--root-owner-group", "-Znone", "--build", tree, path], check=True, stdout=subprocess.DEVNULL)
     return path
 
 

@@ -1,0 +1,111 @@
+"""What systemd gives each app: its own user, a state directory that allows programs, and room for temporary files."""
+
+import os
+from pathlib import Path
+
+import pytest
+from machine import Machine
+from node import PROJECT, toml
+from test_package import repacked
+
+pytestmark = pytest.mark.short
+
+# It runs the shell command that it receives, and answers with the output.
+PROGRAM = r"""#!/usr/bin/perl
+use IO::Socket::INET;
+my $server = IO::Socket::INET->new(LocalAddr => "127.0.0.1", LocalPort => $ENV{PORT}, Listen => 9,
+    ReuseAddr => 1) or die;
+while (my $client = $server->accept) {
+    my $command = <$client>;
+    print $client `($command) 2>&1` if $command;
+    close $client;
+}
+"""
+CLIENT = """use IO::Socket::INET;
+my $app = IO::Socket::INET->new("127.0.0.1:$ARGV[0]") or die; print $app "$ARGV[1]\\n"; print <$app>"""
+SIZE = "stat --file-system --format='%b*%S'"
+OVERLAY = Path(PROJECT, "overlays/rootfs")
+
+
+class App:
+    """An app that runs shell commands for the test."""
+
+    def __init__(self, machine: Machine, name: str, port: int):
+        self.machine, self.name, self.port = machine, name, port
+
+    def run(self, command: str) -> str:
+        """Runs a command as the app, and returns its output."""
+        return self.machine.run("perl", "-e", CLIENT, str(self.port), command).stdout.strip()
+
+    @property
+    def process(self) -> str:
+        """Its process ID in the machine."""
+        return self.machine.systemctl("show", "--value", "--property=MainPID", f"bramble-app@{self.name}")
+
+
+def start(machine: Machine, *names: str) -> list[App]:
+    """Publishes an app for each name."""
+    # systemd 257 uses an ID-mapped mount for a state directory if it can. It can on ext4 and tmpfs, but not on the
+    # overlay that is this machine's root.
+    machine.run("mount", "--mkdir", "-t", "tmpfs", "-o", "mode=700", "state", "/var/lib/private", check=True)
+    apps = [App(machine, name, 8000 + index) for index, name in enumerate(names)]
+    tables = (f'[[app]]\nname = "{app.name}"\npath = "/{app.port}"\nport = {app.port}\n' for app in apps)
+    machine.write_configuration(toml(machine.configuration) + "".join(tables))
+    machine.systemctl("restart", "bramble.service")
+    machine.lab.wait_until(lambda: machine.status().report["apps"], "it knows the apps")
+    program = Path(machine.path("/root/app/run"))
+    program.parent.mkdir()
+    program.write_text(PROGRAM, encoding="ascii")
+    program.chmod(0o755)
+    for name in names:
+        machine.run("bramble", "app", "publish", name, "/root/app", check=True, timeout=200)
+    return apps
+
+
+def assert_isolated(one: App, other: App) -> None:
+    """Fails if one app can signal the other or read its files."""
+    process = other.process
+    state = other.run("echo $STATE_DIRECTORY")
+    assert other.run(f"echo secret | tee {state}/file /tmp/file /var/tmp/file") == "secret"
+    assert "not permitted" in one.run(f"kill -0 {process}")
+    for root in ("", f"/proc/{process}/root"):
+        for folder in (state, f"/var/lib/private/bramble-app/{other.name}", "/tmp", "/var/tmp"):
+            assert one.run(f"grep -c secret {root}{folder}/file").startswith("grep: ")
+    assert "PORT" not in one.run(f"cat /proc/{process}/environ /run/bramble-apps/{other.name}.env")
+
+
+def test_an_app_can_neither_signal_another_nor_read_its_files(installed):
+    # The longest name that fits into a user name, the shortest that doesn't, and two of the longest there are.
+    apps = start(installed, "a" * 19, "a" * 20, "a" * 31 + "1", "a" * 31 + "2")
+    assert len({int(app.run("id -u")) for app in apps}) == len(apps)
+    assert_isolated(apps[0], apps[1])
+    assert_isolated(apps[2], apps[3])
+
+
+def test_an_app_on_a_card_has_room_on_the_data_partition_and_runs_what_it_stores(installed):
+    prepare = "mount --mkdir -t tmpfs -o size=77M data /data; mkdir -m 1777 /data/tmp; touch /data/tmp/old"
+    installed.run("sh", "-ec", prepare, check=True)
+    installed.run("sh", "-c", (OVERLAY / "usr/lib/bramble/mount-tmp").read_text(encoding="utf-8"), check=True)
+    assert os.listdir(installed.path("/var/tmp")) == []
+    (app,) = start(installed, "shop")
+    assert app.run(f"{SIZE} $(mktemp)") == installed.run("sh", "-c", f"{SIZE} /data").stdout.strip()
+    load = "perl -MDynaLoader -e 'print DynaLoader::dl_load_file(shift) ? q(loaded) : DynaLoader::dl_error()'"
+    for folder in ("$STATE_DIRECTORY", "$HOME", "/tmp", "/var/tmp"):
+        assert app.run(f"cp /usr/bin/echo {folder} && {folder}/echo ran") == "ran"
+        assert app.run(f"cp /usr/lib/*/libz.so.1 {folder}/module.so && {load} {folder}/module.so") == "loaded"
+
+
+def test_an_update_separates_apps_that_shared_a_user_and_keeps_their_state(installed, deb, tmp_path):
+    # As earlier versions ran them.
+    installed.run("sed", "-i", '/^ *set_user "/d; s/ && \\[ -f .*10-user.conf" ]//', "/usr/lib/bramble/run-apps")
+    apps = start(installed, "shop", "a" * 32)
+    assert len({app.run("id -u") for app in apps}) == 1
+    for app in apps:
+        app.run("cd $STATE_DIRECTORY; umask 077; mkdir data; echo old >data/kept")
+    version = installed.run("dpkg-query", "-W", "-f", "${Version}", "bramble").stdout
+    installed.install(repacked(deb, version + "+next", str(tmp_path)))
+    installed.lab.wait_until(lambda: len({app.run("id -u") for app in apps} - {""}) == 2, "each has a user")
+    for app in apps:
+        assert app.run("echo $STATE_DIRECTORY") == f"/var/lib/bramble-app/{app.name}"
+        assert app.run("cd $STATE_DIRECTORY; echo new >>data/kept; cat data/kept") == "old\nnew"
+    assert_isolated(*apps)
