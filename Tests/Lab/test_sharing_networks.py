@@ -88,6 +88,18 @@ def test_rules_that_another_program_removes_come_back():
         lab.wait_until(lambda: "were added again" in flushed.log(), "its log says so")
 
 
+@pytest.mark.parametrize("command", ["flush ruleset", "flush table ip bramble-share-7373"])
+def test_removed_rules_are_noticed_although_a_new_plan_replaces_them(command):
+    with Lab(3, SHARED) as lab:
+        lab.start()
+        flushed, leaving = lab.backups(wait_shared(lab))
+        # The plan usually changes before the node's next look at its rules.
+        run(flushed.namespace, "nft", command)
+        leaving.stop()
+        lab.wait_until(lambda: "were added again" in flushed.log(), "its log says so")
+        wait_answering(lab, [node for node in lab.nodes if node is not leaving])
+
+
 def test_all_answer_at_several_addresses_once_all_have_them():
     addresses = (FLOATING, SECOND, FLOATING6)
     with Lab(3, with_addresses(*addresses)) as lab:

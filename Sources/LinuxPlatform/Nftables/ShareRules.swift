@@ -81,18 +81,25 @@ public struct ShareRules: Hashable, Sendable {
         ["ip", "ip6"].map { "add table \($0) \(table(port))\ndelete table \($0) \(table(port))\n" }.joined()
     }
 
-    /// Whether there are any.
-    public static func areInForce(port: UInt16, in filter: Nftables) throws(Nftables.Failure) -> Bool {
+    /// Whether there is a table of any version of IP.
+    public static func hasTables(port: UInt16, in filter: Nftables) throws(Nftables.Failure) -> Bool {
         try filter.run("list tables\n").split(whereSeparator: \.isWhitespace).contains { $0 == table(port) }
     }
 
-    /// Puts these rules in place of those that there are; one transaction.
-    public var commands: String {
-        let families = [true, false].compactMap { isIPv4 in
-            addresses.contains { $0.isIPv4 == isIPv4 } ? FamilyRules(self, ipv4: isIPv4).commands : nil
+    /// The versions of IP that there are rules for.
+    private var families: [FamilyRules] {
+        [true, false].filter { isIPv4 in addresses.contains { $0.isIPv4 == isIPv4 } }.map {
+            FamilyRules(self, ipv4: $0)
         }
-        return Self.removal(port: port) + families.joined()
     }
+
+    /// Whether these rules are still there. Another program may have deleted a table, or flushed it.
+    public func areInForce(in filter: Nftables) -> Bool {
+        families.allSatisfy { (try? filter.run("list chain \($0.family) \(table) keep\n"))?.contains("mark") == true }
+    }
+
+    /// Puts these rules in place of those that there are; one transaction.
+    public var commands: String { Self.removal(port: port) + families.map(\.commands).joined() }
 
     /// The UDP port of gossip.
     var gossip: UInt16 { port }

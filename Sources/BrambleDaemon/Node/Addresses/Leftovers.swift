@@ -65,7 +65,7 @@ public enum Leftovers {
     private static func endSharing(_ configuration: Configuration, _ floating: Set<IPAddress>) throws -> [String] {
         let port = configuration.cluster.port
         guard let filter = try? Nftables() else { return [] }
-        let areInForce = try ShareRules.areInForce(port: port, in: filter)
+        let areInForce = try ShareRules.hasTables(port: port, in: filter)
         if areInForce {
             usleep(300_000)
             try filter.run(ShareRules.removal(port: port))

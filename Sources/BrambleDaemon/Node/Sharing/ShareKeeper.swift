@@ -63,6 +63,9 @@ private final class ShareWork {
     private var routes: MarkedRoutes?
     /// What is in force.
     private var current: ShareKeeper.Wanted?
+    private var installed: ShareRules?
+    /// The IPv4 addresses of the nodes in this plan and in earlier ones, the latest last.
+    private var knownNodes: [IPAddress] = []
     /// What couldn't be brought into force, and when that is tried again.
     private var failed: (wanted: ShareKeeper.Wanted, retryAt: Instant)?
     private var countAt = Instant(nanoseconds: .max)
@@ -139,8 +142,10 @@ private final class ShareWork {
         }
         guard wanted != current else { return mailbox.post(.shared(wanted.plan)) }
         do {
+            let present = wanted.plan.members.compactMap(\.place.ipv4)
+            knownNodes = (knownNodes.filter { !present.contains($0) } + present).suffix(Self.maxKnownNodes)
             try routes.add(wanted.addresses)
-            try filter.run(rules(wanted, own).commands)
+            try install(rules(wanted, own), replacingRemoved: installed?.areInForce(in: filter) == false, in: filter)
             try routes.remove(Set(current?.addresses ?? []).subtracting(wanted.addresses))
             current = wanted
             mailbox.post(.shared(wanted.plan))
@@ -155,16 +160,21 @@ private final class ShareWork {
     /// Brings back what others have removed: a firewall that reloads flushes all tables, and systemd-networkd clears routing rules.
     private func repair(at now: Instant) {
         repairAt = now.advanced(by: Self.repairPause)
-        guard let current, let filter, let own = current.plan.ownIndex else { return }
+        guard let current, let filter, let installed else { return }
         do {
             try routes?.add(current.addresses)
-            if try current.addresses.isEmpty || ShareRules.areInForce(port: port, in: filter) { return }
-            try filter.run(rules(current, own).commands)
-            logger.notice("another program removed Bramble's rules from the packet filter, so they were added again")
+            if !installed.areInForce(in: filter) { try install(installed, replacingRemoved: true, in: filter) }
         } catch {
             // The next trial fails, and this node gets no visitors.
             logger.debug("\(error)")
         }
+    }
+
+    private func install(_ rules: ShareRules, replacingRemoved: Bool, in filter: Nftables) throws(Nftables.Failure) {
+        try filter.run(rules.commands)
+        installed = rules
+        guard replacingRemoved else { return }
+        logger.notice("another program removed Bramble's rules from the packet filter, so they were added again")
     }
 
     private func rules(_ wanted: ShareKeeper.Wanted, _ own: Int) -> ShareRules {
@@ -198,7 +208,7 @@ private final class ShareWork {
     /// Leaves nothing behind.
     private func end() {
         guard let current else { return }
-        self.current = nil
+        (self.current, installed) = (nil, nil)
         do {
             try filter?.run(ShareRules.removal(port: port))
             try routes?.remove(current.addresses)
