@@ -59,6 +59,8 @@ extension SiteAgreement {
         guard goal?.edition.release == release, case .fetching = stage else { return [] }
         stage = .noting
         fetching = nil
+        // The disk takes data again, so a write that it has refused needn't wait for its backoff.
+        if disk.retryAt != nil { disk.retryAt = now }
         return settle(at: now)
     }
 
@@ -82,7 +84,8 @@ extension SiteAgreement {
     private mutating func retryPause(_ problem: SiteProblem) -> Duration {
         if problem == .unreachable { return .seconds(2) }
         failures = min(failures + 1, problem == .damaged ? 8 : 4)
-        return .seconds(1 << failures)
+        // A node that serves nothing must notice soon when somebody has made room.
+        return .seconds(1 << (problem == .noSpace && isBehind ? min(failures, 2) : failures))
     }
 
     /// The files of what this node should serve are damaged or gone. The others have them; without others, the node's own site
