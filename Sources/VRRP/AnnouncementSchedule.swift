@@ -20,15 +20,15 @@ public struct AnnouncementSchedule: Hashable, Sendable {
     ///   all that is sent close together.
     /// - 2 s: a hung predecessor's kernel answers for the address until its lease of 1 s (1.25 s as measured) runs
     ///   out; this is the first announcement that no such answer can follow.
-    /// - refresh 60 s: ARP entries live from 60 s (Linux) to minutes; a host that somehow learnt a wrong one need not
-    ///   wait for its own expiry. One frame a minute costs nothing.
+    /// - refresh 2 s: a host that has missed all of these sends to the wrong node until the next one. Beside fifty
+    ///   advertisements a second, this frame costs nothing.
     /// - gap 100 ms: a node that never hears us claims at every interval; answering each of its claims (the RFC wants
     ///   the advertisement, not the announcement) at 100 a second would fill the LAN with broadcasts.
     /// - burst 8: when a split heals, the loser announces once more before it hears of the winner; only the winner's
     ///   answer to its last word mends that, and must not wait. Each side may repeat itself a few times.
     public init(
         repetitions: [Duration] = [.milliseconds(50), .milliseconds(200), .seconds(1), .seconds(2)],
-        refresh: Duration = .seconds(60), gap: Duration = .milliseconds(100), burst: Int = 8
+        refresh: Duration = .seconds(2), gap: Duration = .milliseconds(100), burst: Int = 8
     ) {
         self.repetitions = repetitions
         self.refresh = refresh
