@@ -135,7 +135,7 @@ extension SiteAgreement {
             hosted: Array(
                 Standing.beginnings(
                     of: hosted.sites.lists.flatMap(\.releases).map(\.edition.release).filter { held.contains($0) }
-                ).prefix(Standing.mostHosted)))
+                ).prefix(Standing.mostHosted)), horizon: removals.list.horizon)
     }
 
     /// Says what is new to everybody, and again to those who have not heard it.

@@ -14,6 +14,7 @@ extension SiteAgreement {
     mutating func settle(at now: Instant) -> [Action] {
         var actions: [Action] = []
         lookAt = nil
+        forgetRemovals()
         compareRecords(at: now, into: &actions)
         launchSites(at: now, into: &actions)
         chooseGoal(at: now, into: &actions)

@@ -41,6 +41,8 @@ public struct SiteAgreement: Sendable {
 
     /// The sites of hosts that have one beside the main one, as the records with this mark hold them.
     var hosted = (sites: HostedSites(SharedRecords()), mark: UInt64(0))
+    /// The removals, as the records with this mark hold them.
+    var removals = (list: Removals([]), mark: UInt64(0))
     /// What this node publishes for them as soon as all others have it.
     var launches: [HostName: Launch] = [:]
     /// What the shell serves of them.

@@ -31,6 +31,8 @@ struct Standing: Hashable, Sendable {
     var hosted: [UInt32] = []
     /// Whether it knows that hosts can have sites of their own. Earlier versions don't.
     var knowsHosts = true
+    /// Its ``Removals/horizon``; nil for an earlier version, which forgets no removal.
+    var horizon: UInt64? = 0
 
     /// So many releases the main site may have on its list.
     static let mostBeginnings = ReleaseList.length + ReleaseList.brought
@@ -90,6 +92,7 @@ extension Standing {
         guard knowsHosts else { return }
         writer.integer(UInt8(hosted.count))
         for release in hosted { writer.integer(release) }
+        if let horizon { writer.integer(horizon) }
     }
 
     /// Reads what `write` has written. Bytes behind it are a newer version's.
@@ -111,6 +114,7 @@ extension Standing {
         if reader.count > 0 { crowded = try Self.beginnings(from: &reader, atMost: Self.mostBeginnings) }
         knowsHosts = reader.count > 0
         if knowsHosts { hosted = try Self.beginnings(from: &reader, atMost: Int(UInt8.max)) }
+        horizon = reader.count >= 8 ? try reader.integer() : nil
     }
 
     private static func beginnings(

@@ -37,12 +37,18 @@ public struct SharedRecords: Hashable, Sendable {
         byName.values.filter { $0.value == nil && $0.name.utf8.starts(with: (kind + " ").utf8) }.map(\.name)
     }
 
+    /// The removals that can be forgotten.
+    var removals: Removals { Removals(byName.values) }
+
     /// Puts content under a name, or removes what is there.
     /// - Returns: what to tell the others; nil if nothing is different by it, or the record would be too large.
     public mutating func set(_ name: String, to value: [UInt8]?, by node: NodeID) -> SharedRecord? {
         let before = byName[name]
         guard before?.value != value else { return nil }
-        let version = SharedRecord.Version(count: (before?.version.count ?? 0) + 1, node: node)
+        // A name that is new here must also win against its own removal, which only an absent node may still have.
+        let isOnClock = Removals.isRemoval(name, value) || before == nil && Removals.concern(name)
+        let count = max(before?.version.count ?? 0, isOnClock ? removals.latest : 0) + 1
+        let version = SharedRecord.Version(count: count, node: node)
         guard let record = SharedRecord(name, version, value), merge(record) else { return nil }
         return record
     }

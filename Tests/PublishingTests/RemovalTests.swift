@@ -1,0 +1,70 @@
+import Releases
+import Testing
+import Wire
+
+@testable import Publishing
+
+@Suite("Removed records")
+struct RemovalTests {
+    private static func release(_ number: Int) -> ReleaseID {
+        ReleaseID(bytes: [UInt8(number >> 8), UInt8(number & 0xFF)] + Array(repeating: 7, count: 30)) ?? release(0)
+    }
+
+    /// Publishes so many releases, and removes each one's predecessor.
+    private static func churn(_ numbers: ClosedRange<Int>, in network: inout AgreementNetwork) {
+        for number in numbers {
+            network.publish(release(number), on: 1)
+            network.tell(1) { $0.remove(release(number - 1), at: $1) ?? [] }
+        }
+    }
+
+    private static func listed(on number: UInt64, _ network: AgreementNetwork) -> [ReleaseID] {
+        network.nodes[node(number)]?.list.releases.map(\.edition.release) ?? []
+    }
+
+    @Test("their number is bounded, and all nodes forget the same ones")
+    func bounded() {
+        var network = AgreementNetwork(2)
+        Self.churn(1...Removals.limit + 20, in: &network)
+        for agreement in network.nodes.values {
+            #expect(agreement.records.count == Removals.limit + 1 && !agreement.lacksRecords)
+        }
+        #expect(Self.listed(on: 2, network) == [Self.release(Removals.limit + 20)])
+    }
+
+    @Test("a node that has missed forgotten removals brings back no older release and no draft")
+    func absent() {
+        var network = AgreementNetwork(2)
+        var random = SeededGenerator(seed: 1)
+        let draft = PublishedRelease(Edition(number: 0, publisher: node(0), release: Self.release(900)))
+        network.publish(Self.release(901), on: 1)
+        network.publish(Self.release(902), on: 1)
+        network.tell(1) { $0.draft(draft, key: DraftKey(using: &random), at: $1).actions }
+        #expect(Self.listed(on: 2, network).count == 3)
+        network.separate()
+        for number in [900, 901] { network.tell(1) { $0.remove(Self.release(number), at: $1) ?? [] } }
+        Self.churn(1...Removals.limit + 5, in: &network)
+        network.introduce()
+        network.run(for: .seconds(5))
+        for number: UInt64 in [1, 2] {
+            #expect(Self.listed(on: number, network) == [Self.release(Removals.limit + 5), Self.release(902)])
+        }
+        #expect(network.nodes.values.allSatisfy { !$0.lacksRecords })
+    }
+
+    @Test("records that an earlier version has filled make room for new releases")
+    func full() {
+        var kept = KeptSite()
+        kept.keyMark = 7
+        for number in 1...SharedRecords.most {
+            let name = "release \(number) \(node(1)) \(Self.release(number).short)"
+            if let record = SharedRecord(name, .init(count: 2, node: node(1)), nil) { kept.records.merge(record) }
+        }
+        let session = Session(node: node(1), boot: 1, salt: 1)
+        var agreement = SiteAgreement(session, keyMarks: [7], kept: kept.encoded, active: nil)
+        _ = agreement.hold([], at: .zero)
+        _ = agreement.bring(
+            [PublishedRelease(Edition(number: 0, publisher: node(0), release: Self.release(3000)))], at: .zero)
+        #expect(agreement.list.releases.count == 1 && agreement.records.count == Removals.limit + 1)
+    }
+}
