@@ -103,13 +103,18 @@ extension Node {
         if source.node.map(belongsHere) == true { return nil }
         return switch source.reason {
         case .unproven: source.isLasting ? .unanswered : nil
-        case .otherCluster: .unreadable(.otherKey)
+        case .otherCluster: asksToJoin(source.ip) ? nil : .unreadable(.otherKey)
         case .droppedKey: source.isLasting ? .unreadable(.droppedKey) : nil
         // One datagram is anybody's, or a broken one.
         case .forged: source.isLasting ? .unreadable(.forged) : nil
         case .unknownVersion: source.isLasting ? .unreadable(.otherVersion) : nil
         default: nil
         }
+    }
+
+    /// Whether a node at this address waits to be admitted. Of course it has another key, and the pairing report says so already.
+    private func asksToJoin(_ ip: IPAddress) -> Bool {
+        company.isPresent && pairing?.asking.contains { $0.address.ip == ip } == true
     }
 
     /// Whether a node that can't be read is one of this cluster's by its node ID. A neighbour's cluster has none of those.
