@@ -1,6 +1,6 @@
 /// Finds the line of each table, key and array element in the text of a TOML file.
 ///
-/// The parser tells lines only for errors of syntax. This reads a text that the parser has already accepted, so it may
+/// The parser tells lines only for errors of syntax. This doesn't have to find such errors, so it may
 /// be lenient: where it is mistaken, a message names a neighbouring line.
 struct KeyLocator {
     private let bytes: [UInt8]
@@ -9,6 +9,12 @@ struct KeyLocator {
     private var lines: [String: Int] = [:]
     /// How many sections of each name were written as `[[name]]`.
     private var repeated: [String: Int] = [:]
+
+    /// Where the name begins, in bytes, in each `[section]` header that was there before.
+    private(set) var reopenedHeaders: [Int] = []
+    private var headers: Set<[String]> = []
+    /// The last line that sets each key.
+    private(set) var lastLines: [String: Int] = [:]
 
     init(_ text: String) {
         bytes = Array(text.utf8)
@@ -38,7 +44,9 @@ struct KeyLocator {
                 let before = position
                 while current == UInt8(ascii: "[") { advance() }
                 let (start, isRepeated) = (line, position > before + 1)
-                table = numbered(readKey(), isRepeated, at: start)
+                let (nameOffset, name) = (position, readKey())
+                table = numbered(name, isRepeated, at: start)
+                if !isRepeated, table == name, !headers.insert(name).inserted { reopenedHeaders.append(nameOffset) }
                 note(table, at: start)
                 skipLine()
             } else {
@@ -65,6 +73,7 @@ struct KeyLocator {
         let before = position
         let path = table + readKey()
         for count in table.count..<path.count { note(Array(path[...count]), at: start) }
+        lastLines[path.joined(separator: ".")] = start
         skipBlank(withLines: false)
         if current == UInt8(ascii: "=") { advance() }
         skipBlank(withLines: false)

@@ -75,9 +75,11 @@ struct TOMLDocument {
                 advice: "Save it as plain text.")
         }
         if let error = SyntaxGuard.firstError(in: text) { throw error }
+        locator = KeyLocator(text)
+        let sections = ReopenedSections(text, locator)
         let table: TOMLTable
         do {
-            table = try TOMLTable(string: text)
+            table = try TOMLTable(string: sections.text)
         } catch let error as TOMLParseError {
             let line = error.source.begin.line
             let (reason, advice) = Self.plain(error.description, at: line, in: text)
@@ -85,8 +87,7 @@ struct TOMLDocument {
         } catch {
             throw SyntaxError(line: nil, reason: "\(error)")
         }
-        root = Self.table(table)
-        locator = KeyLocator(text)
+        root = try sections.merged(Self.table(table))
     }
 
     /// What people do wrong most often, and what else the parser says, in plain words on one line; and what to do about it, where
@@ -111,7 +112,7 @@ struct TOMLDocument {
         return ("this isn't TOML: " + what.replacing("saw '\\n'", with: "but the line ends"), advice)
     }
 
-    /// Something that is there twice: a table whose lines were put at the end of a file that has it, or a key. Nil for any other
+    /// Something that is there twice: a key, or a table that was also written with dotted keys or braces. Nil for any other
     /// reason.
     private static func twins(_ reason: String, in text: String) -> (reason: String, advice: String?)? {
         let words = reason.split(separator: "'", omittingEmptySubsequences: false)
@@ -119,14 +120,9 @@ struct TOMLDocument {
         guard reason.contains("existing table") else {
             return ("\(words[1]) is set twice", "Delete one of the two lines.")
         }
-        let header = "[\(words[1])]"
-        let lines = text.split(omittingEmptySubsequences: false) { $0.isNewline }
-        let first = lines.firstIndex { line in line.filter { !$0.isWhitespace }.hasPrefix(header) }
         return (
-            "\(header) is in this file twice",
-            first.map {
-                "Delete this line, and put the settings below it under the first \(header), in line \($0 + 1)."
-            }
+            "[\(words[1])] is in this file twice, written in two ways",
+            "Put all its settings on lines of their own below [\(words[1])]."
         )
     }
 
