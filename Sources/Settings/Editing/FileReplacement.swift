@@ -43,7 +43,10 @@ public struct FileReplacement {
         if stat(path, &status) == 0 {
             // On a FAT partition there are no owners and modes: what cannot be kept there is not lost. A key is nobody else's.
             _ = fchmod(file.number, status.st_mode & 0o7770)
-            _ = fchown(file.number, status.st_uid, status.st_gid)
+            // The daemon has read such a file as one of the others, and must still be able to.
+            let isForAll = status.st_gid == 0 && status.st_mode & S_IROTH != 0
+            _ = fchown(
+                file.number, status.st_uid, (isForAll ? getgrnam("bramble")?.pointee.gr_gid : nil) ?? status.st_gid)
         }
         var rest = bytes[...]
         while !rest.isEmpty {
