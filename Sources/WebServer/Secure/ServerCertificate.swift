@@ -1,11 +1,11 @@
 internal import NIOCore
 internal import NIOSSL
 
-/// A certificate with its key, both as PEM: what the server shows to browsers.
+/// A certificate with its key, as files have them: what the server shows to browsers.
 public struct ServerCertificate: Hashable, Sendable {
-    /// The server's certificate, then those that lead from it to one that browsers know.
+    /// The server's certificate and those that lead from it to one that browsers know, in any order.
     public var chain: [UInt8]
-    /// The key of the first.
+    /// The key of the server's certificate.
     public var key: [UInt8]
 
     /// The texts as they are in files.
@@ -19,15 +19,15 @@ public struct ServerCertificate: Hashable, Sendable {
         } catch let error as Problem {
             return error.text
         } catch {
-            return
-                "the certificate and the key don't belong together. The server's own certificate must be the first one in its file"
+            return "the TLS library refuses them (\(error))"
         }
     }
 
-    /// Until when the first certificate is valid, in seconds since 1970; nil if it can't be read.
-    var end: Int64? {
-        (try? NIOSSLCertificate.fromPEMBytes(chain))?.first.map { Int64($0.notValidAfter) }
-    }
+    /// Until when the server's certificate is valid, in seconds since 1970; nil if it can't be read.
+    var end: Int64? { (try? load())?.chain.first.map { Int64($0.notValidAfter) } }
+
+    /// The server's own certificate as DER; nil if it can't be used.
+    public var leaf: [UInt8]? { try? load().chain.first?.toDERBytes() }
 
     /// What people have to do something about.
     public enum Trouble: Hashable, Sendable {
@@ -74,13 +74,41 @@ public struct ServerCertificate: Hashable, Sendable {
     }
 
     func parts() throws -> (chain: [NIOSSLCertificateSource], key: NIOSSLPrivateKeySource) {
-        guard let certificates = try? NIOSSLCertificate.fromPEMBytes(chain), !certificates.isEmpty else {
-            throw Problem(text: "there is no certificate in the file. It must begin with -----BEGIN CERTIFICATE-----")
+        let (chain, key) = try load()
+        return (chain.map { .certificate($0) }, .privateKey(key))
+    }
+
+    /// The key, and the certificates with the key's own first. Either file may have both.
+    private func load() throws -> (chain: [NIOSSLCertificate], key: NIOSSLPrivateKey) {
+        let (first, second) = (CertificateFile(chain), CertificateFile(key))
+        var certificates: [NIOSSLCertificate] = []
+        for found in first.certificates.isEmpty ? second.certificates : first.certificates
+        where !certificates.contains(found) {
+            certificates.append(found)
         }
-        guard let privateKey = try? NIOSSLPrivateKey(bytes: key, format: .pem) else {
+        guard !certificates.isEmpty else {
+            let reason =
+                first.unusable ?? "it must have a line -----BEGIN CERTIFICATE-----, or be a DER or PKCS #7 file"
+            throw Problem(text: "there is no certificate in the file: \(reason)")
+        }
+        guard let key = second.key ?? first.key else {
+            let reason = second.unusable ?? "it must have a line that ends in PRIVATE KEY-----, or be a DER file"
+            throw Problem(text: "there is no key in the file that can be read: \(reason)")
+        }
+        // A file that was appended to has the old certificate and the renewed one.
+        let own = certificates.filter { Self.belongTogether($0, key) }
+        guard let leaf = own.max(by: { $0.notValidAfter < $1.notValidAfter }) else {
             throw Problem(
-                text: "there is no key in the file that can be read. It must be a PEM file without a password")
+                text: first.unusable.map { "the key's certificate isn't in the file: \($0)" }
+                    ?? "the certificate and the key don't belong together: no certificate in the file was made for this key"
+            )
         }
-        return (certificates.map { .certificate($0) }, .privateKey(privateKey))
+        return ([leaf] + certificates.filter { !own.contains($0) }, key)
+    }
+
+    private static func belongTogether(_ certificate: NIOSSLCertificate, _ key: NIOSSLPrivateKey) -> Bool {
+        let configuration = TLSConfiguration.makeServerConfiguration(
+            certificateChain: [.certificate(certificate)], privateKey: .privateKey(key))
+        return (try? NIOSSLContext(configuration: configuration)) != nil
     }
 }

@@ -1,0 +1,91 @@
+internal import FoundationEssentials
+internal import NIOSSL
+
+/// The certificates and the key in a file, in whatever form a CA, Windows or `cat` has left them.
+struct CertificateFile {
+    private(set) var certificates: [NIOSSLCertificate] = []
+    private(set) var key: NIOSSLPrivateKey?
+    /// What it holds that can't be used, for people.
+    private(set) var unusable: String?
+
+    init(_ bytes: [UInt8]) {
+        // Without NUL and non-ASCII bytes, ASCII text is the same in UTF-16 and with byte order marks.
+        let text = String(decoding: bytes.filter { $0 != 0 && $0 < 0x80 }, as: UTF8.self).replacing("\\n", with: "\n")
+            .replacing("\\r", with: "\n")
+        let blocks = text.split(separator: "-----BEGIN ", omittingEmptySubsequences: false).dropFirst()
+        for block in blocks { read(block) }
+        guard blocks.isEmpty else { return }
+        read(der: bytes.first == 0x30 ? bytes : Self.decode(text[...]) ?? [])
+    }
+
+    /// A PEM block, from its label on. Line ends and indentation don't matter.
+    private mutating func read(_ block: Substring) {
+        let label = block.prefix { $0 != "-" }
+        guard let end = block.firstRange(of: "-----END ") else {
+            return unusable = "it's cut off: a line with -----END is missing"
+        }
+        let body = block[label.endIndex..<max(label.endIndex, end.lowerBound)].drop { $0 == "-" }
+        if label.contains("ENCRYPTED") || body.contains("ENCRYPTED") {
+            unusable = "the key has a password. Make a copy without one: openssl pkey -in KEY -out NEW-KEY"
+        } else if label.contains("REQUEST") {
+            unusable =
+                "it holds a certificate request (CSR). The certificate is the file that your CA sends back for it"
+        } else if label.contains("OPENSSH") {
+            unusable = "it holds an SSH key"
+        } else if label.contains("PUBLIC KEY") {
+            unusable = "it holds a public key, not the private one"
+        } else if !label.contains("PARAMETERS"), !label.contains("CRL") {
+            let before = (certificates.count, key == nil)
+            read(der: Self.decode(body) ?? [])
+            guard before == (certificates.count, key == nil) else { return }
+            unusable =
+                label.contains("KEY")
+                ? "the key is damaged, or of a kind that browsers don't take. They take RSA, P-256 and P-384"
+                : "a certificate in it is damaged"
+        }
+    }
+
+    private mutating func read(der: [UInt8]) {
+        guard !der.isEmpty else { return }
+        if Self.isPKCS12(der) {
+            guard let bundle = try? NIOSSLPKCS12Bundle(buffer: der) else {
+                return unusable =
+                    "it's a PKCS #12 file (.pfx, .p12) with a password. Convert it, and use the result as both certificate and "
+                    + "key: openssl pkcs12 -in FILE -out both.pem -nodes"
+            }
+            (certificates, key) = (certificates + bundle.certificateChain, bundle.privateKey)
+        } else if let found = try? NIOSSLPrivateKey(bytes: der, format: .der) {
+            key = key ?? found
+        } else {
+            readCertificates(in: der)
+        }
+    }
+
+    /// Finds certificates by their outer SEQUENCE. That covers DER files, joined ones, and PKCS #7 bundles (.p7b).
+    private mutating func readCertificates(in der: [UInt8]) {
+        var start = 0
+        while start + 5 <= der.count {
+            let isLong = der[start + 1] == 0x82
+            let header = isLong ? 4 : 3
+            let end = start + header + (isLong ? Int(der[start + 2]) << 8 | Int(der[start + 3]) : Int(der[start + 2]))
+            if der[start] == 0x30, isLong || der[start + 1] == 0x81, der[start + header] == 0x30, end <= der.count,
+                let certificate = try? NIOSSLCertificate(bytes: Array(der[start..<end]), format: .der)
+            {
+                certificates.append(certificate)
+                start = end
+            } else {
+                start += 1
+            }
+        }
+    }
+
+    /// A SEQUENCE that begins with version 3.
+    private static func isPKCS12(_ der: [UInt8]) -> Bool {
+        guard der.count > 8, der[0] == 0x30, der[1] >= 0x80 else { return false }
+        return der.dropFirst(2 + Int(der[1] & 0x7F)).starts(with: [0x02, 0x01, 0x03])
+    }
+
+    private static func decode(_ base64: Substring) -> [UInt8]? {
+        Data(base64Encoded: Data(base64.utf8.filter { $0 > 0x20 })).map { Array($0) }
+    }
+}
