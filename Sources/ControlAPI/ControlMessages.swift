@@ -48,6 +48,10 @@ public enum ControlRequest: Hashable, Sendable {
     case tokens
     /// Let nobody publish with the tokens of this name any more.
     case revokeToken(name: String)
+    /// Say which certificate visitors get.
+    case certificate
+    /// Ask the issuer for a new certificate now.
+    case renewCertificate
     /// Read the configuration again.
     case reload
 
@@ -114,6 +118,8 @@ public enum ControlRequest: Hashable, Sendable {
         case "new_token":
             self = .newToken(name: try TokenName.check(form.name), digest: try TokenName.digest(form.digest))
         case "tokens": self = .tokens
+        case "certificate": self = .certificate
+        case "renew_certificate": self = .renewCertificate
         case "revoke_token": self = .revokeToken(name: try TokenName.check(form.name))
         case "rotate_key": self = .rotateKey
         case "drop_key": self = .dropKey(force: form.force ?? false)
@@ -134,7 +140,8 @@ public enum ControlRequest: Hashable, Sendable {
             throw Refusal(
                 description:
                     "unknown command \(command). The commands are status, visits, identify, identified, drain, resume, drain_app, resume_app, resign, "
-                    + "forget, roll_back, remove_release, roll_back_site, remove_site_release, remove_site, new_token, tokens, revoke_token, rotate_key, drop_key, admit, pair and reload"
+                    + "forget, roll_back, remove_release, roll_back_site, remove_site_release, remove_site, new_token, tokens, revoke_token, "
+                    + "certificate, renew_certificate, rotate_key, drop_key, admit, pair and reload"
             )
         }
     }
@@ -238,6 +245,8 @@ public enum ControlRequest: Hashable, Sendable {
         case .newToken(let name, let digest): Form(command: "new_token", name: name, digest: digest)
         case .tokens: Form(command: "tokens")
         case .revokeToken(let name): Form(command: "revoke_token", name: name)
+        case .certificate: Form(command: "certificate")
+        case .renewCertificate: Form(command: "renew_certificate")
         case .reload: Form(command: "reload")
         }
     }
@@ -263,6 +272,8 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var release: UInt64?
     /// The tokens, if they were asked for.
     public var tokens: [TokenStatus]?
+    /// The certificate, if that was asked for.
+    public var certificate: CertificateReport?
     /// It is under way to another node: ask with `identified` and this number what came of it.
     public var pending: UInt32?
 

@@ -55,6 +55,9 @@ extension Configuration {
             Self.fixed("https.key", Self.text(https.key)),
             Self.fixed("https.names", Self.list(https.names)),
             Self.fixed("https.issuer", Self.text(https.issuer)),
+            Self.fixed("https.email", Self.text(https.email)),
+            // Without the secret.
+            Self.fixed("https.eab_key_id", Self.text(https.externalKeyID)),
             Self.fixed("https.redirect", "\(https.redirects)"),
             Self.fixed("https.strict", "\(https.isStrict)"),
             // Without the hashes.

@@ -222,6 +222,12 @@ public struct Configuration: Hashable, Sendable {
         public var names: [String] = []
         /// Who gives it: the address of an ACME directory (RFC 8555).
         public var issuer = "https://acme-v02.api.letsencrypt.org/directory"
+        /// The address at which the issuer can reach the owner; empty for none.
+        public var email = ""
+        /// The ID of an account from the issuer's website (external account binding); empty for none.
+        public var externalKeyID = ""
+        /// That account's HMAC key. It's a secret.
+        public var externalKey: [UInt8] = []
         /// Whether visitors are sent there from HTTP.
         public var redirects = false
         /// Whether browsers are told to use HTTPS only, for a year.

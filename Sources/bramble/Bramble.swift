@@ -18,7 +18,7 @@ struct Bramble: AsyncParsableCommand {
         version: "bramble \(Version.current)",
         subcommands: [
             Run.self, Status.self, Check.self, Publish.self, Releases.self, Rollback.self, Diff.self, Checkout.self,
-            Sites.self, App.self, Token.self, Password.self, Serve.self,
+            Sites.self, App.self, Certificate.self, Token.self, Password.self, Serve.self,
             Identify.self, Drain.self, Resume.self, Resign.self, Forget.self, Key.self, Pair.self, Admit.self,
             Image.self, Tidy.self, GitSettings.self,
         ])

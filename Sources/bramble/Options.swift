@@ -64,14 +64,15 @@ struct DaemonOptions: ParsableArguments {
 
     /// Has the daemon do something, and prints its answer: `done` if it has no words for it.
     func carryOut(_ request: ControlRequest, json: Bool, done: String, isQuiet: Bool = false) throws {
+        let reply = try ask(request)
+        if isQuiet { return }
+        json ? Output.line(try JSONText.text(reply)) : Output.say(reply.message ?? done)
+    }
+
+    /// The daemon's answer. A refusal ends the command with 1, and a daemon that can't be reached with 2.
+    func ask(_ request: ControlRequest) throws -> ControlReply {
         do throws(ControlClient.Failure) {
-            let reply = try client.ask(request)
-            if isQuiet { return }
-            if json {
-                Output.line((try? JSONText.text(reply)) ?? "")
-            } else {
-                Output.say(reply.message ?? done)
-            }
+            return try client.ask(request)
         } catch {
             if case .refused = error { throw Output.failure(error) }
             throw Output.failure(error, code: 2)

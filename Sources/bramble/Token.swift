@@ -20,13 +20,6 @@ struct Token: ParsableCommand {
         subcommands: [New.self, List.self, Revoke.self])
 
     /// What the daemon answers.
-    private static func ask(_ request: ControlRequest, _ options: DaemonOptions) throws -> ControlReply {
-        do throws(ControlClient.Failure) { return try options.client.ask(request) } catch {
-            if case .refused = error { throw Output.failure(error) }
-            throw Output.failure(error, code: 2)
-        }
-    }
-
     struct New: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Make a token, and print it once.",
@@ -54,7 +47,7 @@ struct Token: ParsableCommand {
 
         func run() throws {
             let secret = TokenSecret()
-            _ = try Token.ask(.newToken(name: name, digest: secret.digest), options)
+            _ = try options.ask(.newToken(name: name, digest: secret.digest))
             if json { return Output.line(try JSONText.text(Made(name: name, token: secret.text))) }
             Output.line(secret.text)
             Output.note(
@@ -72,7 +65,7 @@ struct Token: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let tokens = try Token.ask(.tokens, options).tokens ?? []
+            let tokens = try options.ask(.tokens).tokens ?? []
             if json { return Output.line(try JSONText.text(tokens)) }
             Output.write(TokenTable(tokens, shape: .of(descriptor: STDOUT_FILENO)).text)
         }
@@ -95,7 +88,7 @@ struct Token: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let reply = try Token.ask(.revokeToken(name: name), options)
+            let reply = try options.ask(.revokeToken(name: name))
             if json { return Output.line(try JSONText.text(reply)) }
             Output.say(reply.message ?? "revoked")
         }

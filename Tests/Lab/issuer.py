@@ -14,7 +14,10 @@ DIRECTORY = f"https://{ADDRESS}:14000/dir"
 class Issuer:
     """Both programs, in the client's namespace: they end with the lab."""
 
-    def __init__(self, lab: Lab, lifetime: int = 90 * 86400, **settings: str) -> None:
+    def __init__(
+        self, lab: Lab, lifetime: int = 90 * 86400, accounts: dict[str, str] | None = None, **settings: str
+    ) -> None:
+        """`accounts`: HMAC keys by their IDs, for an issuer that needs external account binding."""
         self.lab = lab
         self.folder = os.path.join(lab.directory, "issuer")
         self.trusted = os.path.join(self.folder, "cert.pem")
@@ -29,6 +32,8 @@ class Issuer:
             "httpPort": 80,
             "tlsPort": 443,
             "certificateValidityPeriod": lifetime,
+            "externalAccountBindingRequired": bool(accounts),
+            "externalAccountMACKeys": accounts or {},
         }
         path = os.path.join(self.folder, "pebble.json")
         with open(path, "w", encoding="utf-8") as file:
@@ -37,7 +42,8 @@ class Issuer:
         others = ["-http01", "", "-https01", "", "-tlsalpn01", ""]
         self._start(["pebble-challtestsrv", *names, *others], {})
         command = ["pebble", "-config", path, "-dnsserver", "127.0.0.1:8053"]
-        self.process = self._start(command, {"PEBBLE_VA_NOSLEEP": "1", **settings})
+        # It takes seconds to validate, and refuses good nonces, as Let's Encrypt does.
+        self.process = self._start(command, {"PEBBLE_VA_SLEEPTIME": "3", "PEBBLE_WFE_NONCEREJECT": "15", **settings})
         lab.wait_until(lambda: self.fetch("-k", DIRECTORY), "the issuer answers")
         lab.wait_until(lambda: self._name("add-a", host="issuer.example", addresses=[ADDRESS]), "names can be given")
         self.roots = os.path.join(self.folder, "roots.pem")

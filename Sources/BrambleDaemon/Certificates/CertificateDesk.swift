@@ -1,4 +1,5 @@
 internal import Certificates
+internal import ControlAPI
 internal import Glibc
 internal import LinuxPlatform
 internal import Logging
@@ -102,6 +103,10 @@ final class CertificateDesk: Service {
                 certificates.use { _ in certificate }
                 if last != nil { logger.notice("there is a new certificate in \(https.certificate)") }
                 last = certificate
+                let summary = certificate.leaf.flatMap(CertificateSummary.init)
+                let report = CertificateReport(
+                    .files, names: summary?.names ?? [], issuer: summary?.issuer, expires: summary?.end)
+                facts.update { $0.certificate = report }
             }
             if found.problem != problem {
                 problem = found.problem
@@ -181,6 +186,8 @@ final class CertificateDesk: Service {
         // A day back, for browsers whose clocks are slow. A node that doesn't know the time can't tell which years are meant.
         let start = clockIsSet ? max(WallClock.buildDate, Int64(time(nil)) - 86400) : WallClock.buildDate
         let end = clockIsSet ? start + Self.lifetime : .max
+        let report = CertificateReport(.cluster, names: names, issuer: nil, expires: clockIsSet ? end : nil)
+        facts.update { $0.certificate = report }
         certificates.use { address in
             do throws(Authority.Failure) {
                 let issued = try authority.issue(for: names, [address].compactMap { $0 }, during: start..<end)

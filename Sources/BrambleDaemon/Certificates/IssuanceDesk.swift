@@ -13,6 +13,7 @@ internal import Wire
 /// the nodes have.
 struct IssuanceDesk: Sendable {
     private let wish: CertificateWish
+    private let details: AccountDetails
     private let certificates: ServerCertificates
     private let facts: Facts
     private let mailbox: Mailbox
@@ -20,26 +21,31 @@ struct IssuanceDesk: Sendable {
 
     /// How often it looks for changes: while there is nothing to do, and while there is. Where the nodes can't share what came of a step, the
     /// issuer must not be asked for it again and again.
-    private static let pause = (idle: Int64(30), busy: Duration.milliseconds(500), stuck: Duration.seconds(600))
+    private static let pause = (idle: Int64(2), busy: Duration.milliseconds(500), stuck: Duration.seconds(600))
+    /// After how many seconds a question about renewal is repeated that has failed.
+    private static let checkRetry: Int64 = 3600
 
     init(
         _ https: Configuration.HTTPS, certificates: ServerCertificates, facts: Facts, mailbox: Mailbox, logger: Logger
     ) {
         wish = CertificateWish(issuer: https.issuer, names: https.names)
+        details = AccountDetails(
+            email: https.email.isEmpty ? nil : https.email,
+            external: https.externalKey.isEmpty ? nil : .init(keyID: https.externalKeyID, key: https.externalKey))
         (self.certificates, self.facts) = (certificates, facts)
         (self.mailbox, self.logger) = (mailbox, logger)
     }
 
     func run() async {
         var care = IssuanceCare()
-        var used: Issuance.Issued?
+        var used: (Issuance.Issued?, Issuance.Issued?)
         var pause = Self.pause.busy
         repeat {
             guard let node = facts.now.node else { continue }
             let (time, issuance) = (Self.time, node.site.issuance)
-            if let issued = issuance.issued, issued != used {
-                used = issued
-                use(issued)
+            if let issued = issuance.issued, (issued, issuance.former) != used {
+                used = (issued, issuance.former)
+                use(issued, former: issuance.former)
             }
             if issuance.hasRemains { mailbox.post(.site { $0.tidyIssuance(at: $1) }) }
             let notice = issuance.notice(for: wish, at: time)?.text
@@ -48,6 +54,8 @@ struct IssuanceDesk: Sendable {
             pause = left > 0 ? .seconds(min(left, Self.pause.idle)) : Self.pause.busy
             if let step = care.advance(node, for: wish, time: time, at: MonotonicClock.now()) {
                 pause = await take(step, issuance) ? Self.pause.busy : Self.pause.stuck
+            } else if left > 0, let time, IssuanceCare.isCheckDue(node, for: wish, time: time) {
+                pause = await checkRenewal(issuance, at: time) ? Self.pause.busy : Self.pause.stuck
             }
         } while await rest(pause)
     }
@@ -57,15 +65,30 @@ struct IssuanceDesk: Sendable {
     private func rest(_ pause: Duration) async -> Bool { (try? await Task.sleep(for: pause)) != nil }
 
     /// Browsers that ask for its names get it; all others get the one from the cluster's own authority.
-    private func use(_ issued: Issuance.Issued) {
-        let key = IssuerVisit.text(ofKey: issued.key) ?? []
-        let certificate = ServerCertificate(chain: issued.chain, key: key)
-        let names = PlainNumbers.list(issued.wish.names)
-        if let problem = certificates.use(certificate, for: issued.wish.names) {
+    private func use(_ issued: Issuance.Issued, former: Issuance.Issued?) {
+        let names = PlainNumbers.list(issued.names)
+        if let problem = certificates.use(ServerCertificate(issued), for: issued.names) {
             logger.error("the certificate for \(names) can't be used: \(problem)")
         } else {
             logger.notice("there is a certificate for \(names)")
         }
+        guard let former else { return }
+        _ = certificates.use(
+            ServerCertificate(former), for: former.names.filter { !issued.names.contains($0) }, addition: true)
+    }
+
+    /// Asks the issuer when to renew. If it doesn't answer, what it said last stays in force.
+    private func checkRenewal(_ issuance: Issuance, at time: Int64) async -> Bool {
+        guard let issued = issuance.issued else { return true }
+        let window = try? await connected { (send) async throws(IssuerFailure) in
+            try await RenewalWindow(of: issued, by: send)
+        }
+        let retryAfter = window == nil ? Self.checkRetry : window?.retryAfter
+        let advice = IssuanceSchedule(issuance, for: wish).advice(
+            window: window?.period, retryAfter: retryAfter, at: time)
+        return await share(
+            { [wish] in $0.changeIssuanceHistory(for: wish, at: $1) { $0.renewal = advice } },
+            until: { $0.history?.renewal == advice })
     }
 
     // MARK: - At the issuer
@@ -85,23 +108,34 @@ struct IssuanceDesk: Sendable {
             guard await share({ $0.share(account, at: $1) }, until: { $0.account == account }) else { return false }
         }
         do throws(IssuerFailure) {
-            let outcome = try await visit(step, account, issuance.order)
+            let outcome = try await visit(step, account, issuance)
             return await share(outcome, account)
         } catch {
+            if error.endsAccount {
+                let new = Issuance.Account(issuer: wish.issuer, key: IssuerVisit.newKey(), address: "")
+                mailbox.post(.site { $0.share(new, at: $1) })
+            }
             return await note(error, during: step, issuance.order)
         }
     }
 
-    private func visit(
-        _ step: IssuanceCare.Step, _ account: Issuance.Account, _ order: Issuance.Order?
-    ) async throws(IssuerFailure) -> Outcome {
+    private func connected<Result: Sendable>(
+        _ work: (@escaping IssuerTransport) async throws(IssuerFailure) -> Result
+    ) async throws(IssuerFailure) -> Result {
         let trusted = getenv("SSL_CERT_FILE").map { String(cString: $0) }
-        let wish = wish
-        return try await IssuerClient.connected(as: "bramble/\(Version.current)", trusting: trusted) {
-            (send) async throws(IssuerFailure) -> Outcome in
-            var visit = try await IssuerVisit(account, by: send)
-            if step == .collect, let order { return .issued(try await visit.collect(order)) }
-            if step == .order { return .ordered(try await visit.order(wish), visit.account) }
+        return try await IssuerClient.connected(as: "bramble/\(Version.current)", trusting: trusted, work)
+    }
+
+    private func visit(
+        _ step: IssuanceCare.Step, _ account: Issuance.Account, _ issuance: Issuance
+    ) async throws(IssuerFailure) -> Outcome {
+        try await connected { (send) async throws(IssuerFailure) -> Outcome in
+            var visit = try await IssuerVisit(account, details: details, by: send)
+            if step == .collect, let order = issuance.order { return .issued(try await visit.collect(order)) }
+            if step == .order {
+                let names = issuance.history(for: wish).namesToOrder
+                return .ordered(try await visit.order(wish, names: names, replacing: issuance.issued), visit.account)
+            }
             try await visit.register()
             return .registered(visit.account)
         }
@@ -115,17 +149,17 @@ struct IssuanceDesk: Sendable {
             if account != before { mailbox.post(.site { $0.share(account, at: $1) }) }
             return await share({ $0.share(order, at: $1) }, until: { $0.order == order })
         case .issued(let issued):
-            let history = history.succeeding(at: Int64(Glibc.time(nil)))
+            let before = history
+            let history = before.succeeding(at: Int64(Glibc.time(nil)), names: issued.names)
+            log(history, after: before)
             return await share(
                 { $0.share(history, issued, endsOrder: true, at: $1) },
                 until: { $0.issued == issued && $0.order == nil })
         }
     }
 
-    private var history: IssuanceHistory {
-        let known = facts.now.node?.site.issuance.history
-        return known.flatMap { $0.wish == wish ? $0 : nil } ?? IssuanceHistory(wish: wish)
-    }
+    private var issuance: Issuance { facts.now.node?.site.issuance ?? Issuance(kept: nil) }
+    private var history: IssuanceHistory { issuance.history(for: wish) }
 
     /// All nodes know of a failure, so that none asks too often. People find it in the log when it is a new one.
     private func note(
@@ -133,14 +167,22 @@ struct IssuanceDesk: Sendable {
     ) async -> Bool {
         // The daemon stops, or another node has finished what both have tried.
         guard !Task.isCancelled, step != .collect || facts.now.node?.site.issuance.order == order else { return true }
-        let before = history
-        let next = before.failing(
-            failure.reason, failure.detail, pause: failure.pause, at: Int64(Glibc.time(nil)))
-        if let new = next.failure, before.failure?.reason != new.reason {
-            logger.warning("\(IssuanceNotice(new, wish).text)")
+        let (before, time) = (history, Int64(Glibc.time(nil)))
+        var failed = before.failing(failure.reason, failure.detail, pause: failure.pause, at: time)
+        if !failure.names.isEmpty {
+            failed = IssuanceSchedule(issuance, for: wish).history(after: failure.names, pause: failure.pause, at: time)
+        } else if before.nextOrder != .withoutFailedNames, order?.names ?? wish.names == wish.names {
+            failed.failedNames = []
         }
-        let endsOrder = step == .collect && failure.endsOrder
+        let next = failed
+        log(next, after: before)
+        let endsOrder = step == .collect && (failure.endsOrder || !failure.names.isEmpty)
         return await share({ $0.share(next, nil, endsOrder: endsOrder, at: $1) }, until: { $0.history == next })
+    }
+
+    private func log(_ next: IssuanceHistory, after before: IssuanceHistory) {
+        guard let new = next.failure, before.failure?.reason != new.reason else { return }
+        logger.warning("\(IssuanceNotice(new, wish, failed: next.failedNames).text)")
     }
 
     /// Gives all nodes something, and waits until this one has it: what comes next follows from that.
@@ -157,5 +199,11 @@ struct IssuanceDesk: Sendable {
             "the nodes can't share what belongs to the certificate for public names. This node tries again in ten minutes"
         )
         return false
+    }
+}
+
+extension ServerCertificate {
+    fileprivate init(_ issued: Issuance.Issued) {
+        self.init(chain: issued.chain, key: IssuerVisit.text(ofKey: issued.key) ?? [])
     }
 }

@@ -1,3 +1,4 @@
+internal import ControlAPI
 internal import NodeCore
 internal import Releases
 internal import Settings
@@ -34,6 +35,8 @@ final class Facts: Sendable {
         var accessLogProblem: String?
         /// Why the certificate that the settings name can't be used.
         var certificateProblem: String?
+        /// The certificate that this node has from its files, or from the cluster's own authority.
+        var certificate: CertificateReport?
         /// What in the settings belongs to no page of a site.
         var siteSettingsWarnings: [String] = []
         /// Why no site is served, if none is.

@@ -2,6 +2,8 @@ internal import ControlAPI
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
+internal import Publishing
+internal import Settings
 internal import Wire
 
 extension NodeLoop {
@@ -35,9 +37,22 @@ extension NodeLoop {
         case .newToken(let name, let digest): return newToken(name, digest, at: now)
         case .tokens: return listTokens()
         case .revokeToken(let name): return revokeToken(name, at: now)
+        case .certificate: return certificateRequests(at: now).reply
+        case .renewCertificate:
+            let requests = certificateRequests(at: now)
+            if let refusal = requests.renewalRefusal { return .failed(refusal) }
+            if let wish = requests.wish {
+                perform(node.changeSite(at: now) { $0.requestRenewal(for: wish, at: now) })
+            }
+            return certificateRequests(at: now).reply
         case .reload:
             setup.reloader.reload()
             return .done("reloading the settings; the log shows the result")
         }
+    }
+
+    private func certificateRequests(at now: Instant) -> CertificateRequests {
+        publish(at: now)
+        return CertificateRequests(setup.configuration.https, facts: setup.facts.now)
     }
 }

@@ -24,7 +24,14 @@ struct AccountKey: Sendable {
         let url: String
     }
 
-    private struct Message: Encodable {
+    private struct BindingHeader: Encodable {
+        let alg = "HS256"
+        let kid: String
+        let url: String
+    }
+
+    /// A JWS in its flattened JSON form.
+    struct Message: Encodable {
         let protected: String
         let payload: String
         let signature: String
@@ -58,6 +65,15 @@ struct AccountKey: Sendable {
         return try Self.json(
             Message(
                 protected: protected, payload: content, signature: Base64URL.text(Array(signature.rawRepresentation))))
+    }
+
+    /// Proves that this key belongs to an account from the issuer's website (RFC 8555 §7.3.4).
+    func binding(to external: AccountDetails.External, for url: String) throws -> Message {
+        let protected = Base64URL.text(try Self.json(BindingHeader(kid: external.keyID, url: url)))
+        let payload = Base64URL.text(try Self.json(publicKey))
+        let code = HMAC<SHA256>.authenticationCode(
+            for: Data("\(protected).\(payload)".utf8), using: SymmetricKey(data: external.key))
+        return Message(protected: protected, payload: payload, signature: Base64URL.text(Array(code)))
     }
 
     /// Names in their order, and no blanks: a thumbprint needs both.

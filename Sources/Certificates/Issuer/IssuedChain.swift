@@ -12,7 +12,7 @@ enum IssuedChain {
     /// The request for a certificate, signed with its key (RFC 2986).
     static func request(for order: Issuance.Order) throws -> [UInt8] {
         let extensions = try Certificate.Extensions {
-            SubjectAlternativeNames(order.wish.names.map { .dnsName($0) })
+            SubjectAlternativeNames(order.names.map { .dnsName($0) })
         }
         let request = try CertificateSigningRequest(
             version: .v1, subject: DistinguishedName(),
@@ -30,13 +30,13 @@ enum IssuedChain {
             let chain = try documents.prefix(mostCertificates).map { try Certificate(pemDocument: $0) }
             let key = try P256.Signing.PrivateKey(rawRepresentation: order.key)
             if let own = chain.first, own.publicKey == .init(key.publicKey), own.notValidBefore < own.notValidAfter,
-                Set(order.wish.names).isSubset(of: try names(of: own))
+                Set(order.names).isSubset(of: try names(of: own))
             {
                 let lines = try chain.map { try $0.serializeAsPEM().pemString }
                 let (start, end) = (own.notValidBefore, own.notValidAfter)
                 return Issuance.Issued(
                     wish: order.wish, period: Int64(start.timeIntervalSince1970)..<Int64(end.timeIntervalSince1970),
-                    chain: Array((lines.joined(separator: "\n") + "\n").utf8), key: order.key)
+                    chain: Array((lines.joined(separator: "\n") + "\n").utf8), key: order.key, names: order.names)
             }
         } catch {
             throw IssuerFailure(.other, "the certificate can't be read: \(error)", endsOrder: true)
@@ -44,7 +44,7 @@ enum IssuedChain {
         throw IssuerFailure(.other, "the issuer has sent a certificate that wasn't ordered", endsOrder: true)
     }
 
-    private static func names(of certificate: Certificate) throws -> Set<String> {
+    static func names(of certificate: Certificate) throws -> Set<String> {
         let names: [String?] =
             try certificate.extensions.subjectAlternativeNames?.map { name in
                 if case .dnsName(let text) = name { text.lowercased() } else { nil }

@@ -38,6 +38,7 @@ public typealias IssuerTransport = @Sendable (IssuerRequest) async throws(Issuer
 struct IssuerExchange: Sendable {
     let key: AccountKey
     private let send: IssuerTransport
+    private let rest: IssuerVisit.Rest
     private var nonce: String?
     private(set) var directory: IssuerMessage.Directory
 
@@ -45,18 +46,28 @@ struct IssuerExchange: Sendable {
     private static let mostNonces = 10
     private static let longestURL = 1000
 
-    init(_ directory: String, _ key: AccountKey, _ send: @escaping IssuerTransport) async throws(IssuerFailure) {
-        (self.key, self.send) = (key, send)
-        let response = try await send(IssuerRequest(url: directory))
+    /// Let's Encrypt sheds load with 503, and says when to come back. Longer waits are left to the next attempt.
+    private static let overload = (maxRetries: 3, maxWait: Int64(60), usualWait: Int64(5))
+
+    init(
+        _ directory: String, _ key: AccountKey, _ send: @escaping IssuerTransport, _ rest: @escaping IssuerVisit.Rest
+    ) async throws(IssuerFailure) {
+        (self.key, self.send, self.rest) = (key, send, rest)
+        self.directory = try await Self.directory(at: directory, send)
+    }
+
+    static func directory(at url: String, _ send: IssuerTransport) async throws(IssuerFailure)
+        -> IssuerMessage.Directory
+    {
+        let response = try await send(IssuerRequest(url: url))
         guard response.status == 200 else { throw IssuerFailure(response) }
-        self.directory = try Self.read(IssuerMessage.Directory.self, response)
-        for url in [self.directory.newNonce, self.directory.newAccount, self.directory.newOrder] {
-            try Self.check(url)
-        }
+        let directory = try read(IssuerMessage.Directory.self, response)
+        for url in [directory.newNonce, directory.newAccount, directory.newOrder] { try check(url) }
+        return directory
     }
 
     /// Whatever it is that an issuer names, nodes only go where nobody can read along.
-    private static func check(_ url: String) throws(IssuerFailure) {
+    static func check(_ url: String) throws(IssuerFailure) {
         guard url.hasPrefix("https://"), url.utf8.count <= longestURL,
             url.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
         else {
@@ -92,7 +103,7 @@ struct IssuerExchange: Sendable {
         _ payload: [UInt8], to url: String, as signer: AccountKey.Signer
     ) async throws(IssuerFailure) -> IssuerResponse {
         try Self.check(url)
-        var left = Self.mostNonces
+        var (left, retries) = (Self.mostNonces, 0)
         while true {
             let nonce = try await takeNonce()
             let body: [UInt8]
@@ -104,6 +115,12 @@ struct IssuerExchange: Sendable {
             let response = try await send(IssuerRequest(url: url, body: body))
             self.nonce = response.nonce
             guard response.status >= 300 else { return response }
+            let wait = response.pause ?? Self.overload.usualWait
+            if response.status == 503, retries < Self.overload.maxRetries, wait <= Self.overload.maxWait {
+                retries += 1
+                await rest(.seconds(wait))
+                continue
+            }
             let failure = IssuerFailure(response)
             left -= 1
             guard failure.kind == "badNonce", left > 0 else { throw failure }
@@ -114,6 +131,7 @@ struct IssuerExchange: Sendable {
         defer { nonce = nil }
         if let nonce { return nonce }
         let response = try await send(IssuerRequest(url: directory.newNonce))
+        guard response.status < 400 else { throw IssuerFailure(response) }
         guard let new = response.nonce, Base64URL.isValid(new) else {
             throw IssuerFailure(.other, "the issuer gives no nonce")
         }

@@ -2,7 +2,7 @@ internal import FoundationEssentials
 public import Publishing
 
 /// Why an issuer has given no certificate.
-public struct IssuerFailure: Error, Hashable, Sendable {
+public struct IssuerFailure: Error, Sendable {
     /// What people can do about it.
     public var reason: IssuanceFailure
     /// What the issuer or the system says of it, made fit for people.
@@ -11,6 +11,12 @@ public struct IssuerFailure: Error, Hashable, Sendable {
     public var pause: Int64?
     /// Whether nothing can come of the order any more.
     public var endsOrder = false
+    /// The names that are the cause. An order without them may succeed.
+    public var names: [FailedName] = []
+    /// Whether the issuer has deactivated the account, so that only a new one helps.
+    public var endsAccount = false
+    /// What the issuer has sent.
+    private var problem: IssuerMessage.Problem?
     /// The last part of the issuer's name for the problem.
     var kind = ""
 
@@ -45,7 +51,34 @@ public struct IssuerFailure: Error, Hashable, Sendable {
         }
         let detail = first?.detail ?? problem?.detail ?? ""
         self.detail = Self.plain((first?.identifier.map { "\($0.value): " } ?? "") + detail)
-        endsOrder = true
+        (endsOrder, self.problem) = (true, problem)
+        endsAccount = kind == "unauthorized" && !isOfName && detail.contains("deactivated")
+    }
+
+    /// Whether a challenge was answered before: Boulder's is `pending` while it validates, and refuses a second request.
+    var isAlreadyAnswered: Bool {
+        kind == "conflict" || kind == "malformed" && (detail.contains("pending") || detail.contains("processing"))
+    }
+
+    /// The same as the failure of one name.
+    func of(_ name: String) -> FailedName {
+        FailedName(name, reason, detail: detail.contains(name) ? detail : "\(name): \(detail)")
+    }
+
+    /// The same with those of the `ordered` names that the issuer blames. Boulder lists several as subproblems, and a single one only
+    /// in its text.
+    func blaming(among ordered: [String]) -> IssuerFailure {
+        var failure = self
+        for problem in problem?.subproblems ?? [] {
+            guard let name = problem.identifier?.value.lowercased(), ordered.contains(name) else { continue }
+            failure.names.append(IssuerFailure(problem, isOfName: true).of(name))
+        }
+        let text = problem?.detail?.lowercased() ?? ""
+        let isLimitOfName = reason == .tooMany && (text.contains("failed authorization") || text.contains("prevented"))
+        guard failure.names.isEmpty, reason == .refused || isLimitOfName else { return failure }
+        let words = text.split { !$0.isLetter && !$0.isNumber && $0 != "-" && $0 != "." }
+        failure.names = ordered.filter { name in words.contains { $0 == name || $0 == name + "." } }.map(of)
+        return failure
     }
 
     private static let longestDetail = 300

@@ -4,6 +4,7 @@ enum IssuerMessage {
         let newNonce: String
         let newAccount: String
         let newOrder: String
+        var renewalInfo: String?
     }
 
     struct Order: Decodable {
@@ -44,14 +45,27 @@ enum IssuerMessage {
         var identifier: Identifier?
     }
 
+    /// When to renew a certificate (RFC 9773 §4.2).
+    struct RenewalInfo: Decodable {
+        struct Window: Decodable {
+            let start: String
+            let end: String
+        }
+
+        let suggestedWindow: Window
+    }
+
     // MARK: - Requests
 
     struct NewAccount: Encodable {
         let termsOfServiceAgreed = true
+        var contact: [String]?
+        var externalAccountBinding: AccountKey.Message?
     }
 
     struct NewOrder: Encodable {
         let identifiers: [Identifier]
+        var replaces: String?
     }
 
     struct Request: Encodable {

@@ -12,10 +12,15 @@ public struct IssuerVisit: Sendable {
     /// The account as the issuer has it.
     public private(set) var account: Issuance.Account
     private var exchange: IssuerExchange
+    private let details: AccountDetails
     private let rest: Rest
+    /// The challenges that the issuer was told to validate. Each is posted once.
+    private var answered: Set<String> = []
 
     /// For so long an issuer may look at the names, and then make the certificate.
     private static let patience: Int64 = 300
+    /// For so long the other names are waited for, after one has failed.
+    private static let validationTime: Int64 = 90
     private static let longestToken = 200
 
     /// A key that nothing else has.
@@ -28,36 +33,43 @@ public struct IssuerVisit: Sendable {
 
     /// Asks the issuer of this account where it takes requests.
     public init(
-        _ account: Issuance.Account, by send: @escaping IssuerTransport,
+        _ account: Issuance.Account, details: AccountDetails = AccountDetails(), by send: @escaping IssuerTransport,
         rest: @escaping Rest = { try? await Task.sleep(for: $0) }
     ) async throws(IssuerFailure) {
         guard let key = AccountKey(account.key) else { throw IssuerFailure(.other, "the account's key is damaged") }
-        (self.account, self.rest) = (account, rest)
-        exchange = try await IssuerExchange(account.issuer, key, send)
+        (self.account, self.details, self.rest) = (account, details, rest)
+        exchange = try await IssuerExchange(account.issuer, key, send, rest)
     }
 
     /// Has the issuer know the account. One that it knows already stays the same.
     public mutating func register() async throws(IssuerFailure) {
-        let response = try await exchange.post(
-            IssuerMessage.NewAccount(), to: exchange.directory.newAccount, as: .key)
+        let url = exchange.directory.newAccount
+        var request = IssuerMessage.NewAccount(contact: details.email.map { ["mailto:" + $0] })
+        do {
+            request.externalAccountBinding = try details.external.map { try exchange.key.binding(to: $0, for: url) }
+        } catch {
+            throw IssuerFailure(.other, "\(error)")
+        }
+        let response = try await exchange.post(request, to: url, as: .key)
         guard let address = response.location else { throw IssuerFailure(.other, "the issuer names no account") }
         account.address = address
     }
 
     // MARK: - An order
 
-    /// Orders a certificate. The answers to its tokens must be there before it is collected.
-    public mutating func order(_ wish: CertificateWish) async throws(IssuerFailure) -> Issuance.Order {
-        let request = IssuerMessage.NewOrder(identifiers: wish.names.map { IssuerMessage.Identifier(value: $0) })
-        let response: IssuerResponse
-        do throws(IssuerFailure) {
-            response = try await post(request, to: exchange.directory.newOrder)
-        } catch {
-            // It has forgotten the account, or somebody has removed it there.
-            guard error.kind == "accountDoesNotExist" else { throw error }
-            try await register()
-            response = try await post(request, to: exchange.directory.newOrder)
+    /// Orders a certificate for these names, or all of `wish`. The answers to its tokens must be there before it is collected.
+    /// - Parameter previous: the certificate that it replaces. Let's Encrypt exempts such orders from its limits.
+    public mutating func order(
+        _ wish: CertificateWish, names: [String]? = nil, replacing previous: Issuance.Issued? = nil
+    ) async throws(IssuerFailure) -> Issuance.Order {
+        let names = names ?? wish.names
+        var request = IssuerMessage.NewOrder(identifiers: names.map { IssuerMessage.Identifier(value: $0) })
+        if exchange.directory.renewalInfo != nil, let previous, previous.wish.issuer == wish.issuer,
+            previous.names.contains(where: names.contains)
+        {
+            request.replaces = RenewalWindow.identifier(of: previous)
         }
+        let response = try await place(request)
         guard let address = response.location else { throw IssuerFailure(.other, "the issuer names no order") }
         var tokens: [String] = []
         for url in try IssuerExchange.read(IssuerMessage.Order.self, response).authorizations {
@@ -67,9 +79,27 @@ public struct IssuerVisit: Sendable {
         do {
             return Issuance.Order(
                 wish: wish, address: address, key: Self.newKey(), tokens: tokens,
-                thumbprint: try exchange.key.thumbprint)
+                thumbprint: try exchange.key.thumbprint, names: names)
         } catch {
             throw IssuerFailure(.other, "\(error)")
+        }
+    }
+
+    private mutating func place(
+        _ request: IssuerMessage.NewOrder, mayRegister: Bool = true
+    ) async throws(IssuerFailure) -> IssuerResponse {
+        do throws(IssuerFailure) {
+            return try await post(request, to: exchange.directory.newOrder)
+        } catch {
+            // It has forgotten the account, or somebody has removed it there.
+            if error.kind == "accountDoesNotExist", mayRegister {
+                try await register()
+                return try await place(request, mayRegister: false)
+            }
+            let failure = error.blaming(among: request.identifiers.map(\.value))
+            guard request.replaces != nil, failure.endsOrder, failure.names.isEmpty else { throw failure }
+            // Another order may have replaced it already, or it belongs to an earlier account.
+            return try await place(IssuerMessage.NewOrder(identifiers: request.identifiers), mayRegister: mayRegister)
         }
     }
 
@@ -90,7 +120,7 @@ public struct IssuerVisit: Sendable {
         while true {
             let (state, pause) = try await read(IssuerMessage.Order.self, at: order.address)
             switch state.status {
-            case "pending": try await showNames(state)
+            case "pending": _ = try await validate(state)
             case "ready": try await finalize(state, order)
             case "processing": break
             case "valid":
@@ -99,7 +129,12 @@ public struct IssuerVisit: Sendable {
                 }
                 let response = try await exchange.post([], to: address, as: .account(account.address))
                 return try IssuedChain.read(response.body, for: order)
-            default: throw try await reason(of: state)
+            default:
+                // One name that fails ends the order. The others are still being validated, and need their tokens.
+                let authorizations = try await validate(state)
+                guard authorizations.contains(where: { $0.status == "pending" }), waited < Self.validationTime else {
+                    throw Self.reason(of: state, authorizations)
+                }
             }
             guard waited < Self.patience, !Task.isCancelled else {
                 throw IssuerFailure(.other, "the issuer has taken too long")
@@ -110,15 +145,25 @@ public struct IssuerVisit: Sendable {
         }
     }
 
-    /// Tells the issuer that it can ask for the pages that it hasn't asked for yet.
-    private mutating func showNames(_ state: IssuerMessage.Order) async throws(IssuerFailure) {
+    /// Reads an order's authorizations, and has the issuer validate those that it hasn't begun with.
+    private mutating func validate(
+        _ state: IssuerMessage.Order
+    ) async throws(IssuerFailure) -> [IssuerMessage.Authorization] {
+        var authorizations: [IssuerMessage.Authorization] = []
         for url in state.authorizations {
             let authorization = try await read(IssuerMessage.Authorization.self, at: url).value
-            guard authorization.status == "pending", let page = authorization.page, page.status == "pending" else {
-                continue
+            authorizations.append(authorization)
+            guard authorization.status == "pending", let page = authorization.page, page.status == "pending",
+                answered.insert(page.url).inserted
+            else { continue }
+            do throws(IssuerFailure) {
+                _ = try await post([String: String](), to: page.url)
+            } catch {
+                // Another node, or this one before a restart, was first.
+                guard error.isAlreadyAnswered else { throw error }
             }
-            _ = try await post([String: String](), to: page.url)
         }
+        return authorizations
     }
 
     private mutating func finalize(
@@ -134,22 +179,28 @@ public struct IssuerVisit: Sendable {
             _ = try await post(request, to: state.finalize)
         } catch {
             // Another node was a moment faster.
-            guard error.kind == "orderNotReady" else { throw error }
+            guard error.kind == "orderNotReady" else { throw error.blaming(among: order.names) }
         }
     }
 
     /// Why nothing came of an order: what the issuer says of a name is more use than what it says of the whole.
-    private mutating func reason(of state: IssuerMessage.Order) async throws(IssuerFailure) -> IssuerFailure {
-        for url in state.authorizations {
-            let authorization = try await read(IssuerMessage.Authorization.self, at: url).value
-            guard let problem = authorization.challenges.compactMap(\.error).first else { continue }
-            var failure = IssuerFailure(problem, isOfName: true)
-            if !failure.detail.contains(authorization.identifier.value) {
-                failure.detail = "\(authorization.identifier.value): \(failure.detail)"
+    private static func reason(
+        of state: IssuerMessage.Order, _ authorizations: [IssuerMessage.Authorization]
+    ) -> IssuerFailure {
+        let names = authorizations.compactMap { authorization in
+            authorization.challenges.compactMap(\.error).first.map {
+                IssuerFailure($0, isOfName: true).of(authorization.identifier.value.lowercased())
             }
-            return failure
         }
-        return IssuerFailure(state.error, isOfName: true)
+        guard let first = names.first else {
+            guard let problem = state.error else {
+                return IssuerFailure(.other, "the order has expired", endsOrder: true)
+            }
+            return IssuerFailure(problem, isOfName: true).blaming(among: authorizations.map(\.identifier.value))
+        }
+        var failure = IssuerFailure(first.reason, first.detail, endsOrder: true)
+        failure.names = names
+        return failure
     }
 
     private mutating func post(

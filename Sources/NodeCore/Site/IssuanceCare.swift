@@ -52,6 +52,15 @@ public struct IssuanceCare: Hashable, Sendable {
             time: time, at: now)
     }
 
+    /// Whether this node is to ask the issuer now when to renew the certificate.
+    public static func isCheckDue(_ node: NodeSnapshot, for wish: CertificateWish, time: Int64) -> Bool {
+        let issuance = node.site.issuance
+        guard let turn = node.turnForIssuance, turn == 0 || issuance.isOpen(to: wish),
+            let due = IssuanceSchedule(issuance, for: wish).nextCheck(at: time)
+        else { return false }
+        return due + Int64(turn) * deference.components.seconds <= time
+    }
+
     /// `turn`: how many nodes go before this one; nil if it can't do it.
     mutating func advance(
         _ issuance: Issuance, for wish: CertificateWish, turn: Int?, isSpread: Bool, time: Int64?, at now: Instant
@@ -83,12 +92,9 @@ extension Issuance {
         [order?.wish, issued?.wish, history?.wish].allSatisfy { $0 == nil || $0 == wish }
     }
 
-    /// When a new certificate is to be got, in seconds since 1970: when a third of the old one's time is left, or later if tries have failed.
+    /// When a new certificate is to be got, in seconds since 1970.
     public func nextTry(for wish: CertificateWish, at time: Int64) -> Int64 {
-        let lifetime = issued.map { $0.period.upperBound - $0.period.lowerBound }
-        let tried = history.flatMap { $0.wish == wish ? $0.nextTry(at: time, lifetime: lifetime) : nil } ?? 0
-        guard let issued, issued.wish == wish else { return tried }
-        return max(tried, issued.period.upperBound - (issued.period.upperBound - issued.period.lowerBound) / 3)
+        IssuanceSchedule(self, for: wish).nextTry(at: time)
     }
 }
 

@@ -8,9 +8,10 @@ public struct IssuanceNotice: Hashable, Sendable {
     public let advice: String
 
     /// What to say of one failure.
-    public init(_ failure: IssuanceHistory.Failure, _ wish: CertificateWish) {
+    public init(_ failure: IssuanceHistory.Failure, _ wish: CertificateWish, failed: [FailedName] = []) {
+        let names = failed.isEmpty ? wish : CertificateWish(issuer: wish.issuer, names: failed.map(\.name))
         self.init(
-            problem: "There is no new certificate for \(wish.shortText): \(failure.text(for: wish))",
+            problem: "There is no new certificate for \(names.shortText): \(failure.text(for: wish))",
             advice: failure.advice)
     }
 
@@ -30,32 +31,36 @@ extension Issuance {
     /// What people should know; nil while all is well. `time` is in seconds since 1970, nil on a node that doesn't know it.
     public func notice(for wish: CertificateWish, at time: Int64?) -> IssuanceNotice? {
         guard !wish.names.isEmpty else { return nil }
-        let names = wish.shortText
-        let issued = issued.flatMap { $0.wish == wish ? $0 : nil }
-        guard let history, history.wish == wish, let failure = history.failure else {
+        let history = history(for: wish)
+        let isPartial = !history.failedNames.isEmpty && !history.workingNames.isEmpty
+        let affected = isPartial ? history.failedNames.map(\.name) : wish.names
+        let names = CertificateWish(issuer: wish.issuer, names: affected).shortText
+        let issued = [issued, former].compactMap { $0 }.first { $0.wish.issuer == wish.issuer && $0.covers(affected) }
+        guard let failure = history.failure else {
             guard issued == nil, time == nil else { return nil }
             return IssuanceNotice(
                 problem: "There is no certificate for \(names) yet, because this node doesn't know the time",
                 advice: "It requests one when its clock is set, which needs a connection to the Internet.")
         }
+        let othersWork = isPartial && self.issued?.covers(history.workingNames) == true
+        let advice = (othersWork ? "The other names have their certificate. " : "") + failure.advice
         let reason = failure.text(for: wish)
         guard let issued else {
-            return IssuanceNotice(
-                problem: "There is no certificate for \(names) yet: \(reason)", advice: failure.advice)
+            return IssuanceNotice(problem: "There is no certificate for \(names) yet: \(reason)", advice: advice)
         }
         guard let time else { return nil }
         let left = issued.period.upperBound - time
         guard left > 0 else {
             return IssuanceNotice(
                 problem: "The certificate for \(names) has expired and can't be renewed: \(reason)",
-                advice: failure.advice)
+                advice: advice)
         }
-        guard failure.count > Self.quietFailures || left < Self.lastDays * Self.day else { return nil }
+        guard isPartial || failure.count > Self.quietFailures || left < Self.lastDays * Self.day else { return nil }
         let days = (left + Self.day - 1) / Self.day
         return IssuanceNotice(
             problem:
                 "The certificate for \(names) expires in \(days) day\(days == 1 ? "" : "s") and can't be renewed: \(reason)",
-            advice: failure.advice)
+            advice: advice)
     }
 }
 
@@ -69,7 +74,7 @@ extension CertificateWish {
 
 extension IssuanceHistory.Failure {
     /// Why there is no certificate, as a part of a sentence.
-    func text(for wish: CertificateWish) -> String {
+    public func text(for wish: CertificateWish) -> String {
         let place = wish.issuer.split(separator: "/").dropFirst().first.map(String.init) ?? wish.issuer
         let host = place.hasSuffix(".letsencrypt.org") ? "Let's Encrypt" : place
         let text =
@@ -78,7 +83,7 @@ extension IssuanceHistory.Failure {
             case .notFound: "\(host) can't reach this cluster by name"
             case .tooMany: "\(host) has had too many requests"
             case .refused: "\(host) doesn't issue certificates for these names"
-            case .needsAccount: "\(host) needs an account that you make on its website, and Bramble can't use that"
+            case .needsAccount: "\(host) needs an account that you make on its website"
             case .other: "something went wrong between this cluster and \(host)"
             }
         return detail.isEmpty ? text : "\(text) (\(detail))"
@@ -91,11 +96,12 @@ extension IssuanceHistory.Failure {
             case .unreachable: "Check that the nodes can reach the Internet."
             case .notFound:
                 "Port 80 must be reachable from the Internet, and the name must lead to your address there."
-            case .tooMany: "You don't have to do anything."
+            case .tooMany: "Such limits end by themselves, unless its message says what to do."
             case .refused: "Check the names under [https]."
-            case .needsAccount: "Choose a different issuer under [https]."
+            case .needsAccount:
+                "Get its key ID and its HMAC key there, and set eab_key_id and eab_hmac_key under [https]."
             case .other: "Check the issuer under [https]."
             }
-        return advice + " Bramble keeps trying, less and less often."
+        return advice + " Bramble keeps trying, less and less often. To try now, run `sudo bramble certificate renew`."
     }
 }

@@ -35,6 +35,7 @@ extension ByteWriter {
         block(order.key)
         texts(order.tokens)
         text(order.thumbprint)
+        texts(order.names)
     }
 
     mutating func issued(_ issued: Issuance.Issued) {
@@ -43,6 +44,7 @@ extension ByteWriter {
         time(issued.period.upperBound)
         block(issued.chain)
         block(issued.key)
+        texts(issued.names)
     }
 
     mutating func issuanceHistory(_ history: IssuanceHistory) {
@@ -56,6 +58,18 @@ extension ByteWriter {
         }
         integer(UInt8(clamping: history.successes.count))
         for success in history.successes.prefix(Int(UInt8.max)) { time(success) }
+        integer(UInt16(clamping: history.failedNames.count))
+        for failed in history.failedNames.prefix(Int(UInt16.max)) {
+            text(failed.name)
+            integer(failed.reason.rawValue)
+            text(failed.detail)
+        }
+        integer(history.nextOrder.rawValue)
+        optional(history.renewal) { writer, renewal in
+            writer.integer(renewal.certificate)
+            writer.optional(renewal.time) { $0.time($1) }
+            writer.time(renewal.nextCheck)
+        }
     }
 }
 
@@ -85,14 +99,16 @@ extension ByteReader {
 
     mutating func order() throws(DecodeError) -> Issuance.Order {
         Issuance.Order(
-            wish: try wish(), address: try text(), key: try block(), tokens: try texts(), thumbprint: try text())
+            wish: try wish(), address: try text(), key: try block(), tokens: try texts(), thumbprint: try text(),
+            names: count > 0 ? try texts() : nil)
     }
 
     mutating func issued() throws(DecodeError) -> Issuance.Issued {
         let wish = try wish()
         let (start, end) = (try time(), try time())
         guard start < end else { throw .badValue }
-        return Issuance.Issued(wish: wish, period: start..<end, chain: try block(), key: try block())
+        return Issuance.Issued(
+            wish: wish, period: start..<end, chain: try block(), key: try block(), names: count > 0 ? try texts() : nil)
     }
 
     mutating func issuanceHistory() throws(DecodeError) -> IssuanceHistory {
@@ -105,6 +121,19 @@ extension ByteReader {
                 count: Int(try reader.integer(UInt16.self)))
         }
         for _ in 0..<(try integer(UInt8.self)) { history.successes.append(try time()) }
+        // Earlier versions write no more.
+        guard count > 0 else { return history }
+        for _ in 0..<(try integer(UInt16.self)) {
+            history.failedNames.append(
+                FailedName(try text(), IssuanceFailure(rawValue: try integer()) ?? .other, detail: try text()))
+        }
+        history.nextOrder = IssuanceHistory.NextOrder(rawValue: try integer()) ?? .whenDue
+        history.renewal = try optional { (reader) throws(DecodeError) in
+            IssuanceHistory.Renewal(
+                certificate: try reader.integer(),
+                time: try reader.optional { (reader) throws(DecodeError) in try reader.time() },
+                nextCheck: try reader.time())
+        }
         return history
     }
 }

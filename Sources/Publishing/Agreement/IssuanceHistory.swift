@@ -19,12 +19,43 @@ public struct IssuanceHistory: Hashable, Sendable {
         }
     }
 
+    /// When the next order is placed.
+    public enum NextOrder: UInt8, Hashable, Sendable {
+        /// When the certificate is due, and the backoff is over.
+        case whenDue = 0
+        /// At once, for all names: somebody has asked for it.
+        case requested = 1
+        /// At once, without ``IssuanceHistory/failedNames``.
+        case withoutFailedNames = 2
+    }
+
+    /// What the issuer has said about renewing a certificate (ARI, RFC 9773).
+    public struct Renewal: Hashable, Sendable {
+        /// The certificate's checksum.
+        public var certificate: UInt64
+        /// When to renew it, in seconds since 1970; nil if the issuer hasn't said.
+        public var time: Int64?
+        /// When to ask again.
+        public var nextCheck: Int64
+
+        /// What was said.
+        public init(certificate: UInt64, time: Int64?, nextCheck: Int64) {
+            (self.certificate, self.time, self.nextCheck) = (certificate, time, nextCheck)
+        }
+    }
+
     /// What was wanted. Tries for something else say nothing of it.
     public var wish: CertificateWish
     /// The last try, if it failed.
     public var failure: Failure?
     /// When certificates were given for it, in seconds since 1970: the last ones.
     public var successes: [Int64]
+    /// The names that failed at the last try.
+    public var failedNames: [FailedName] = []
+    /// When the next order is placed.
+    public var nextOrder = NextOrder.whenDue
+    /// The issuer's last advice on renewal.
+    public var renewal: Renewal?
 
     /// A history.
     public init(wish: CertificateWish, failure: Failure? = nil, successes: [Int64] = []) {
@@ -44,18 +75,20 @@ extension IssuanceHistory {
     private static let slack: Int64 = 3600
 
     /// When something may be wanted again of the issuer, in seconds since 1970. Certificates that hold for less than a week are wanted more
-    /// often; `lifetime` is that of the last one.
-    public func nextTry(at time: Int64, lifetime: Int64? = nil) -> Int64 {
+    /// often; `lifetime` is that of the last one. A renewal that became `due` after the last failure doesn't wait for its backoff.
+    public func nextTry(at time: Int64, lifetime: Int64? = nil, due: Int64? = nil) -> Int64 {
         let week = min(Self.week, lifetime ?? Self.week)
         let recent = successes.filter { $0 > time - week && $0 <= time + Self.slack }.sorted()
         let room = recent.count < Self.mostInWeek ? 0 : recent[recent.count - Self.mostInWeek] + week
         guard let failure, failure.time <= time + Self.slack else { return room }
-        return max(room, failure.retry)
+        guard let due, due > failure.time else { return max(room, failure.retry) }
+        return max(room, min(failure.retry, due))
     }
 
     /// The history after one more failure. `pause`: how many seconds the issuer wants to be left alone, if it says so.
     public func failing(_ reason: IssuanceFailure, _ detail: String, pause: Int64?, at time: Int64) -> IssuanceHistory {
         var next = self
+        next.nextOrder = .whenDue
         let count = (failure?.count ?? 0) + 1
         let own = Self.pauses[min(count, Self.pauses.count) - 1]
         next.failure = Failure(
@@ -64,9 +97,39 @@ extension IssuanceHistory {
         return next
     }
 
-    /// The history after a certificate was given.
-    public func succeeding(at time: Int64) -> IssuanceHistory {
-        IssuanceHistory(wish: wish, successes: successes.suffix(Self.mostInWeek - 1) + [time])
+    /// The history after a certificate was given. If it lacks names, those are tried again as after a failure.
+    public func succeeding(at time: Int64, names: [String]? = nil) -> IssuanceHistory {
+        var next = IssuanceHistory(wish: wish, successes: successes.suffix(Self.mostInWeek - 1) + [time])
+        guard let names, names != wish.names else { return next }
+        (next.failure, next.failedNames) = (failure, failedNames.filter { !names.contains($0.name) })
+        return next.failingForNames(pause: nil, at: time)
+    }
+
+    /// The history after a try that has ended with ``failedNames``.
+    public func failingForNames(pause: Int64?, at time: Int64) -> IssuanceHistory {
+        let details = failedNames.prefix(3).map(\.detail).joined(separator: "; ")
+        return failing(failedNames.first?.reason ?? .other, details, pause: pause, at: time)
+    }
+
+    /// The names of ``wish`` that haven't failed.
+    public var workingNames: [String] { wish.names.filter { name in !failedNames.contains { $0.name == name } } }
+
+    /// The names for the next order.
+    public var namesToOrder: [String] { nextOrder == .withoutFailedNames ? workingNames : wish.names }
+}
+
+/// A name for which an issuer gives no certificate.
+public struct FailedName: Hashable, Sendable {
+    /// The name.
+    public var name: String
+    /// What kind of failure it is.
+    public var reason: IssuanceFailure
+    /// What the issuer says of it, made fit for people. It has the name in it.
+    public var detail: String
+
+    /// A name that has failed.
+    public init(_ name: String, _ reason: IssuanceFailure, detail: String) {
+        (self.name, self.reason, self.detail) = (name, reason, detail)
     }
 }
 

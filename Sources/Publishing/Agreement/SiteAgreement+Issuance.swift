@@ -16,14 +16,42 @@ extension SiteAgreement {
     public mutating func share(
         _ history: IssuanceHistory, _ issued: Issuance.Issued?, endsOrder: Bool, at now: Instant
     ) -> [Action] {
-        var actions = issued.map { issued in share(Issuance.issued, at: now) { $0.issued(issued) } } ?? []
+        var actions: [Action] = []
+        if let issued {
+            let (known, lacking) = (Issuance(records), issued.wish.names.filter { !issued.names.contains($0) })
+            let former = [known.issued, known.former].compactMap { $0 }.first {
+                $0.period.upperBound > issued.period.lowerBound && $0.names.contains(where: lacking.contains)
+            }
+            actions +=
+                former.map { former in share(Issuance.former, at: now) { $0.issued(former) } }
+                ?? share(Issuance.former, whole: nil, at: now)
+            actions += share(Issuance.issued, at: now) { $0.issued(issued) }
+        }
         actions += share(Issuance.history, at: now) { $0.issuanceHistory(history) }
         return endsOrder ? actions + share(Issuance.order, whole: nil, at: now) : actions
     }
 
+    /// Changes the history for these settings, on every node.
+    public mutating func changeIssuanceHistory(
+        for wish: CertificateWish, at now: Instant, _ change: (inout IssuanceHistory) -> Void
+    ) -> [Action] {
+        var history = Issuance(records).history(for: wish)
+        change(&history)
+        return share(history, nil, endsOrder: false, at: now)
+    }
+
+    /// Somebody wants a new certificate now, whatever the schedule says.
+    public mutating func requestRenewal(for wish: CertificateWish, at now: Instant) -> [Action] {
+        changeIssuanceHistory(for: wish, at: now) { history in
+            if history.nextOrder == .whenDue { history.nextOrder = .requested }
+            // A node of an earlier version only looks at this.
+            history.failure?.retry = 0
+        }
+    }
+
     /// Removes what remains where two nodes wrote at once.
     public mutating func tidyIssuance(at now: Instant) -> [Action] {
-        [Issuance.order, Issuance.issued].filter(records.hasSurplusParts).flatMap { name in
+        [Issuance.order, Issuance.issued, Issuance.former].filter(records.hasSurplusParts).flatMap { name in
             share(name, whole: records.whole(name), at: now)
         }
     }

@@ -1,3 +1,4 @@
+internal import FoundationEssentials
 internal import Wire
 
 extension Configuration.HTTPS {
@@ -11,6 +12,14 @@ extension Configuration.HTTPS {
         reader.read("https", "key", into: &key, Self.file)
         reader.readList("https", "names", into: &names, Self.publicName)
         reader.read("https", "issuer", into: &issuer, Self.issuer)
+        reader.read("https", "email", into: &email, Self.email)
+        reader.read("https", "eab_key_id", into: &externalKeyID, SettingKinds.text)
+        reader.read("https", "eab_hmac_key", into: &externalKey, isSecret: true, Self.hmacKey)
+        if externalKeyID.isEmpty != externalKey.isEmpty, !reader.hasErrors(in: "https.eab_hmac_key") {
+            let (set, lacking) = externalKey.isEmpty ? ("eab_key_id", "eab_hmac_key") : ("eab_hmac_key", "eab_key_id")
+            reader.report(
+                "https.\(set)", nil, Complaint("needs \(lacking), too", advice: "The issuer's website shows both."))
+        }
         reader.read("https", "redirect", into: &redirects, SettingKinds.flag)
         reader.read("https", "strict", into: &isStrict, SettingKinds.flag)
         let (lacking, other) = certificate.isEmpty ? ("certificate", "key") : ("key", "certificate")
@@ -46,6 +55,25 @@ extension Configuration.HTTPS {
             address.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
         else { throw Complaint("must be the https:// address of an ACME directory") }
         return address
+    }
+
+    private static func email(_ node: TOMLNode) throws(Complaint) -> String {
+        let address = try SettingKinds.text(node)
+        let isPlain = address.utf8.count <= 254 && address.utf8.allSatisfy { (0x21...0x7E).contains($0) }
+        guard address.isEmpty || isPlain && address.split(separator: "@").count == 2 && !address.contains(",") else {
+            throw Complaint("must be one e-mail address, such as \"you@example.org\"")
+        }
+        return address
+    }
+
+    /// Issuers show it in either alphabet of Base64, with or without padding.
+    private static func hmacKey(_ node: TOMLNode) throws(Complaint) -> [UInt8] {
+        var text = try SettingKinds.text(node).filter { $0 != "=" }.replacing("-", with: "+").replacing("_", with: "/")
+        while text.utf8.count % 4 != 0 { text += "=" }
+        guard text.utf8.count <= 1024, let key = Data(base64Encoded: text) else {
+            throw Complaint("must be the HMAC key as the issuer's website shows it, in Base64")
+        }
+        return Array(key)
     }
 
     /// The path of a file, or nothing for none.

@@ -24,11 +24,11 @@ public final class ServerCertificates: Sendable {
     public func use(_ source: @escaping Source) { state.withLock { $0 = State(source: source, areThere: true) } }
 
     /// From now on, browsers that ask for one of these names get this certificate, whatever the source has. The last one for other names
-    /// is forgotten.
+    /// is forgotten, unless this one is an `addition`.
     /// - Returns: why it can't be used, for people; nil if it can. Then all is as it was before.
-    public func use(_ certificate: ServerCertificate, for names: [String]) -> String? {
+    public func use(_ certificate: ServerCertificate, for names: [String], addition: Bool = false) -> String? {
         if let problem = certificate.problem { return problem }
-        return named.use(certificate, for: names) ? nil : "it can't be read"
+        return named.use(certificate, for: names, addition: addition) ? nil : "it can't be read"
     }
 
     /// Whether there are any.
@@ -46,25 +46,22 @@ public final class ServerCertificates: Sendable {
 
 /// A certificate for some names alone, chosen by what a browser says first (RFC 6066 §3).
 final class NamedCertificate: Sendable {
-    private struct State {
-        var names: Set<String> = []
-        var answer = NIOSSLContextConfigurationOverride.noChanges
-    }
+    private let answers = Mutex<[String: NIOSSLContextConfigurationOverride]>([:])
 
-    private let state = Mutex(State())
-
-    func use(_ certificate: ServerCertificate, for names: [String]) -> Bool {
+    func use(_ certificate: ServerCertificate, for names: [String], addition: Bool) -> Bool {
         guard let parts = try? certificate.parts() else { return false }
         var answer = NIOSSLContextConfigurationOverride()
         (answer.certificateChain, answer.privateKey) = (parts.chain, parts.key)
-        let new = State(names: Set(names), answer: answer)
-        state.withLock { $0 = new }
+        answers.withLock { [answer] answers in
+            if !addition { answers = [:] }
+            for name in names { answers[name] = answer }
+        }
         return true
     }
 
     /// What is different for this name; nothing for all others, and for an address.
     func answer(to name: String?) -> NIOSSLContextConfigurationOverride {
         guard let name = name?.lowercased() else { return .noChanges }
-        return state.withLock { $0.names.contains(name) ? $0.answer : .noChanges }
+        return answers.withLock { $0[name] ?? .noChanges }
     }
 }

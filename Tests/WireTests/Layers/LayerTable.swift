@@ -14,10 +14,12 @@ struct Layer: Sendable {
         Layer(
             name: "BrambleDaemon", butNot: ["OperatorTools"],
             others: ["Glibc", "Logging", "ServiceLifecycle", "Synchronization", "UnixSignals"]),
-        Layer(name: "OperatorTools", others: ["Crypto", "FoundationEssentials", "Glibc"]),
+        Layer(name: "OperatorTools", others: ["Crypto", "FoundationEssentials", "Glibc", "Synchronization"]),
         Layer(
             name: "ControlAPI", butNot: ["WebServer", "Exchange"], others: ["Crypto", "FoundationEssentials", "Glibc"]),
-        Layer(name: "Settings", butNot: ["WebServer", "Exchange", "Archives"], others: ["Glibc", "TOMLKit"]),
+        Layer(
+            name: "Settings", butNot: ["WebServer", "Exchange", "Archives"],
+            others: ["FoundationEssentials", "Glibc", "TOMLKit"]),
         Layer(
             name: "WebServer", butNot: ["LinuxPlatform"],
             others: [

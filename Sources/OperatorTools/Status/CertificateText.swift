@@ -1,0 +1,31 @@
+public import ControlAPI
+internal import Settings
+
+/// What `bramble certificate` prints.
+public struct CertificateText {
+    private let report: CertificateReport
+
+    /// The text for this report.
+    public init(_ report: CertificateReport) { self.report = report }
+
+    /// Its lines, each with its line end.
+    public var text: String {
+        let source = report.source == .cluster ? "this cluster's own authority" : "unknown"
+        let names = report.names + (report.source == .cluster ? ["the nodes' addresses"] : [])
+        var rows = [
+            ("Names", names.isEmpty ? "none: there is no certificate yet" : names.joined(separator: ", ")),
+            ("Issuer", report.issuer ?? source), ("Expires", report.expires.map(Self.date) ?? "-"),
+        ]
+        if report.source == .acme {
+            let next = report.nextAttempt.map(Self.date) ?? "when this node knows the time"
+            rows.append(("Next attempt", report.isRenewing ? "under way" : next))
+        }
+        rows.append(("Last error", report.lastError ?? "none"))
+        rows += report.failedNames.map { ("Failed name", $0.error) }
+        return rows.map { label, value in
+            label + ":" + String(repeating: " ", count: 14 - label.count) + VisibleText.of(value) + "\n"
+        }.joined()
+    }
+
+    private static func date(_ seconds: Int64) -> String { PlainDate.minute(UInt64(clamping: seconds)) }
+}

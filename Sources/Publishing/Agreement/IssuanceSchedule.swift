@@ -1,0 +1,80 @@
+/// When certificates are ordered and renewed. Times are in seconds since 1970.
+public struct IssuanceSchedule: Sendable {
+    private let wish: CertificateWish
+    private let issued: Issuance.Issued?
+    private let history: IssuanceHistory
+
+    /// The usual time between two questions about renewal, and its bounds (RFC 9773 §4.3.2).
+    private static let checkInterval: (usual: Int64, min: Int64, max: Int64) = (6 * 3600, 60, 86400)
+    /// So many names keep their details: the history has to fit into the shared records.
+    private static let maxDetails = 20
+
+    /// The schedule for these settings.
+    public init(_ issuance: Issuance, for wish: CertificateWish) {
+        (self.wish, history) = (wish, issuance.history(for: wish))
+        issued = issuance.issued.flatMap { $0.wish.issuer == wish.issuer ? $0 : nil }
+    }
+
+    private var advice: IssuanceHistory.Renewal? {
+        history.renewal.flatMap { $0.certificate == issued?.checksum ? $0 : nil }
+    }
+
+    /// When the certificate is renewed: when the issuer says, or else when a third of its time is left.
+    private var renewal: Int64? {
+        guard let period = issued?.period else { return nil }
+        let lifetime = period.upperBound - period.lowerBound
+        guard let advised = advice?.time else { return period.upperBound - lifetime / 3 }
+        // Some time must be left for retries, whatever the issuer says.
+        return min(advised, period.upperBound - lifetime / 10)
+    }
+
+    /// When the next order is placed.
+    public func nextTry(at time: Int64) -> Int64 {
+        guard history.nextOrder == .whenDue else { return 0 }
+        let lifetime = issued.map { $0.period.upperBound - $0.period.lowerBound }
+        let allowed = history.nextTry(at: time, lifetime: lifetime, due: renewal)
+        // A renewal that somebody has asked for is retried like any other.
+        guard let issued, let renewal, issued.wish == wish, issued.covers(wish.names), history.failure == nil else {
+            return allowed
+        }
+        return max(allowed, renewal)
+    }
+
+    /// When to ask the issuer about renewal; nil if there is nothing to renew.
+    public func nextCheck(at time: Int64) -> Int64? {
+        guard let issued, issued.period.upperBound > time else { return nil }
+        // What lies further ahead was noted by a node whose clock was wrong.
+        return advice.flatMap { $0.nextCheck <= time + Self.checkInterval.max ? $0.nextCheck : nil }
+            ?? issued.period.lowerBound
+    }
+
+    /// The advice after the issuer was asked. `window` is nil if it hasn't answered, or has no ARI.
+    public func advice(window: Range<Int64>?, retryAfter: Int64?, at time: Int64) -> IssuanceHistory.Renewal? {
+        guard let certificate = issued?.checksum else { return nil }
+        // As good as random, and the same at each check.
+        let chosen = window.map { $0.lowerBound + Int64(certificate % UInt64($0.upperBound - $0.lowerBound)) }
+        let interval = min(max(retryAfter ?? Self.checkInterval.usual, Self.checkInterval.min), Self.checkInterval.max)
+        // A window in the past means "now". Its time must not move with each check, or it would end every backoff.
+        let known = advice?.time
+        let due = chosen.map { $0 > time ? $0 : min(known ?? time, time) }
+        return IssuanceHistory.Renewal(certificate: certificate, time: due ?? known, nextCheck: time + interval)
+    }
+
+    /// The history after these names have failed. The others get a certificate at once, unless they have one that isn't due.
+    public func history(after failed: [FailedName], pause: Int64?, at time: Int64) -> IssuanceHistory {
+        var next = history
+        let earlier = history.nextOrder == .withoutFailedNames ? history.failedNames : []
+        next.failedNames = earlier + failed.filter { new in !earlier.contains { $0.name == new.name } }
+        next.failedNames.sort { $0.name < $1.name }
+        for index in next.failedNames.indices.dropFirst(Self.maxDetails) {
+            next.failedNames[index].detail = next.failedNames[index].name
+        }
+        let working = next.workingNames
+        let areCovered = issued?.covers(working) == true && renewal.map { $0 > time } == true
+        guard !working.isEmpty, !areCovered, next.failedNames.count > earlier.count else {
+            return next.failingForNames(pause: pause, at: time)
+        }
+        next.nextOrder = .withoutFailedNames
+        return next
+    }
+}

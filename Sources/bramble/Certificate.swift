@@ -1,0 +1,90 @@
+import ArgumentParser
+import ControlAPI
+import Glibc
+import OperatorTools
+
+struct Certificate: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Show the certificate for HTTPS, or renew it now.",
+        discussion: """
+            EXAMPLES
+              bramble certificate
+              bramble certificate --json
+              bramble certificate renew
+            """,
+        subcommands: [Show.self, Renew.self], defaultSubcommand: Show.self)
+
+    static func ask(_ request: ControlRequest, _ options: DaemonOptions) throws -> CertificateReport {
+        guard let report = try options.ask(request).certificate else {
+            throw Output.failure(ValidationError("The daemon hasn't said which certificate it has."))
+        }
+        return report
+    }
+
+    static func print(_ report: CertificateReport, json: Bool) throws {
+        json ? Output.line(try JSONText.text(report)) : Output.write(CertificateText(report).text)
+    }
+
+    struct Show: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show its names, its issuer, when it expires, the next attempt and the last error.")
+
+        @Flag(name: .long, help: "Print it as JSON, on one line.")
+        var json = false
+
+        @OptionGroup var options: DaemonOptions
+
+        func run() throws { try Certificate.print(Certificate.ask(.certificate, options), json: json) }
+    }
+
+    struct Renew: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Ask the issuer for a new certificate now.",
+            discussion: """
+                Run this on any node, after you have repaired a port forward or a DNS record. Don't run it again and again: \
+                Let's Encrypt allows five failures an hour for a name, and five certificates a week for the same names.
+
+                Exit status: 0 when all names have a new certificate, 1 if one hasn't, 2 if the daemon on this machine can't \
+                be reached, 3 if it takes longer than --timeout (the nodes carry on).
+
+                EXAMPLES
+                  bramble certificate renew
+                  bramble certificate renew --no-wait
+                """)
+
+        @Flag(name: .long, help: "Don't wait for the result.")
+        var noWait = false
+
+        @Option(name: .long, help: .init("How long to wait, in seconds.", valueName: "seconds"))
+        var timeout = 300
+
+        @Flag(name: .long, help: "Print the result as JSON, on one line.")
+        var json = false
+
+        @OptionGroup var options: DaemonOptions
+
+        func validate() throws {
+            guard (1...86400).contains(timeout) else {
+                throw ValidationError("--timeout must be from 1 to 86400 seconds.")
+            }
+        }
+
+        func run() throws {
+            var report = try Certificate.ask(.renewCertificate, options)
+            if !json { Output.say("The nodes are asking for a new certificate.") }
+            if noWait { return json ? try Certificate.print(report, json: true) : () }
+            let end = ContinuousClock.now + .seconds(timeout)
+            while report.isRenewing, ContinuousClock.now < end {
+                usleep(500_000)
+                report = try Certificate.ask(.certificate, options)
+            }
+            try Certificate.print(report, json: json)
+            if report.isRenewing {
+                Output.note(
+                    "bramble: not done after \(timeout) s. The nodes carry on; `bramble certificate` shows the result.")
+                throw ExitCode(3)
+            }
+            if report.lastError != nil { throw ExitCode(1) }
+        }
+    }
+}

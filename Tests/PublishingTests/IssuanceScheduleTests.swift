@@ -1,0 +1,86 @@
+import Testing
+import Wire
+
+@testable import Publishing
+
+@Suite("When certificates are ordered")
+struct IssuanceScheduleTests {
+    private static let day: Int64 = 86400
+    private static let start: Int64 = 1_800_000_000
+    private static let wish = CertificateWish(issuer: "https://ca/dir", names: ["a.example", "b.example"])
+    private static let failed = FailedName("b.example", .notFound, detail: "b.example: no answer")
+    private var agreement = SiteAgreement(
+        Session(node: node(1), boot: 1, salt: 1), keyMarks: [7], kept: nil, active: nil)
+
+    private var issuance: Issuance { Issuance(agreement.records) }
+    private var schedule: IssuanceSchedule { IssuanceSchedule(issuance, for: Self.wish) }
+
+    private mutating func issue(_ names: [String], on day: Int64) {
+        let time = Self.start + day * Self.day
+        let issued = Issuance.Issued(
+            wish: Self.wish, period: time..<time + 90 * Self.day, chain: [UInt8(day)], key: [1], names: names)
+        let history = issuance.history(for: Self.wish).succeeding(at: time, names: names)
+        _ = agreement.share(history, issued, endsOrder: true, at: .zero)
+    }
+
+    private mutating func fail(on day: Int64) {
+        let history = schedule.history(after: [Self.failed], pause: nil, at: Self.start + day * Self.day)
+        _ = agreement.share(history, nil, endsOrder: true, at: .zero)
+    }
+
+    private mutating func advise(_ days: Range<Int64>?, at time: Int64) {
+        let window = days.map { Self.start + $0.lowerBound * Self.day..<Self.start + $0.upperBound * Self.day }
+        let advice = schedule.advice(window: window, retryAfter: 1, at: time)
+        _ = agreement.changeIssuanceHistory(for: Self.wish, at: .zero) { $0.renewal = advice }
+    }
+
+    @Test("a failed name is left out at once, retried with backoff, and costs the others no second certificate")
+    mutating func partial() {
+        fail(on: 0)
+        #expect(schedule.nextTry(at: Self.start) == 0 && issuance.history?.namesToOrder == ["a.example"])
+        issue(["a.example"], on: 0)
+        #expect(
+            schedule.nextTry(at: Self.start) == Self.start + 300 && issuance.history?.namesToOrder == Self.wish.names)
+        fail(on: 1)
+        #expect(schedule.nextTry(at: Self.start + Self.day) == Self.start + Self.day + 900)
+        fail(on: 61)
+        #expect(issuance.history?.namesToOrder == ["a.example"], "the others are due")
+    }
+
+    @Test("a name that fails at a renewal keeps the former certificate until it's in a new one")
+    mutating func former() {
+        issue(Self.wish.names, on: 0)
+        fail(on: 61)
+        issue(["a.example"], on: 61)
+        #expect(issuance.former?.names == Self.wish.names && issuance.history?.failedNames == [Self.failed])
+        issue(Self.wish.names, on: 62)
+        #expect(issuance.former == nil && issuance.history?.failedNames == [] && issuance.history?.failure == nil)
+    }
+
+    @Test("the issuer's window decides, within limits, and stays in force while it doesn't answer")
+    mutating func window() {
+        issue(Self.wish.names, on: 0)
+        #expect(schedule.nextTry(at: Self.start) == Self.start + 60 * Self.day)
+        advise(30..<31, at: Self.start)
+        advise(nil, at: Self.start)
+        #expect((schedule.nextTry(at: Self.start) - Self.start) / Self.day == 30)
+        #expect(schedule.nextCheck(at: Self.start) == Self.start + 60)
+        advise(200..<201, at: Self.start)
+        #expect(schedule.nextTry(at: Self.start) == Self.start + 81 * Self.day)
+    }
+
+    @Test("a revoked certificate is due at once, and a failure still backs off")
+    mutating func revoked() {
+        let now = Self.start + 5 * Self.day
+        issue(Self.wish.names, on: 0)
+        advise(3..<4, at: now)
+        #expect(schedule.nextTry(at: now) <= now)
+        _ = agreement.changeIssuanceHistory(for: Self.wish, at: .zero) {
+            $0 = $0.failing(.unreachable, "", pause: nil, at: now + 5)
+        }
+        advise(3..<4, at: now + 60)
+        #expect(schedule.nextTry(at: now + 60) == now + 305)
+        _ = agreement.requestRenewal(for: Self.wish, at: .zero)
+        #expect(schedule.nextTry(at: now + 60) == 0)
+    }
+}
