@@ -74,10 +74,7 @@ final class ServiceKeeper: Service {
     }
 
     private func look(for service: Configuration.Service) async {
-        let hasCheck = service.checkPort != 0
-        let problem = await AppCheck.run(
-            port: hasCheck ? service.checkPort : service.target, path: service.checkPath, at: facts.now.shareAddress,
-            highest: 200)
+        let problem = await problem(of: service, at: facts.now.shareAddress)
         guard !Task.isCancelled else { return }
         let isHere = problem == nil
         let before = state.withLock { state -> Bool? in
@@ -92,6 +89,15 @@ final class ServiceKeeper: Service {
         guard before != isHere else { return }
         log(service.port, isHere, after: before)
         tell()
+    }
+
+    private func problem(of service: Configuration.Service, at address: IPAddress?) async -> CopyProblem? {
+        guard service.checkPort == 0 else {
+            var check = AppCheck(port: service.checkPort, path: service.checkPath)
+            (check.address, check.maxStatus) = (address, 200)
+            return await check.run()
+        }
+        return CopyProblem(await PortProbe.run(port: service.target, at: Configuration.Service.probed(address)))
     }
 
     /// One that comes and goes all the time is told of once a minute.

@@ -16,13 +16,6 @@ package enum LocalConnection {
         open(["127.0.0.1", "::1"] + (besides.map { ["\($0)"] } ?? []), port, limit, eventLoop)
     }
 
-    /// Connects to a port that is open for others: at the machine's own address, or for IPv6.
-    package static func open(
-        at address: IPAddress, port: UInt16, within limit: TimeAmount, on eventLoop: any EventLoop
-    ) -> EventLoopFuture<any Channel> {
-        open(["\(address)", "::1"], port, limit, eventLoop)
-    }
-
     /// Connects to the first of these places where somebody listens.
     private static func open(
         _ places: [String], _ port: UInt16, _ limit: TimeAmount, _ eventLoop: any EventLoop
@@ -38,7 +31,7 @@ package enum LocalConnection {
     }
 
     /// Connects to this address and no other.
-    package static func open(
+    private static func open(
         _ ip: String, _ port: UInt16, _ limit: TimeAmount, _ eventLoop: any EventLoop
     ) -> EventLoopFuture<any Channel> {
         do {

@@ -13,7 +13,9 @@ enum ServiceChecks {
         let address = interfaces.lazy.compactMap { $0.ownAddress(ipv4: true, except: floating)?.ip }.first
         return configuration.services.map { service in
             let subject = "service at port \(service.port)"
-            if let address, AppCheck.isForLocalhostOnly(port: service.target, besides: address) {
+            if let address, PortProbe.wait(port: service.target, at: [address]) != .open,
+                PortProbe.wait(port: service.target, at: [.v4(0x7F00_0001), .v6(0, 1)]) == .open
+            {
                 return .warning(
                     subject, "its program listens on port \(service.target) of localhost, but not of \(address)",
                     unaffected: "the site and your apps",
@@ -21,7 +23,11 @@ enum ServiceChecks {
             }
             let hasCheck = service.checkPort != 0
             let port = hasCheck ? service.checkPort : service.target
-            let problem = AppCheck.wait(port: port, path: service.checkPath, at: address, highest: 200)
+            var check = AppCheck(port: port, path: service.checkPath)
+            (check.address, check.maxStatus) = (address, 200)
+            let problem =
+                hasCheck
+                ? check.wait() : CopyProblem(PortProbe.wait(port: port, at: Configuration.Service.probed(address)))
             let place = problem.map { "not on this node: \($0.text(at: port))" } ?? "on this node"
             return .good(subject, place)
         }

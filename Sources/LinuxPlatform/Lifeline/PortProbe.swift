@@ -1,0 +1,74 @@
+internal import CLinux
+internal import Glibc
+public import Wire
+
+/// Finds out whether a TCP port of this machine is open, without the server noticing.
+///
+/// Servers punish a client that connects and says nothing: MariaDB blocks its address after 100 times, and OpenSSH 9.8 refuses it for
+/// minutes. So the probe holds back the last ACK of the handshake and resets the connection, and `accept` never returns it.
+public enum PortProbe {
+    /// What the kernel has answered.
+    public enum Result: Hashable, Sendable {
+        /// Something listens.
+        case open
+        /// Nothing does, or there is no such address.
+        case closed
+        /// Nothing in time: a firewall drops the packets, or the server's backlog is full.
+        case timedOut
+    }
+
+    /// Linux sends the delayed ACK after 200 ms, so the probe must not wait long between two polls.
+    private static let pollInterval = Duration.milliseconds(20)
+    private static let maxPolls = 100
+
+    /// Tries the addresses in order, until one isn't closed.
+    public static func run(port: UInt16, at addresses: [IPAddress]) async -> Result {
+        for ip in addresses {
+            var attempt = Attempt(SocketAddress(ip: ip, port: port))
+            while attempt.isPending, (try? await Task.sleep(for: pollInterval)) != nil { attempt.poll(waiting: .zero) }
+            if attempt.result != .closed { return attempt.result }
+        }
+        return .closed
+    }
+
+    /// The same for a thread that may wait.
+    public static func wait(port: UInt16, at addresses: [IPAddress]) -> Result {
+        for ip in addresses {
+            var attempt = Attempt(SocketAddress(ip: ip, port: port))
+            while attempt.isPending { attempt.poll(waiting: pollInterval) }
+            if attempt.result != .closed { return attempt.result }
+        }
+        return .closed
+    }
+
+    private struct Attempt {
+        private var socket: LifelineSocket?
+        private var polls = 0
+        private(set) var result = Result.closed
+
+        var isPending: Bool { socket != nil && polls < maxPolls }
+
+        init(_ address: SocketAddress) {
+            guard let socket = try? LifelineSocket(for: address.ip) else { return }
+            var (off, reset) = (Int32(0), linger(l_onoff: 1, l_linger: 0))
+            setsockopt(socket.descriptor, Int32(IPPROTO_TCP), TCP_QUICKACK, &off, socklen_t(MemoryLayout<Int32>.size))
+            setsockopt(socket.descriptor, SOL_SOCKET, SO_LINGER, &reset, socklen_t(MemoryLayout<linger>.size))
+            (self.socket, result) = (socket, .timedOut)
+            note(socket.connect(to: address))
+            // On the machine itself, the answer is usually there when `connect` returns.
+            poll(waiting: .zero)
+        }
+
+        mutating func poll(waiting timeout: Duration) {
+            guard let socket else { return }
+            polls += 1
+            var entry = pollfd(fd: socket.descriptor, events: Int16(POLLOUT), revents: 0)
+            if Glibc.poll(&entry, 1, Int32(timeout / .milliseconds(1))) > 0 { note(socket.conclude()) }
+        }
+
+        private mutating func note(_ outcome: LifelineSocket.Connecting) {
+            guard outcome != .underWay else { return }
+            (socket, result) = (nil, outcome == .connected ? .open : .closed)
+        }
+    }
+}
