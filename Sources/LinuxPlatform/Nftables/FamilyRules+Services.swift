@@ -6,6 +6,9 @@ internal import Wire
 /// that has the service is given the node's own address and that port as its destination. Programs on the nodes use services as
 /// well. What they send is given another destination at once, and so is what comes from containers or a VPN: on the holder, whose kernel
 /// has the address, it would stay there, and any node may be the holder a moment later.
+///
+/// A container's port may be published by a DNAT rule for the node's own address, and a connection gets only one DNAT. So the first
+/// packet is readdressed before other NAT chains see it, and Bramble's own DNAT comes after them, if none has matched.
 extension FamilyRules {
     var serviceChains: [(name: String, text: String, isHook: Bool)] {
         let numbers = rules.groups.indices.filter { rules.groups[$0].service != nil }
@@ -18,9 +21,11 @@ extension FamilyRules {
         return [
             // Between the following of connections and the change of their destination.
             entry("services", priority: -150, for: numbers),
-            hook("arriving", "type nat hook prerouting priority -100", services.flatMap(\.arriving)),
+            hook("arriving", "type nat hook prerouting priority -190", services.flatMap(\.arriving)),
+            hook("arriving-last", "type nat hook prerouting priority 90", services.flatMap(\.delivery)),
             hook("unwelcome", "type filter hook input priority -310", services.flatMap(\.unwelcome)),
-            hook("leaving", "type nat hook output priority -100", services.flatMap(\.leaving)),
+            hook("leaving", "type nat hook output priority -190", services.flatMap(\.leaving)),
+            hook("leaving-last", "type nat hook output priority 90", services.flatMap(\.delivery)),
             hook("stale-own", "type filter hook output priority -90", services.flatMap(\.stale)),
             hook("stale-passed", "type filter hook forward priority -90", services.flatMap(\.stale)),
             hook("masking", "type nat hook postrouting priority 100", masking),
@@ -35,6 +40,8 @@ extension FamilyRules {
     private struct Service {
         /// Packets of others that stay here.
         var arriving: [String] = []
+        /// What stays here, and no other program's rule has claimed.
+        var delivery: [String] = []
         /// What would get to a program on the holder that doesn't pass the check.
         var unwelcome: [String] = []
         /// What this node's own programs send.
@@ -48,20 +55,27 @@ extension FamilyRules {
             let port = group.service ?? 0
             let match = "\(rules.family) daddr \(rules.here) tcp dport \(FamilyRules.set(group.ports))"
             let homes = rules.isIPv4 ? group.ring.compactMap(rules.address) : []
+            let isHere = group.ring.contains(rules.rules.own)
+            let original =
+                "meta l4proto tcp ct original \(rules.family) daddr \(rules.here) "
+                + "ct original proto-dst \(FamilyRules.set(group.ports))"
             if !homes.isEmpty {
-                stale = [
-                    "meta l4proto tcp ct status dnat ct direction original ct original ip daddr \(rules.here) "
-                        + "ct original proto-dst \(FamilyRules.set(group.ports)) "
-                        + "ip daddr != \(FamilyRules.set(homes)) reject with tcp reset"
-                ]
+                // A container on this node has an address of its own, so there only nodes count as the wrong place.
+                let others = rules.rules.knownNodes.filter { $0.isIPv4 && !homes.contains($0) }
+                let wrong = isHere ? others.isEmpty ? nil : FamilyRules.set(others) : "!= " + FamilyRules.set(homes)
+                if let wrong {
+                    stale = ["ct status dnat ct direction original \(original) ip daddr \(wrong) reject with tcp reset"]
+                }
             } else if group.ring.isEmpty {
                 // The holder may know more already. But a connection through it would hang if the service moved here.
                 stale = ["ct state new \(match) \(FamilyRules.refusal[0])"]
             }
-            guard !group.ring.contains(rules.rules.own) else {
-                let own = rules.isIPv4 ? rules.address(rules.rules.own) : nil
-                let change = own.map { "dnat to \($0):\(port)" } ?? "redirect to :\(port)"
-                arriving = ["\(match) \(change)"]
+            guard !isHere else {
+                let own = rules.address(rules.rules.own)
+                let readdressing = own.map { "\(rules.family) daddr set \($0) " } ?? ""
+                let change = own.flatMap { rules.isIPv4 ? "dnat to \($0):\(port)" : nil } ?? "redirect to :\(port)"
+                arriving = ["\(match) \(readdressing)tcp dport set \(port)"]
+                delivery = ["\(original) \(change)"]
                 leaving = arriving
                 return
             }

@@ -48,6 +48,8 @@ public struct ShareRules: Hashable, Sendable {
     public var link: String
     /// The nodes.
     public var hops: [Hop]
+    /// The addresses of all nodes that connections may have been sent to, also of those that are gone.
+    public var knownNodes: [IPAddress] = []
     /// This node's place among them.
     public var own: Int
     /// What they answer.

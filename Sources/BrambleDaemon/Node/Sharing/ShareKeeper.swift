@@ -71,6 +71,7 @@ private final class ShareWork {
     private var countAt = Instant(nanoseconds: .max)
     private var repairAt = Instant.zero
 
+    private static let maxKnownNodes = 128
     private static let repairPause = Duration.seconds(1)
     private static let retryPause = Duration.seconds(5)
     private static let countPause = Duration.milliseconds(100)
@@ -193,7 +194,7 @@ private final class ShareWork {
             port: port, addresses: wanted.addresses, link: wanted.link,
             hops: plan.members.map { .init(ipv4: $0.place.ipv4, ipv6: $0.place.ipv6) }, own: own,
             groups: [web] + groups, ownerTTL: SharePlan.ownerHops)
-        rules.spreadsConnections = spreadsConnections
+        (rules.spreadsConnections, rules.knownNodes) = (spreadsConnections, knownNodes)
         return rules
     }
 
