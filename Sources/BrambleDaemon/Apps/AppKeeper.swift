@@ -13,6 +13,7 @@ internal import Wire
 final class AppKeeper: Service {
     struct State {
         var apps: [Configuration.App] = []
+        var checks: [String: AppCheck] = [:]
         var reports: [String: CopyReport] = [:]
         /// Those that have been well since the daemon's start.
         var known: Set<String> = []
@@ -70,7 +71,7 @@ final class AppKeeper: Service {
         (self.doubts, self.facts, self.mailbox, self.logger) = (doubts, facts, mailbox, logger)
         (self.keeper, self.doubt, self.node) = (keeper, doubt, node)
         state.withLock { $0.drained = drained }
-        follow(configuration.apps)
+        follow(configuration)
     }
 
     /// There are these apps from now on, and no others.
@@ -78,6 +79,12 @@ final class AppKeeper: Service {
         apps.follow(wanted.map { AppRoute($0) })
         state.withLock { state in
             state.apps = wanted
+            state.checks = [:]
+            for app in wanted {
+                state.checks[app.name] = AppCheck(
+                    port: app.port, path: app.check, hosts: configuration.checkHosts(of: app),
+                    isSecure: configuration.https.redirects)
+            }
             state.reports = state.reports.filter { name, _ in wanted.contains { $0.name == name } }
         }
         change.yield()
@@ -171,11 +178,13 @@ final class AppKeeper: Service {
 
     @discardableResult
     private func look(at name: String) async -> Bool {
-        guard let app = state.withLock({ $0.apps.first { $0.name == name } }) else { return true }
+        let (app, known) = state.withLock { ($0.apps.first { $0.name == name }, $0.checks[name]) }
+        guard let app, var check = known else { return true }
         let began = MonotonicClock.now()
-        let problem = await AppCheck.run(port: app.port, path: app.check)
+        let problem = await check.run()
         guard !Task.isCancelled else { return true }
-        let isDrained = state.withLock { state in
+        let isDrained = state.withLock { [check] state in
+            if state.checks[name] == known { state.checks[name] = check }
             if problem != nil {
                 state.wellSince[name] = nil
             } else if state.wellSince[name] == nil {

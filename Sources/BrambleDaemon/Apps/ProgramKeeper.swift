@@ -185,7 +185,7 @@ final class ProgramKeeper: ThreadService {
     /// Whether a program listens there that isn't ours. One that was removed a moment ago may take a while to end.
     private func isTaken(_ port: UInt16) -> Bool {
         let end = MonotonicClock.now().advanced(by: .seconds(12))
-        while AppCheck.wait(port: port, path: "") == nil {
+        while AppCheck(port: port, path: "").wait() == nil {
             if MonotonicClock.now() >= end || state.withLock({ $0.isEnding }) { return true }
             usleep(250_000)
         }

@@ -7,13 +7,17 @@ internal import Wire
 enum AppChecks {
     static func findings(_ configuration: Configuration) -> [Finding] {
         configuration.apps.flatMap { app in
-            [finding(app)] + app.backups.compactMap { finding($0, of: app, configuration.floating.addresses) }
+            [finding(app, in: configuration)]
+                + app.backups.compactMap { finding($0, of: app, configuration.floating.addresses) }
         }
     }
 
-    private static func finding(_ app: Configuration.App) -> Finding {
+    private static func finding(_ app: Configuration.App, in configuration: Configuration) -> Finding {
         let subject = "app \(app.name)"
-        guard let problem = AppCheck.wait(port: app.port, path: app.check) else {
+        let check = AppCheck(
+            port: app.port, path: app.check, hosts: configuration.checkHosts(of: app),
+            isSecure: configuration.https.redirects)
+        guard let problem = check.wait() else {
             return .good(subject, "it answers at port \(app.port)")
         }
         return .warning(

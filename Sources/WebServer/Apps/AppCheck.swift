@@ -4,74 +4,85 @@ internal import Glibc
 internal import NIOCore
 public import Wire
 
-/// Finds out whether an app on this node is well, by asking it as a visitor would.
-public enum AppCheck {
-    /// How long it may take.
-    private static let patience = TimeAmount.seconds(2)
+/// Finds out whether an app on this node is healthy, by asking it as a visitor would.
+public struct AppCheck: Hashable, Sendable {
+    private let port: UInt16
+    private let path: String
+    /// The candidates for `Host`. The one that passed last is first.
+    private var hosts: [String]
+    private let isSecure: Bool
+    /// The machine's own address, for programs that don't listen on localhost.
+    public var address: IPAddress?
+    /// The highest status that passes.
+    public var maxStatus: UInt16 = 399
 
-    /// Asks the app at this port for `path`, or only connects if that is empty. Nil if it is well: the status is `highest` at most.
-    /// `address` is the machine's own. Some programs listen nowhere else; and if there is no path, the port has to be open there.
-    public static func run(
-        port: UInt16, path: String, at address: IPAddress? = nil, highest: UInt16 = 399
-    ) async -> CopyProblem? {
-        do { return try await begin(port, path, address, highest).get() } catch { return .broken }
+    private static let timeout = TimeAmount.seconds(2)
+    /// What frameworks and virtual hosts answer to a `Host` that they don't know.
+    private static let unknownHost: [CopyProblem?] = [400, 403, 404, 421].map { .status($0) }
+
+    /// A request for `path` at this port, or only a connection if that is empty. `isSecure`: visitors come over HTTPS.
+    public init(port: UInt16, path: String, hosts: [String] = [], isSecure: Bool = false) {
+        (self.port, self.path, self.isSecure) = (port, path, isSecure)
+        self.hosts = hosts.isEmpty ? ["localhost"] : hosts
     }
+
+    /// Nil if the app is healthy. It remembers which host the app has accepted.
+    public mutating func run() async -> CopyProblem? {
+        let (problem, index) = (try? await begin(from: 0).get()) ?? (.broken, 0)
+        if problem == nil { hosts.swapAt(0, index) }
+        return problem
+    }
+
+    /// The same for a thread that may wait.
+    public func wait() -> CopyProblem? { ((try? begin(from: 0).wait()) ?? (.broken, 0)).0 }
 
     /// The addresses that a backup's name stands for, as the system knows them. It may take a while.
     public static func addresses(of backup: WebOrigin) -> [IPAddress] {
         [AF_INET, AF_INET6].flatMap { OutsideResolver.addresses(of: backup.host, $0) }
     }
 
-    /// The same for a thread that may wait.
-    public static func wait(
-        port: UInt16, path: String, at address: IPAddress? = nil, highest: UInt16 = 399
-    ) -> CopyProblem? {
-        do { return try begin(port, path, address, highest).wait() } catch { return .broken }
+    /// Tries one host after the other, until the app knows one.
+    private func begin(from index: Int) -> EventLoopFuture<(CopyProblem?, Int)> {
+        let attempt = begin(host: hosts[index])
+        return attempt.flatMap { problem in
+            guard Self.unknownHost.contains(problem), index + 1 < hosts.count else {
+                return attempt.map { ($0, index) }
+            }
+            return begin(from: index + 1)
+        }
     }
 
-    /// Whether a program listens at this port for the machine itself, and not at its `address` for others. It waits.
-    public static func isForLocalhostOnly(port: UInt16, besides address: IPAddress) -> Bool {
-        let channel = try? LocalConnection.open("\(address)", port, patience, LocalConnection.eventLoop).wait()
-        channel?.close(promise: nil)
-        return channel == nil && wait(port: port, path: "") == nil
-    }
-
-    private static func begin(
-        _ port: UInt16, _ path: String, _ address: IPAddress?, _ highest: UInt16
-    ) -> EventLoopFuture<CopyProblem?> {
+    private func begin(host: String) -> EventLoopFuture<CopyProblem?> {
         let eventLoop = LocalConnection.eventLoop
         let answer = eventLoop.makePromise(of: CopyProblem?.self)
-        let opening =
-            if path.isEmpty, let address {
-                LocalConnection.open(at: address, port: port, within: patience, on: eventLoop)
-            } else {
-                LocalConnection.open(to: port, besides: address, within: patience, on: eventLoop)
-            }
-        opening.whenComplete { result in
+        LocalConnection.open(to: port, besides: address, within: Self.timeout, on: eventLoop).whenComplete { result in
             switch result {
             case .success(let channel) where path.isEmpty:
                 channel.close(promise: nil)
                 answer.succeed(nil)
-            case .success(let channel): ask(for: path, at: port, over: channel, highest, answer)
+            case .success(let channel): ask(host, over: channel, answer)
             case .failure(let error): answer.succeed(CopyProblem(error))
             }
         }
         return answer.futureResult
     }
 
-    private static func ask(
-        for path: String, at port: UInt16, over channel: any Channel, _ highest: UInt16,
-        _ answer: EventLoopPromise<CopyProblem?>
-    ) {
+    private func ask(_ host: String, over channel: any Channel, _ answer: EventLoopPromise<CopyProblem?>) {
         let connection = AppConnection(to: ServedCopy(node: nil, place: .here(port: port)))
         guard channel.isActive, (try? channel.pipeline.syncOperations.addHandler(connection)) != nil else {
             channel.close(promise: nil)
             return answer.succeed(.broken)
         }
-        let listener = CheckListener(answer, over: connection, highest: highest)
-        let timeout = channel.eventLoop.assumeIsolated().scheduleTask(in: patience) { listener.end(.silent) }
+        let listener = CheckListener(answer, over: connection, highest: maxStatus)
+        let timeout = channel.eventLoop.assumeIsolated().scheduleTask(in: Self.timeout) { listener.end(.silent) }
         answer.futureResult.whenComplete { _ in timeout.cancel() }
-        connection.begin(AppRequest(checking: path), for: listener)
+        connection.begin(AppRequest(asking: ByteBuffer(string: head(for: host))), for: listener)
+    }
+
+    /// With the scheme that visitors use: an app that insists on HTTPS would answer with a redirect, whatever its health.
+    private func head(for host: String) -> String {
+        "GET \(path) HTTP/1.1\r\nHost: \(host)\r\nUser-Agent: bramble\r\nAccept: */*\r\n"
+            + "X-Forwarded-Proto: \(isSecure ? "https" : "http")\r\nConnection: close\r\n\r\n"
     }
 }
 
@@ -101,13 +112,4 @@ private final class CheckListener: AppListener {
     func appHasRoom() {}
     var canTakeMore: Bool { true }
     var isRepeatable: Bool { false }
-}
-
-extension AppRequest {
-    /// The request of a check.
-    fileprivate init(checking path: String) {
-        self.init(
-            asking: ByteBuffer(
-                string: "GET \(path) HTTP/1.1\r\nHost: localhost\r\nUser-Agent: bramble\r\nConnection: close\r\n\r\n"))
-    }
 }
