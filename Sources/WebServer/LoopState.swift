@@ -11,6 +11,8 @@ struct ServerSettings: Sendable {
     var maximumPerVisitor = 256
     /// How many bytes of their responses the clients of one event loop may leave in memory.
     var unread = 16 << 20
+    /// What HTTP/2 connections may borrow for request bodies, on all event loops together.
+    var requestBodies = MemoryAllowance(16 << 20)
     /// The largest upload in bytes.
     var upload: UInt64 = 4 << 30
     var deadlines = Deadlines()

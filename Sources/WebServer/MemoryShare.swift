@@ -1,6 +1,6 @@
 internal import Synchronization
 
-/// An amount of memory from which files that visitors ask for take their share.
+/// An amount of memory from which cached files, or request bodies, take their share.
 final class MemoryAllowance: Sendable {
     private let left: Atomic<Int>
 

@@ -140,7 +140,8 @@ extension ServerSettings {
         maximumPerVisitor = max(1, configuration.maximumPerVisitor)
         (unread, upload) = (configuration.maximumUnread / loops, configuration.maximumUpload)
         self.loops = loops
-        forwarding = ForwardedVisitor(trusted: configuration.trustedProxies)
+        requestBodies = MemoryAllowance(configuration.maximumUnread / 4)
+        forwarding = ForwardedVisitor(trusted: configuration.trustedProxies, signIn: configuration.signInProxies)
         (accessLog, visits, apps) = (configuration.accessLog, configuration.visits, configuration.apps)
         wantsHTTPS = configuration.secure?.isStrict ?? false
         let granted = FileLimit.connections(wanted: maximumConnections)

@@ -60,6 +60,8 @@ final class AppConnection: ChannelInboundHandler {
 
     /// Whether the app can take more of the request's body.
     var isWritable: Bool { context?.channel.isWritable ?? false }
+    /// The bytes in the channel's write buffer.
+    var unsentBytes: Int { (try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0 }
 
     func handlerAdded(context: ChannelHandlerContext) { self.context = context }
     func handlerRemoved(context: ChannelHandlerContext) { self.context = nil }

@@ -188,6 +188,8 @@ extension AppExchange {
 extension AppExchange {
     /// Whether the app can take more of it now.
     var hasRoom: Bool { connection?.isWritable ?? false }
+    /// How much of it waits in the write buffer.
+    var unsentBytes: Int { hasSentBody ? connection?.unsentBytes ?? 0 : 0 }
     /// Whether the visitor is to send more of it now.
     var isAwaitingRequest: Bool { !hasWholeRequest && hasRoom }
 

@@ -59,7 +59,11 @@ extension HTTP2Connection: AppVisitor {
             app.exchange.checkDeadlines(now)
             let isPaused = app.content.readableBytes > 0 && session.isPaused(stream)
             let takesNothing = isPaused && now - app.lastTaken > loop.settings.deadlines.write
-            let isOwed = app.exchange.isAwaitingRequest && now - app.lastSent > loop.settings.deadlines.upload
+            // The client can't send while other streams fill the connection's window.
+            if session.window.in == 0 { apps[stream]?.lastSent = now }
+            let isOwed =
+                app.exchange.isAwaitingRequest && session.window.in > 0
+                && now - app.lastSent > loop.settings.deadlines.upload
             guard takesNothing || isOwed else { continue }
             loop.counters.countTimeout()
             reset(stream, .cancel)

@@ -4,6 +4,14 @@ internal import NIOCore
 extension HTTP2Connection {
     var unread: Int {
         unsent + bodies.reduce(0) { $0 + $1.memory } + apps.values.reduce(0) { $0 + $1.content.readableBytes }
+            + bufferedRequestBytes
+    }
+
+    /// The bytes of request bodies that are in this process's memory.
+    var bufferedRequestBytes: Int {
+        apps.values.reduce(0) { $0 + $1.input.readableBytes + $1.exchange.unsentBytes }
+            + uploads.values.reduce(0) { $0 + $1.input.readableBytes }
+            + asking.values.reduce(0) { $0 + $1.content.readableBytes }
     }
 
     /// What the channel has and the client's system doesn't take.
@@ -15,14 +23,16 @@ extension HTTP2Connection {
     }
 
     var lastTaken: NIODeadline {
-        let pauses = bodies.compactMap(\.pausedSince) + [progress.since, session.isFull ? lastProgress : nil]
+        let isBlocked = session.isFull || session.window.in == 0
+        let pauses = bodies.compactMap(\.pausedSince) + [progress.since, isBlocked ? lastProgress : nil]
         return pauses.compactMap { $0 }.min() ?? .now()
     }
 
     func checkDeadlines(_ now: NIODeadline) {
         session.calmDown()
         session.endUnwanted()
-        if session.output.readableBytes > 0 { advance() }
+        // No event tells that a small rest of a body has left an app's write buffer.
+        if session.output.readableBytes > 0 || session.window.in < HTTP2ReceiveBudget.initialWindow { advance() }
         let (deadlines, unsent) = (loop.settings.deadlines, unsent)
         if progress.isStalled(waiting: unsent, written: written, now: now, limit: deadlines.write) { return timeOut() }
         endStalledBodies(now)

@@ -34,6 +34,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
     var context: ChannelHandlerContext?
     var session: HTTP2Session
     private var input = ByteBuffer()
+    private var receiveBudget = HTTP2ReceiveBudget()
     private(set) var visitor = Visitor(address: nil)
     var phase = Phase.open
     private var isAdvancing = false
@@ -81,6 +82,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
     func channelInactive(context: ChannelHandlerContext) {
         endUploads()
         endApps()
+        receiveBudget = HTTP2ReceiveBudget()
         self.context = nil
         loop.remove(self)
         context.fireChannelInactive()
@@ -127,6 +129,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
                 if let event = session.next(&input) { take(event) } else { needsInput = true }
             }
             addBodies()
+            updateReceiveWindow()
             let isDone = needsInput && session.output.readableBytes < Self.gathered
             flush(context)
             if isDone { break }
@@ -144,6 +147,16 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
         if session.hasFailed { return close(context) }
         endIfDone(context)
         if needsInput, phase != .ending, context.channel.isWritable { context.read() }
+    }
+
+    /// Reopens the connection's window as apps and uploads take the request bodies.
+    private func updateReceiveWindow() {
+        let (current, expected) = (session.window.in, session.expectedBytes)
+        guard expected > 0 || current < HTTP2ReceiveBudget.initialWindow || !receiveBudget.isMinimal else { return }
+        session.openWindow(
+            to: receiveBudget.window(
+                current: current, buffered: bufferedRequestBytes, expected: expected, pool: loop.settings.requestBodies)
+        )
     }
 
     private func flush(_ context: ChannelHandlerContext) {

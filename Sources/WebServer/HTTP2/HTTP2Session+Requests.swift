@@ -53,7 +53,7 @@ extension HTTP2Session {
         }
         last = head.stream
         guard streams.count < limits.streams else { throw .stream(head.stream, .refusedStream) }
-        var stream = HTTP2Stream(id: head.stream, inWindow: limits.window.stream, outWindow: firstWindow)
+        var stream = HTTP2Stream(id: head.stream, inWindow: limits.streamWindow, outWindow: firstWindow)
         stream.hasRequest = head.isWhole
         streams.append(stream)
         return .request(head.stream, headers, isWhole: head.isWhole)
@@ -79,8 +79,6 @@ extension HTTP2Session {
         guard frame.stream % 2 == 1, frame.stream <= last else { throw .connection(.protocolError) }
         window.in -= frame.length
         guard window.in >= 0 else { throw .connection(.flowControlError) }
-        // For all requests together: a slow one must not hold up the others.
-        if window.in < limits.window.connection / 2 { widen() }
         let content = try content(of: frame, payload)
         guard let index = index(of: frame.stream) else {
             if past.wasReset(frame.stream) { return nil }
@@ -124,11 +122,22 @@ extension HTTP2Session {
         output.writeInteger(UInt32(count))
     }
 
-    /// The same for all bodies together.
-    mutating func widen() {
+    /// How much of their bodies the open requests may still send, as far as their own windows go.
+    var expectedBytes: Int {
+        streams.reduce(0) { sum, stream in
+            guard !stream.hasRequest, !stream.hasResponse else { return sum }
+            let left = stream.promised.map { Int(clamping: $0 - min($0, stream.received)) } ?? .max
+            return sum + min(stream.inWindow, left)
+        }
+    }
+
+    /// Opens the connection's receive window to this size. Small steps wait while the client has room for a frame.
+    mutating func openWindow(to size: Int) {
+        let step = size - window.in
+        guard step >= HTTP2FrameHead.longest || step > 0 && window.in < HTTP2FrameHead.longest else { return }
         output.writeFrameHead(.window, 0, 0, 4)
-        output.writeInteger(UInt32(limits.window.connection - window.in))
-        window.in = limits.window.connection
+        output.writeInteger(UInt32(step))
+        window.in = size
     }
 
     private mutating func endRequest(at index: Int) {

@@ -25,8 +25,8 @@ struct HTTP2Session {
         var head = 16 << 10
         /// Requests that are under way at once.
         var streams = 100
-        /// How much of one request's body may be on its way, and of all together.
-        var window = (stream: 256 << 10, connection: 1 << 20)
+        /// How much of one request's body may be on its way. ``HTTP2ReceiveBudget`` limits all together.
+        var streamWindow = 256 << 10
     }
 
     /// A head whose end has not come.
@@ -66,14 +66,11 @@ struct HTTP2Session {
     init(_ limits: Limits) {
         self.limits = limits
         // Somewhat too large a head gets an answer that says so; the limit is for what would fill the memory.
-        decoder = HPACKDecoder(
-            allocator: ByteBufferAllocator(), maxDynamicTableSize: HPACKDecoder.maxDynamicTableSize,
-            maxHeaderListSize: 4 * limits.head)
+        decoder = HPACKDecoder(maxListSize: 4 * limits.head)
         output.writeFrameHead(.settings, 0, 0, 18)
         output.writeMultipleIntegers(UInt16(3), UInt32(limits.streams))
-        output.writeMultipleIntegers(UInt16(4), UInt32(limits.window.stream))
+        output.writeMultipleIntegers(UInt16(4), UInt32(limits.streamWindow))
         output.writeMultipleIntegers(UInt16(6), UInt32(limits.head))
-        widen()
     }
 
     /// Reads the next thing that matters; nil if more bytes are needed, or none are wanted.
