@@ -75,7 +75,7 @@ let layers: [Target] = [
         name: "WebServer",
         dependencies: [
             "Exchange", "Releases", "SiteRules", "Balancing", "Wire", "CCrypt", nioCore, nioPosix, nioTLS, nioSSL,
-            hpack, crypto, lifecycle, logging,
+            crypto, lifecycle, logging,
         ],
         swiftSettings: simulated),
     .target(
@@ -192,7 +192,7 @@ let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
     "SiteRules", "Certificates",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
-    "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Wire", nioCore, nioHTTP1,
+    "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Wire", nioCore, nioHTTP1, hpack,
     .product(name: "NIOEmbedded", package: "swift-nio"),
 ]
 let fuzzing: [Target] =

@@ -5,10 +5,11 @@ enum DraftCookie {
     static let name = "bramble-draft"
 
     /// A `Cookie` field's value without it: nobody but this node is to learn the draft's address. Nil if it isn't there.
-    static func others(in value: String) -> String? {
-        guard value.contains(name) else { return nil }
-        return value.split(separator: ";").filter { !$0.drop { $0 == " " }.hasPrefix(name + "=") }.joined(
-            separator: ";")
+    static func others(in value: Range<Int>, of bytes: Span<UInt8>) -> [UInt8]? {
+        guard bytes.text(value).contains(name) else { return nil }
+        let cookies = bytes.withUnsafeBufferPointer { Array($0[value]) }.split(separator: UInt8(ascii: ";"))
+        let others = cookies.filter { !$0.drop(while: \.isBlank).starts(with: (name + "=").utf8) }
+        return Array(others.joined(separator: ";".utf8))
     }
 }
 

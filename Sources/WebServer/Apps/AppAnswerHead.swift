@@ -49,11 +49,11 @@ struct AppAnswerHead {
     }
 
     private mutating func removeFields(where isUnwanted: (String) -> Bool) {
-        let kept = String(buffer: fields).split(separator: "\r\n").filter { line in
-            !isUnwanted(String(line.prefix { $0 != ":" }))
+        let kept = Array(fields.readableBytesView).split(whereSeparator: { $0 == 0x0D || $0 == 0x0A }).filter { line in
+            !isUnwanted(String(decoding: line.prefix { $0 != UInt8(ascii: ":") }, as: UTF8.self))
         }
         lines.moveWriterIndex(to: lines.readerIndex + statusLength)
-        for line in kept { lines.writeString(line + "\r\n") }
+        for line in kept { lines.writeBytes(line + "\r\n".utf8) }
     }
 
     /// Whether it is the last one to a request.

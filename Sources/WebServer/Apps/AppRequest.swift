@@ -130,11 +130,11 @@ struct AppRequest {
                 }
             }
             let isLeft = left.map { bytes.matchesIgnoringCase(field.name, $0) } ?? false
-            guard !isLeft, fields.isForApp(field.name, in: bytes) else { continue }
+            guard !isLeft, fields.isForApp(field.name, in: bytes, from: trust) else { continue }
             if field.name.count == 6, bytes.matchesIgnoringCase(field.name, "cookie"),
-                let others = DraftCookie.others(in: bytes.text(field.value))
+                let others = DraftCookie.others(in: field.value, of: bytes)
             {
-                text.writeString(others.isEmpty ? "" : "Cookie: \(others)\r\n")
+                if !others.isEmpty { text.writeBytes("Cookie: ".utf8 + others + "\r\n".utf8) }
                 continue
             }
             // Lines that follow each other are copied at once.

@@ -1,5 +1,4 @@
 internal import NIOCore
-internal import NIOHPACK
 
 /// One connection that speaks HTTP/2: what its ``HTTP2Session`` says is asked for gets its answer.
 final class HTTP2Connection: ChannelInboundHandler, ServedConnection {

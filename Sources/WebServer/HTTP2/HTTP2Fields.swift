@@ -1,18 +1,63 @@
 internal import NIOCore
-internal import NIOHPACK
 internal import Synchronization
 
 /// The fields of responses as HTTP/2 wants them: without reference to earlier ones, so that the same bytes go to every client.
 enum HTTP2Fields {
+    /// The first index of each name in the static table.
+    private static let nameIndexes: [[UInt8]: Int] = Dictionary(
+        HPACKField.staticTable.enumerated().map { ($1.name, $0 + 1) }, uniquingKeysWith: min)
+
     /// Names must be in lower case.
     static func encode(_ fields: [(name: String, value: String)]) -> ByteBuffer {
-        var headers = HPACKHeaders()
-        for (name, value) in fields { headers.add(name: name, value: value, indexing: .nonIndexable) }
-        var encoder = HPACKEncoder(allocator: ByteBufferAllocator(), maxDynamicTableSize: 0)
         var bytes = ByteBuffer()
-        // It fails only while another encoding is under way.
-        try? encoder.encode(headers: headers, to: &bytes)
+        for (name, value) in fields { write(Array(name.utf8), value.utf8, to: &bytes) }
         return bytes
+    }
+
+    /// The fields of a response with this status, whose lines are those of HTTP/1.1.
+    static func encode(_ status: UInt16, _ lines: ByteBuffer) -> ByteBuffer {
+        var bytes = encode([(":status", String(status))])
+        lines.withUnsafeReadableBytes { text in
+            var start = 0
+            while start < text.count, let end = text[start...].firstIndex(of: UInt8(ascii: "\r")) {
+                if let colon = text[start..<end].firstIndex(of: UInt8(ascii: ":")) {
+                    write(text[start..<colon].map(\.lowercased), text[min(colon + 2, end)..<end], to: &bytes)
+                }
+                start = end + 2
+            }
+        }
+        return bytes
+    }
+
+    /// A literal field without indexing (RFC 7541 §6.2.2).
+    private static func write(_ name: [UInt8], _ value: some Collection<UInt8>, to bytes: inout ByteBuffer) {
+        let index = nameIndexes[name] ?? 0
+        write(index, bits: 4, flags: 0, to: &bytes)
+        if index == 0 { write(string: name, to: &bytes) }
+        write(string: value, to: &bytes)
+    }
+
+    private static func write(string: some Collection<UInt8>, to bytes: inout ByteBuffer) {
+        let size = Huffman.encodedSize(of: string)
+        if size < string.count {
+            write(size, bits: 7, flags: 0x80, to: &bytes)
+            Huffman.encode(string, to: &bytes)
+        } else {
+            write(string.count, bits: 7, flags: 0, to: &bytes)
+            bytes.writeBytes(string)
+        }
+    }
+
+    /// An integer with a prefix of so many bits (§5.1).
+    private static func write(_ value: Int, bits: Int, flags: UInt8, to bytes: inout ByteBuffer) {
+        let mask = 1 << bits - 1
+        bytes.writeInteger(flags | UInt8(min(value, mask)))
+        var rest = value - mask
+        while rest >= 0x80 {
+            bytes.writeInteger(UInt8(rest & 0x7F) | 0x80)
+            rest >>= 7
+        }
+        if rest >= 0 { bytes.writeInteger(UInt8(rest)) }
     }
 }
 
@@ -40,26 +85,5 @@ extension ResponseHead {
         // Its first line has the status.
         if let end = lines.readableBytesView.firstIndex(of: UInt8(ascii: "\n")) { lines.moveReaderIndex(to: end + 1) }
         return HTTP2Fields.encode(status.rawValue, lines)
-    }
-}
-
-extension HTTP2Fields {
-    /// The fields of a response with this status, whose lines are those of HTTP/1.1.
-    static func encode(_ status: UInt16, _ lines: ByteBuffer) -> ByteBuffer {
-        var fields = [(name: ":status", value: String(status))]
-        lines.readableBytesView.withContiguousStorageIfAvailable { text in
-            var start = 0
-            while start < text.count, let end = text[start...].firstIndex(of: UInt8(ascii: "\r")) {
-                if let colon = text[start..<end].firstIndex(of: UInt8(ascii: ":")) {
-                    fields.append(
-                        (
-                            String(decoding: text[start..<colon].lazy.map(\.lowercased), as: UTF8.self),
-                            String(decoding: text[min(colon + 2, end)..<end], as: UTF8.self)
-                        ))
-                }
-                start = end + 2
-            }
-        }
-        return encode(fields)
     }
 }

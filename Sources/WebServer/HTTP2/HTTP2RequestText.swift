@@ -1,17 +1,16 @@
 internal import NIOCore
-internal import NIOHPACK
 
 /// A request of HTTP/2 as the text that HTTP/1.1 has for it: both are read by the same parser, so they mean the same.
 struct HTTP2RequestText {
-    private var (method, path, authority, scheme): (String?, String?, String?, String?)
+    private var (method, path, authority, scheme): ([UInt8]?, [UInt8]?, [UInt8]?, [UInt8]?)
     private var text = ByteBuffer()
-    private var cookies: [String] = []
-    private var host: String?
+    private var cookies: [[UInt8]] = []
+    private var host: [UInt8]?
     /// Whether fields have begun: the others must come before them.
     private var hasLine = false
 
     /// Nil for what is no valid request (RFC 9113 §8.2, §8.3).
-    static func write(_ headers: HPACKHeaders) -> ByteBuffer? {
+    static func write(_ headers: [HPACKField]) -> ByteBuffer? {
         var request = HTTP2RequestText()
         request.text.reserveCapacity(512)
         for field in headers {
@@ -20,9 +19,9 @@ struct HTTP2RequestText {
         return request.end()
     }
 
-    private mutating func add(_ field: HPACKHeaders.Element) -> Bool {
-        let (name, value, _) = field
-        if name.utf8.first == UInt8(ascii: ":") {
+    private mutating func add(_ field: HPACKField) -> Bool {
+        let (name, value) = (field.name, field.value)
+        if name.first == UInt8(ascii: ":") {
             guard !hasLine, Self.isValue(value) else { return false }
             switch name {
             case ":method" where method == nil: method = value
@@ -36,36 +35,37 @@ struct HTTP2RequestText {
         guard hasLine || addLine(), Self.isField(field) else { return false }
         switch name {
         case "connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade": return false
-        case "te" where value.lowercased() != "trailers": return false
+        case "te" where !("trailers" ~= value.map(\.lowercased)): return false
         // Clients may part them to compress them better (§8.2.3).
         case "cookie": cookies.append(value)
         // It must not name another host (§8.3.1).
-        case "host" where host != nil: return value.lowercased() == host?.lowercased()
-        default:
-            if name == "host" { host = value }
+        case "host" where host != nil: return value.map(\.lowercased) == host?.map(\.lowercased)
+        case "host":
+            host = value
             add(name, value)
+        default: add(name, value)
         }
         return true
     }
 
-    private mutating func add(_ name: String, _ value: String) {
-        text.writeString(name)
+    private mutating func add(_ name: some Sequence<UInt8>, _ value: [UInt8]) {
+        text.writeBytes(name)
         text.writeStaticString(": ")
-        text.writeString(value)
+        text.writeBytes(value)
         text.writeStaticString("\r\n")
     }
 
     private mutating func addLine() -> Bool {
         hasLine = true
-        guard let method, let path, scheme != nil, !path.isEmpty, Self.isToken(method),
-            !path.utf8.contains(UInt8(ascii: " "))
+        guard let method, let path, scheme != nil, !path.isEmpty, !method.isEmpty,
+            method.allSatisfy(\.isTokenCharacter), !path.contains(UInt8(ascii: " "))
         else { return false }
-        text.writeString(method)
+        text.writeBytes(method)
         text.writeStaticString(" ")
-        text.writeString(path)
+        text.writeBytes(path)
         text.writeStaticString(" HTTP/1.1\r\n")
         if let authority {
-            add("host", authority)
+            add("host".utf8, authority)
             host = authority
         }
         return true
@@ -73,25 +73,24 @@ struct HTTP2RequestText {
 
     private mutating func end() -> ByteBuffer? {
         guard hasLine || addLine() else { return nil }
-        if host == nil { add("host", "") }
-        if !cookies.isEmpty { add("cookie", cookies.joined(separator: "; ")) }
+        if host == nil { add("host".utf8, []) }
+        if !cookies.isEmpty { add("cookie".utf8, Array(cookies.joined(separator: "; ".utf8))) }
         text.writeStaticString("\r\n")
         return text
     }
 
     /// Whether a field may be in HTTP/2 (§8.2.1): capital letters are not allowed.
-    static func isField(_ field: HPACKHeaders.Element) -> Bool {
-        !field.name.isEmpty && field.name.utf8.allSatisfy { $0.isTokenCharacter && $0.lowercased == $0 }
+    static func isField(_ field: HPACKField) -> Bool {
+        !field.name.isEmpty && field.name.allSatisfy { $0.isTokenCharacter && $0.lowercased == $0 }
             && isValue(field.value)
     }
 
     /// No blank may be at either end.
-    private static func isValue(_ value: String) -> Bool {
-        let bytes = value.utf8
-        guard let first = bytes.first, let last = bytes.last else { return true }
-        return !first.isBlank && !last.isBlank
-            && bytes.allSatisfy { $0 >= 0x20 && $0 != 0x7F || $0 == UInt8(ascii: "\t") }
+    private static func isValue(_ value: [UInt8]) -> Bool {
+        guard let first = value.first, let last = value.last else { return true }
+        return !first.isBlank && !last.isBlank && !value.contains(where: \.isControl)
     }
-
-    private static func isToken(_ text: String) -> Bool { !text.isEmpty && text.utf8.allSatisfy(\.isTokenCharacter) }
 }
+
+/// Lets a `switch` compare bytes with a literal.
+private func ~= (text: StaticString, bytes: [UInt8]) -> Bool { bytes.span.matches(bytes.indices, text) }

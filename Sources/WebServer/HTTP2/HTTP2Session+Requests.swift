@@ -1,5 +1,4 @@
 internal import NIOCore
-internal import NIOHPACK
 
 /// What clients ask for.
 extension HTTP2Session {
@@ -39,13 +38,7 @@ extension HTTP2Session {
 
     /// All are read, wanted or not: later ones refer to their fields.
     private mutating func read(_ head: Pieces) throws(HTTP2Fault) -> Event? {
-        var bytes = head.bytes
-        let headers: HPACKHeaders
-        do {
-            headers = try decoder.decodeHeaders(from: &bytes)
-        } catch {
-            throw .connection(error is NIOHPACKErrors.MaxHeaderListSizeViolation ? .enhanceYourCalm : .compressionError)
-        }
+        let headers = try decoder.decode(head.bytes)
         if let index = index(of: head.stream) { return try takeTrailer(headers, isLast: head.isWhole, at: index) }
         guard head.stream > last else {
             if past.wasReset(head.stream) { return nil }
@@ -61,11 +54,11 @@ extension HTTP2Session {
 
     /// Fields after the body say nothing that is of use here, but they end the request (§8.1).
     private mutating func takeTrailer(
-        _ headers: HPACKHeaders, isLast: Bool, at index: Int
+        _ headers: [HPACKField], isLast: Bool, at index: Int
     ) throws(HTTP2Fault) -> Event? {
         let stream = streams[index]
         guard !stream.hasRequest else { throw .stream(stream.id, .streamClosed) }
-        let isValid = !headers.contains { $0.name.utf8.first == UInt8(ascii: ":") || !HTTP2RequestText.isField($0) }
+        let isValid = headers.allSatisfy(HTTP2RequestText.isField)
         guard isLast, isValid, !stream.isWrong(stream.received, isAll: true) else {
             throw .stream(stream.id, .protocolError)
         }

@@ -1,15 +1,13 @@
 internal import NIOCore
-internal import NIOHPACK
 
 /// One HTTP/2 connection as a value (RFC 9113): the client's bytes go in, what they mean comes out, and so do the bytes to answer
 /// with.
 ///
-/// Written for this server because of what swift-nio-http2 costs: with it, a small file took twice nginx's time. Its table of
-/// header fields is used here, too.
+/// Written for this server because of what swift-nio-http2 costs: with it, a small file took twice nginx's time.
 struct HTTP2Session {
     enum Event {
         /// `isWhole`: no body follows.
-        case request(HTTP2StreamID, HPACKHeaders, isWhole: Bool)
+        case request(HTTP2StreamID, [HPACKField], isWhole: Bool)
         /// A part of a request's body. The client may send as much again after ``took(_:of:)``.
         case content(HTTP2StreamID, ByteBuffer, isLast: Bool)
         /// Nothing more happens here: the client has given it up, or done something wrong.

@@ -23,7 +23,7 @@ struct Layer: Sendable {
         Layer(
             name: "WebServer", butNot: ["LinuxPlatform"],
             others: [
-                "CCrypt", "Crypto", "FoundationEssentials", "Glibc", "Logging", "NIOCore", "NIOHPACK", "NIOPosix",
+                "CCrypt", "Crypto", "FoundationEssentials", "Glibc", "Logging", "NIOCore", "NIOPosix",
                 "NIOSSL", "NIOTLS", "ServiceLifecycle", "Synchronization",
             ]),
         Layer(

@@ -1,0 +1,89 @@
+internal import NIOCore
+
+/// Decodes the header blocks of one connection (RFC 7541).
+///
+/// swift-nio-http2's decoder returns strings, which replaces the bytes that aren't UTF-8.
+struct HPACKDecoder {
+    /// The default of SETTINGS_HEADER_TABLE_SIZE, which this server doesn't change.
+    private static let maxTableSize = 4096
+
+    private let maxListSize: Int
+    /// The dynamic table, the newest entry last.
+    private var table: [HPACKField] = []
+    private var tableSize = 0
+    private var tableCapacity = maxTableSize
+
+    init(maxListSize: Int) { self.maxListSize = maxListSize }
+
+    /// Decodes a complete block. After an error the connection must end: the tables differ.
+    mutating func decode(_ block: ByteBuffer) throws(HTTP2Fault) -> [HPACKField] {
+        var (block, fields, listSize) = (block, [HPACKField](), 0)
+        fields.reserveCapacity(16)
+        while let first = block.readInteger(as: UInt8.self) {
+            let field: HPACKField
+            switch first {
+            case 0x80...: field = try entry(at: Self.integer(first, bits: 7, &block))
+            case 0x40...:
+                field = try literal(nameIndex: Self.integer(first, bits: 6, &block), &block)
+                table.append(field)
+                tableSize += field.size
+                evict()
+            case 0x20...:
+                // Size updates come before all fields (§4.2).
+                tableCapacity = try Self.integer(first, bits: 5, &block)
+                guard fields.isEmpty, tableCapacity <= Self.maxTableSize else { throw .connection(.compressionError) }
+                evict()
+                continue
+            default: field = try literal(nameIndex: Self.integer(first, bits: 4, &block), &block)
+            }
+            listSize += field.size
+            guard listSize <= maxListSize else { throw .connection(.enhanceYourCalm) }
+            fields.append(field)
+        }
+        return fields
+    }
+
+    private func entry(at index: Int) throws(HTTP2Fault) -> HPACKField {
+        let known = HPACKField.staticTable
+        guard (1...known.count + table.count).contains(index) else { throw .connection(.compressionError) }
+        return index <= known.count ? known[index - 1] : table[table.count - (index - known.count)]
+    }
+
+    private func literal(nameIndex: Int, _ block: inout ByteBuffer) throws(HTTP2Fault) -> HPACKField {
+        let name = nameIndex == 0 ? try Self.string(&block) : try entry(at: nameIndex).name
+        return HPACKField(name: name, value: try Self.string(&block))
+    }
+
+    private mutating func evict() {
+        var count = 0
+        while tableSize > tableCapacity {
+            tableSize -= table[count].size
+            count += 1
+        }
+        table.removeFirst(count)
+    }
+
+    /// An integer that starts in the lowest `bits` of `first` (§5.1).
+    private static func integer(_ first: UInt8, bits: Int, _ block: inout ByteBuffer) throws(HTTP2Fault) -> Int {
+        let mask = 1 << bits - 1
+        var value = Int(first) & mask
+        guard value == mask else { return value }
+        for shift in stride(from: 0, through: 28, by: 7) {
+            guard let byte = block.readInteger(as: UInt8.self) else { break }
+            value += Int(byte & 0x7F) << shift
+            if byte < 0x80 { return value }
+        }
+        throw .connection(.compressionError)
+    }
+
+    /// A string literal (§5.2).
+    private static func string(_ block: inout ByteBuffer) throws(HTTP2Fault) -> [UInt8] {
+        guard let first = block.readInteger(as: UInt8.self) else { throw .connection(.compressionError) }
+        let length = try integer(first, bits: 7, &block)
+        let bytes = block.readSlice(length: length)?.withUnsafeReadableBytes {
+            first < 0x80 ? Array($0) : Huffman.decode($0)
+        }
+        guard let bytes else { throw .connection(.compressionError) }
+        return bytes
+    }
+}

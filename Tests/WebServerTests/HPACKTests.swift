@@ -1,0 +1,66 @@
+import NIOCore
+import Testing
+
+@testable import WebServer
+
+@Suite("HPACK")
+struct HPACKTests {
+    private static func block(_ hex: String) -> ByteBuffer {
+        (try? ByteBuffer(plainHexEncodedBytes: hex)) ?? ByteBuffer()
+    }
+
+    private static func lines(_ fields: [HPACKField]) -> [String] {
+        fields.map { String(decoding: $0.name + ": ".utf8 + $0.value, as: UTF8.self) }
+    }
+
+    @Test("the requests of RFC 7541 C.4 are decoded, with the table and Huffman's code")
+    func examples() throws {
+        var decoder = HPACKDecoder(maxListSize: 1000)
+        let first = [":method: GET", ":scheme: http", ":path: /", ":authority: www.example.com"]
+        #expect(Self.lines(try decoder.decode(Self.block("828684418cf1e3c2e5f23a6ba0ab90f4ff"))) == first)
+        #expect(
+            Self.lines(try decoder.decode(Self.block("828684be5886a8eb10649cbf"))) == first + [
+                "cache-control: no-cache"
+            ])
+        let third = try decoder.decode(Self.block("828785bf408825a849e95ba97d7f8925a849e95bb8e8b4bf"))
+        #expect(Self.lines(third).suffix(2) == [":authority: www.example.com", "custom-key: custom-value"])
+    }
+
+    @Test("every byte survives encoding and decoding, also in long values")
+    func bytes() throws {
+        let values = [Array(UInt8(0x20)...0xFF), Array(repeating: UInt8(ascii: "a"), count: 300) + [0xF6], []]
+        for value in values {
+            var decoder = HPACKDecoder(maxListSize: 1000)
+            let fields = try decoder.decode(
+                HTTP2Fields.encode(200, ByteBuffer(bytes: "Set-Cookie: ".utf8 + value + [13, 10])))
+            #expect(fields.last == HPACKField(name: Array("set-cookie".utf8), value: value))
+        }
+        var encoded = ByteBuffer()
+        Huffman.encode(0...255, to: &encoded)
+        #expect(encoded.withUnsafeReadableBytes(Huffman.decode) == Array(0...255))
+    }
+
+    @Test(
+        "broken blocks are refused",
+        arguments: [
+            "80", "be", "ffffffffffff7f", "3fe21f", "8220", "0001", "00016105", "0001618100", "00016182ffff",
+            "00016184ffffffff",
+        ])
+    func broken(hex: String) {
+        var decoder = HPACKDecoder(maxListSize: 1000)
+        #expect(throws: HTTP2Fault.self) { try decoder.decode(Self.block(hex)) }
+    }
+
+    @Test("a connection borrows window for what it expects, and returns it")
+    func budget() {
+        let pool = MemoryAllowance(1 << 20)
+        var (first, second) = (HTTP2ReceiveBudget(), HTTP2ReceiveBudget())
+        #expect(first.window(current: 65535, buffered: 0, expected: 100, pool: pool) == 65535 && first.isMinimal)
+        let large = first.window(current: 65535, buffered: 0, expected: 4 << 20, pool: pool)
+        #expect(large >= 1 << 20)
+        #expect(second.window(current: 0, buffered: 65535, expected: 4 << 20, pool: pool) == 0)
+        #expect(first.window(current: 0, buffered: large, expected: 4 << 20, pool: pool) == 0)
+        #expect(first.window(current: 0, buffered: 0, expected: 0, pool: pool) == 65535 && first.isMinimal)
+        #expect(second.window(current: 0, buffered: 65535, expected: 4 << 20, pool: pool) > 900_000)
+    }
+}
