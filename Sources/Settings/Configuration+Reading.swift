@@ -88,6 +88,7 @@ extension Configuration {
             try SettingKinds.duration(node, in: .zero ... .seconds(600))
         }
         reader.readList("http", "trusted_proxies", into: &http.trustedProxies, AddressKinds.proxy)
+        reader.readList("http", "sign_in_proxies", into: &http.signInProxies, AddressKinds.proxy)
         reader.read("http", "access_log", into: &http.accessLog) { node throws(Complaint) in
             guard case .string(let place) = node, ["off", "journal"].contains(place) || place.hasPrefix("/") else {
                 throw Complaint("must be \"off\", \"journal\", or the full path of a file")

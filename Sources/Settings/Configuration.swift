@@ -178,6 +178,8 @@ public struct Configuration: Hashable, Sendable {
         public var drainTimeout = Duration.seconds(10)
         /// The proxies that may say who the visitor is.
         public var trustedProxies: [IPNetwork] = []
+        /// The proxies that may also tell apps which user has signed in.
+        public var signInProxies: [IPNetwork] = []
         /// Where requests are logged: `"off"`, `"journal"`, or the path of a file.
         public var accessLog = "off"
         /// How a line of that log looks.

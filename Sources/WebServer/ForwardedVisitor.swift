@@ -6,43 +6,62 @@ internal import Wire
 /// the part that trusted proxies have added: the last one that is not theirs is the visitor's.
 struct ForwardedVisitor {
     private let trusted: [IPNetwork]
+    private let signIn: [IPNetwork]
 
-    init(trusted: [IPNetwork]) { self.trusted = trusted }
+    /// Sign-in proxies are trusted, too.
+    init(trusted: [IPNetwork], signIn: [IPNetwork] = []) { (self.trusted, self.signIn) = (trusted + signIn, signIn) }
 
     /// The visitor whose request came over a connection.
     func visitor(_ head: RequestHead, in bytes: Span<UInt8>, over connection: Visitor) -> Visitor {
-        guard head.cameThroughProxy else { return connection }
         var visitor = connection
-        (visitor.cameThroughProxy, visitor.isThisNode) = (true, false)
+        if head.cameThroughProxy { (visitor.cameThroughProxy, visitor.isThisNode) = (true, false) }
         guard let proxy = connection.address, isTrusted(proxy) else { return visitor }
+        visitor.trust = signIn.contains { $0.contains(proxy) } ? .signIn : .trusted
+        guard head.cameThroughProxy else { return visitor }
         let fields = HeadFields(head)
         // Most proxies add to this one, and pass the others on as visitors have sent them.
         if let list = fields.joined("x-forwarded-for", in: bytes) {
-            visitor.origin = origin(of: list.split(separator: ",").map { Self.address(String($0)) })
-        } else if let list = fields.joined("forwarded", in: bytes) {
-            let elements = Self.elements(list)
-            visitor.origin = origin(of: elements.map { Self.address($0["for"]) })
-            visitor.scheme = elements.last?["proto"].map { $0.lowercased() }
+            let chain = list.split(separator: ",").map { Self.address(String($0)) }
+            visitor.origin = visitorIndex(in: chain).flatMap { chain[$0] }
+        } else if let element = fields.joined("forwarded", in: bytes).flatMap(visitorElement) {
+            (visitor.origin, visitor.scheme) = (Self.address(element["for"]), element["proto"].map(Self.scheme))
+            visitor.forwardedHost = element["host"]
         } else {
             for name in ["cf-connecting-ip", "x-real-ip"] as [StaticString] where visitor.origin == nil {
                 visitor.origin = fields.value(of: name, in: bytes).flatMap { Self.address(bytes.text($0)) }
             }
         }
-        if let scheme = fields.value(of: "x-forwarded-proto", in: bytes) {
-            visitor.scheme = bytes.text(scheme).lowercased()
+        if let scheme = fields.joined("x-forwarded-proto", in: bytes).flatMap(Self.first) {
+            visitor.scheme = Self.scheme(scheme)
         }
+        if let host = fields.joined("x-forwarded-host", in: bytes).flatMap(Self.first) { visitor.forwardedHost = host }
         return visitor
     }
 
     func isTrusted(_ address: IPAddress) -> Bool { trusted.contains { $0.contains(address) } }
 
-    /// Nil where the last word is not an address: a proxy may hide it.
-    private func origin(of chain: [IPAddress?]) -> IPAddress? {
-        for address in chain.reversed() {
-            guard let address else { return nil }
-            if !isTrusted(address) { return address }
+    /// The last entry that isn't a trusted proxy's address. It may be no address at all: a proxy may hide it.
+    private func visitorIndex(in chain: [IPAddress?]) -> Int? {
+        chain.lastIndex { $0.map(isTrusted) != true } ?? chain.indices.first
+    }
+
+    /// The element of `Forwarded` that describes the visitor's own connection. Later ones fill in what it lacks.
+    private func visitorElement(_ list: String) -> [String: String]? {
+        let elements = Self.elements(list)
+        guard let index = visitorIndex(in: elements.map { Self.address($0["for"]) }) else { return nil }
+        return elements[(index + 1)...].reduce(elements[index]) { element, later in
+            element.merging(later.filter { $0.key != "for" }) { first, _ in first }
         }
-        return chain.first ?? nil
+    }
+
+    /// Some proxies append to `X-Forwarded-Proto` and `-Host`. The first value is the visitor's.
+    private static func first(of list: String) -> String? {
+        list.split(separator: ",").first.map { $0.filter { $0 != " " && $0 != "\t" } }
+    }
+
+    /// Traefik writes `wss` for a WebSocket over TLS.
+    private static func scheme(_ text: String) -> String {
+        ["https", "wss"].contains(text.lowercased()) ? "https" : "http"
     }
 
     /// The parameters of each element of `Forwarded`.

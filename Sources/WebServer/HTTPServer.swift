@@ -46,6 +46,8 @@ public struct HTTPServer: Service {
         public var uploadTimeout: Duration = .seconds(60)
         /// The proxies that may say who the visitor is.
         public var trustedProxies: [IPNetwork] = []
+        /// The proxies that may also tell apps which user has signed in.
+        public var signInProxies: [IPNetwork] = []
         /// Whether files without compressed versions are compressed when they are asked for. For few visitors only.
         public var compressesLive = false
         /// What needs a name and a password.

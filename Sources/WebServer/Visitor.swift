@@ -20,6 +20,12 @@ public struct Visitor: Hashable, Sendable {
     var checked: CheckedPassword?
     /// By which scheme the visitor came to that proxy, if it tells that.
     var scheme: String?
+    /// Which host the visitor asked that proxy for, if it tells that.
+    var forwardedHost: String?
+    /// What the other end of the connection may say about the visitor.
+    var trust = ProxyTrust.none
+    /// The `Host` of a request for the status over plain HTTP, without its port. Nil if DNS rebinding can't be behind the request.
+    public var unverifiedHost: String?
 
     /// Whether the visitor's browser shows an address with `https://`. A proxy that doesn't say is taken to use HTTPS: if it does, a redirect
     /// would send visitors round in circles.

@@ -51,6 +51,7 @@ struct WebService: Service {
                 configuration.secure = secure
                 configuration.apply(http.limits)
                 configuration.trustedProxies = http.trustedProxies
+                configuration.signInProxies = http.signInProxies
                 (configuration.privatePages, configuration.apps) = (privatePages, apps)
                 if let log { configuration.accessLog = { log.add($0) } }
                 configuration.visits = facts.visits

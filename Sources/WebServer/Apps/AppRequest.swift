@@ -75,11 +75,17 @@ struct AppRequest {
             ? AppRequestFields.joined("authorization", head, in: bytes).flatMap {
                 $0.lowercased().hasPrefix("basic") ? $0 : nil
             } : nil
+        // Other people's servers don't learn who has signed in here.
+        let trust = app.isOutside ? min(visitor.trust, .trusted) : visitor.trust
         passings = Self.writeFields(
-            head, in: bytes, fields, but: secret == nil ? nil : "authorization", to: &text)
+            head, in: bytes, fields, from: trust, but: secret == nil ? nil : "authorization", to: &text)
         text.writeImmutableBuffer(introduction)
-        if app.strips, let path = app.path, path != "/" {
-            text.writeString("X-Forwarded-Prefix: \(RulePath.canonical(decoded: path))\r\n")
+        let outer = trust >= .trusted ? AppRequestFields.joined("x-forwarded-prefix", head, in: bytes) : nil
+        if let own = errand.stripped?.encoded {
+            let outer = outer.map { $0.hasSuffix("/") ? $0.dropLast() : $0[...] } ?? ""
+            text.writeString("X-Forwarded-Prefix: \(outer)\(own)\r\n")
+        } else if let outer {
+            text.writeString("X-Forwarded-Prefix: \(outer)\r\n")
         }
         switch head.body {
         case .none: if !isPlain { text.writeStaticString("Content-Length: 0\r\n") }
@@ -118,8 +124,8 @@ struct AppRequest {
 
     /// Writes what comes from the visitor, but for the field `left`. Returns how often the request has been passed on by a cluster.
     private static func writeFields(
-        _ head: RequestHead, in bytes: Span<UInt8>, _ fields: AppRequestFields, but left: StaticString?,
-        to text: inout ByteBuffer
+        _ head: RequestHead, in bytes: Span<UInt8>, _ fields: AppRequestFields, from trust: ProxyTrust,
+        but left: StaticString?, to text: inout ByteBuffer
     ) -> Int {
         var (passings, lines, taken) = (0, FieldLines(head, in: bytes), 0..<0)
         while let field = lines.next(in: bytes) {

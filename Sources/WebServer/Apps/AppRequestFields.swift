@@ -72,7 +72,7 @@ struct AppRequestFields {
     }
 
     /// Whether a field is for the app as it came: neither between the visitor and this server alone, nor written anew.
-    func isForApp(_ name: Range<Int>, in bytes: Span<UInt8>) -> Bool {
+    func isForApp(_ name: Range<Int>, in bytes: Span<UInt8>, from trust: ProxyTrust) -> Bool {
         let isOwn =
             switch name.count {
             case 2: bytes.matchesIgnoringCase(name, "te")
@@ -86,36 +86,8 @@ struct AppRequestFields {
             case 17: bytes.matchesIgnoringCase(name, "transfer-encoding")
             default: false
             }
-        if isOwn || Self.tellsOrigin(name, in: bytes) { return false }
+        if isOwn || ProxyHeader(name, in: bytes)?.reachesApp(from: trust) == false { return false }
         return listed.isEmpty || !listed.contains(bytes.text(name).lowercased())
-    }
-
-    /// Whether a field says who the visitor is. Many programs read `X_Forwarded_For` as if it had hyphens.
-    private static func tellsOrigin(_ name: Range<Int>, in bytes: Span<UInt8>) -> Bool {
-        switch bytes[name.lowerBound].lowercased {
-        case UInt8(ascii: "x"):
-            name.count > 12 && bytes.matchesLoosely(name.prefix(12), "x-forwarded-")
-                || bytes.matchesLoosely(name, "x-real-ip") || bytes.matchesLoosely(name, "x-client-ip")
-        case UInt8(ascii: "f"): bytes.matchesIgnoringCase(name, "forwarded")
-        case UInt8(ascii: "c"): bytes.matchesLoosely(name, "cf-connecting-ip")
-        case UInt8(ascii: "t"): bytes.matchesLoosely(name, "true-client-ip")
-        default: false
-        }
-    }
-}
-
-extension Span<UInt8> {
-    /// Whether the bytes of `range` are those of `text`, which is in lower case, whatever their own case is, and with `_` for `-`, too.
-    fileprivate func matchesLoosely(_ range: Range<Int>, _ text: StaticString) -> Bool {
-        guard range.count == text.utf8CodeUnitCount else { return false }
-        return text.withUTF8Buffer { letters in
-            for offset in 0..<letters.count {
-                let byte = self[range.lowerBound + offset]
-                let letter = byte == UInt8(ascii: "_") ? UInt8(ascii: "-") : byte.lowercased
-                if letter != letters[offset] { return false }
-            }
-            return true
-        }
     }
 }
 

@@ -41,8 +41,7 @@ extension ConnectionHandler: AppVisitor {
         _ context: ChannelHandlerContext
     ) {
         let introduction = visitorLines.lines(
-            for: head, in: bytes.readableBytesUInt8Span, of: asking, at: context.channel.localAddress?.port,
-            isTrusted: loop.settings.forwarding.isTrusted(asking))
+            for: head, in: bytes.readableBytesUInt8Span, of: asking, at: context.channel.localAddress?.port)
         let request = AppRequest(
             head, in: bytes.readableBytesUInt8Span, of: asking, introduction: introduction, for: errand)
         let exchange = AppExchange(
@@ -221,12 +220,5 @@ extension ConnectionHandler: AppVisitor {
         if !visitor.isThisNode { loop.counters.latencies.count(.now() - ended.log.arrival) }
         add(response, connectionLine(ended), context)
         goOn(after: ended, context)
-    }
-}
-
-extension ForwardedVisitor {
-    /// Whether what a request says of its visitor counts: a trusted proxy has passed it on.
-    func isTrusted(_ visitor: Visitor) -> Bool {
-        visitor.cameThroughProxy && visitor.address.map { isTrusted($0) } ?? false
     }
 }

@@ -25,8 +25,7 @@ extension HTTP2Connection: AppVisitor {
         _ log: AppLog
     ) {
         let introduction = visitorLines.lines(
-            for: head, in: text.readableBytesUInt8Span, of: asking, at: context?.channel.localAddress?.port,
-            isTrusted: loop.settings.forwarding.isTrusted(asking))
+            for: head, in: text.readableBytesUInt8Span, of: asking, at: context?.channel.localAddress?.port)
         let appRequest = AppRequest(
             head, in: text.readableBytesUInt8Span, of: asking, introduction: introduction, for: errand)
         let exchange = AppExchange(

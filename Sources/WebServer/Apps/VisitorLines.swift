@@ -6,12 +6,11 @@ struct VisitorLines {
     private var host: [UInt8] = []
     private var lines = ByteBuffer()
 
-    /// The lines for a request of this connection. `port`: at which the visitor came. `isTrusted`: a proxy has passed the request on
-    /// that may say who the visitor is.
+    /// The lines for a request of this connection. `port`: at which the visitor came.
     mutating func lines(
-        for head: RequestHead, in bytes: Span<UInt8>, of visitor: Visitor, at port: @autoclosure () -> Int?,
-        isTrusted: Bool
+        for head: RequestHead, in bytes: Span<UInt8>, of visitor: Visitor, at port: @autoclosure () -> Int?
     ) -> ByteBuffer {
+        let isTrusted = visitor.cameThroughProxy && visitor.trust >= .trusted
         let range = head.host ?? 0..<0
         if !isTrusted, lines.readableBytes > 0, Self.matches(range, of: bytes, host) { return lines }
         let text = Self.write(head, in: bytes, of: visitor, host: bytes.text(range), port: port(), isTrusted: isTrusted)
@@ -40,25 +39,46 @@ struct VisitorLines {
         // A proxy that tells it in one way may pass the other on as a visitor has sent it.
         let chain = said("x-forwarded-for")
         let origin = isTrusted ? visitor.origin?.description : nil
-        let first = (chain == nil ? said("forwarded") : nil) ?? origin.map { "for=" + quoted($0) }
-        let isQuotable = !host.utf8.contains { $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "\\") }
-        let quotable = isQuotable ? host : host.filter { $0 != "\"" && $0 != "\\" }
-        let element = "for=\(quoted(address));host=\"\(quotable)\";proto=\(visitor.isSecure ? "https" : "http")"
-        let saidPort = said("x-forwarded-port") ?? (isTrusted ? usual : nil)
+        let publicHost = (isTrusted ? visitor.forwardedHost : nil) ?? host
+        let earlier = (chain == nil ? said("forwarded") : nil) ?? origin.map { "for=" + quoted($0) }
+        let elements: String = (earlier.map { $0 + ", " } ?? "") + "for=" + quoted(address)
+        let forwarded = completing(elements, host: publicHost, scheme: scheme)
+        let saidPort = said("x-forwarded-port") ?? (isTrusted ? Self.port(of: publicHost) ?? usual : nil)
         var text = ByteBuffer()
-        for (name, value) in [
+        let fields: [(String, String)] = [
             ("X-Forwarded-For", ((chain ?? origin).map { $0 + ", " } ?? "") + address),
             ("X-Real-IP", visitor.origin?.description ?? address), ("X-Forwarded-Proto", scheme),
-            ("X-Forwarded-Host", said("x-forwarded-host") ?? host),
+            ("X-Forwarded-Host", said("x-forwarded-host") ?? publicHost),
             ("X-Forwarded-Port", saidPort ?? port.map(String.init) ?? usual),
-            ("Forwarded", (first.map { $0 + ", " } ?? "") + element),
-        ] {
+            ("Forwarded", forwarded),
+        ]
+        for (name, value) in fields {
             text.writeString(name)
             text.writeStaticString(": ")
             text.writeString(value)
             text.writeStaticString("\r\n")
         }
         return text
+    }
+
+    /// Gives each element of `Forwarded` the visitor's host and scheme, unless it has its own. Rack reads the last element, and
+    /// Spring the first.
+    private static func completing(_ elements: String, host: String, scheme: String) -> String {
+        elements.split(separator: ",").map { element in
+            var text = String(element)
+            if !text.lowercased().contains("host=") { text += ";host=\"\(unquoted(host))\"" }
+            if !text.lowercased().contains("proto=") { text += ";proto=\(scheme)" }
+            return text
+        }.joined(separator: ",")
+    }
+
+    /// A host without what would end a quoted string.
+    private static func unquoted(_ host: String) -> String {
+        String(decoding: host.utf8.filter { $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }, as: UTF8.self)
+    }
+
+    private static func port(of host: String) -> String? {
+        host.lastIndex(of: ":").flatMap { UInt16(host[host.index(after: $0)...]) }.map(String.init)
     }
 
     /// An IPv6 address needs brackets and quotes (RFC 7239 §6).

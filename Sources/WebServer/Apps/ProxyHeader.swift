@@ -1,0 +1,63 @@
+/// A request header that apps expect a proxy to set, so that a visitor must not be able to send it.
+enum ProxyHeader {
+    /// ``VisitorLines`` writes it anew.
+    case rewritten
+    /// It reaches the app from a peer with at least this trust.
+    case passes(from: ProxyTrust)
+    /// One of the others, with `_` for `-`. CGI-style servers read both alike, and proxies don't filter this form.
+    case disguised
+
+    private static let rewrittenNames: Set<String> = [
+        "forwarded", "x-real-ip", "x-forwarded-for", "x-forwarded-proto", "x-forwarded-host", "x-forwarded-port",
+        "x-forwarded-prefix",
+    ]
+    private static let addressNames: Set<String> = [
+        "x-client-ip", "true-client-ip", "cf-connecting-ip", "cf-connecting-ipv6",
+    ]
+    /// The identity headers of oauth2-proxy, Authelia, authentik, Grafana, Pomerium, Vouch, Cloudflare Access and Tailscale.
+    /// Signed assertions aren't among them: the app verifies those.
+    private static let identityPrefixes: [String] = [
+        "remote-user", "remote-email", "remote-name", "remote-group", "x-remote-user", "x-remote-email",
+        "x-remote-name", "x-remote-group", "x-auth-request-", "x-authentik-", "x-webauth-", "x-pomerium-claim-",
+        "x-vouch-user", "x-vouch-idp-", "cf-access-authenticated-user-", "tailscale-user-",
+    ]
+    /// An `X-Forwarded-` header with one of these in its name is about a user.
+    private static let identityWords: [String] = [
+        "user", "mail", "group", "role", "token", "cert", "auth", "login", "claim", "identity", "-name", "-uid", "-sub",
+    ]
+
+    /// Nil for an ordinary header.
+    init?(_ name: Range<Int>, in bytes: Span<UInt8>) {
+        guard Self.isCandidate(name, in: bytes) else { return nil }
+        let written = bytes.text(name).lowercased()
+        let name = written.utf8.contains(UInt8(ascii: "_")) ? written.replacing("_", with: "-") : written
+        if Self.rewrittenNames.contains(name) {
+            self = .rewritten
+        } else if name.hasPrefix("x-forwarded-") {
+            let isIdentity = !name.hasSuffix("-user-agent") && Self.identityWords.contains { name.contains($0) }
+            self = .passes(from: isIdentity ? .signIn : .trusted)
+        } else if Self.addressNames.contains(name) {
+            self = .passes(from: .trusted)
+        } else if Self.identityPrefixes.contains(where: name.hasPrefix) {
+            self = .passes(from: .signIn)
+        } else {
+            return nil
+        }
+        if name != written { self = .disguised }
+    }
+
+    /// Sorts out what browsers send without making a string.
+    private static func isCandidate(_ name: Range<Int>, in bytes: Span<UInt8>) -> Bool {
+        guard name.count >= 9 else { return false }
+        return switch bytes[name.lowerBound].lowercased {
+        case UInt8(ascii: "x"), UInt8(ascii: "f"), UInt8(ascii: "t"): true
+        case UInt8(ascii: "c"): bytes[name.lowerBound + 1].lowercased == UInt8(ascii: "f")
+        case UInt8(ascii: "r"): bytes.matchesIgnoringCase(name.prefix(6), "remote")
+        default: false
+        }
+    }
+
+    func reachesApp(from trust: ProxyTrust) -> Bool {
+        if case .passes(let needed) = self { needed <= trust } else { false }
+    }
+}

@@ -1,0 +1,82 @@
+"""What apps learn behind a proxy, and what Django makes of a health check."""
+
+import contextlib
+import json
+import subprocess
+import sys
+
+import pytest
+from issuer import ADDRESS as CLIENT
+from lab import Lab
+from node import toml
+from programs import ask, running, well
+
+DJANGO = """
+import sys
+from django.conf import settings
+from django.core.management import execute_from_command_line
+from django.http import HttpResponse
+from django.urls import path
+settings.configure(ALLOWED_HOSTS=[sys.argv[2]], ROOT_URLCONF=__name__, SECRET_KEY="x",
+                   MIDDLEWARE=["django.middleware.common.CommonMiddleware"])
+urlpatterns = [path("<path:rest>", lambda request, rest: HttpResponse(request.get_host()))]
+execute_from_command_line(["", "runserver", "--noreload", sys.argv[1]])
+"""
+TLS_PROXY = {"X-Forwarded-For": "203.0.113.7", "X-Forwarded-Proto": "https", "X-Forwarded-Host": "shop.example.org"}
+PLAIN = {"X-Forwarded-Prefix": "/outer", "CF-Connecting-IP": "203.0.113.7", "X-Forwarded-Server": "edge"}
+IDENTITY = {"X-Forwarded-User": "ann", "X-Forwarded-Email": "ann@example.org", "Remote-User": "ann"}
+IDENTITY |= {"X-Auth-Request-Groups": "admins", "X-Forwarded-Preferred-Username": "ann", "X-WEBAUTH-USER": "ann"}
+
+
+@contextlib.contextmanager
+def process(node, *command):
+    inside = ["nsenter", f"--net=/run/netns/{node.namespace}", "--", *command]
+    child = subprocess.Popen(inside, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    try:
+        yield child
+    finally:
+        child.kill()
+        child.wait()
+
+
+def seen(lab, headers):
+    return dict(ask(lab, headers=headers)["headers"])
+
+
+def test_every_forwarded_element_has_the_visitors_scheme_and_host():
+    """Rack 3 reads the last element, and Spring the first."""
+    with Lab(1, {"http": {"trusted_proxies": [CLIENT]}}) as lab, running(lab):
+        about = 'host="shop.example.org";proto=https'
+        assert seen(lab, TLS_PROXY)["forwarded"] == f"for=203.0.113.7;{about}, for={CLIENT};{about}"
+        for scheme in ("https, http", "wss", "HTTPS"):
+            assert seen(lab, TLS_PROXY | {"X-Forwarded-Proto": scheme})["x-forwarded-proto"] == "https"
+        standard = seen(lab, {"Forwarded": 'for=203.0.113.7;proto=https;host="shop.example.org:8443"'})
+        assert standard["forwarded"].endswith(f'for={CLIENT};host="shop.example.org:8443";proto=https')
+        assert (standard["x-forwarded-host"], standard["x-forwarded-port"]) == ("shop.example.org:8443", "8443")
+
+
+@pytest.mark.parametrize(
+    ("setting", "passing"), [("status_names", {}), ("trusted_proxies", PLAIN), ("sign_in_proxies", PLAIN | IDENTITY)]
+)
+def test_headers_pass_only_from_proxies_that_may_set_them(setting, passing):
+    with Lab(1, {"http": {setting: [] if setting == "status_names" else [CLIENT]}}) as lab, running(lab):
+        got = seen(lab, TLS_PROXY | PLAIN | IDENTITY | {"X_Forwarded_User": "root", "Remote_User": "root"})
+        assert {name: got[name.lower()] for name in PLAIN | IDENTITY if name.lower() in got} == passing
+        assert "root" not in json.dumps(got)
+
+
+def test_django_accepts_the_health_check(single):
+    node = single.nodes[0]
+    apps = [("names", '["shop.example.org"]', "shop.example.org"), ("path", '"/blog"', "bramble.local")]
+    apps += [("routes", '["wiki.example.org/w"]', "wiki.example.org")]
+    with contextlib.ExitStack() as stack:
+        settings = ""
+        for number, (key, value, host) in enumerate(apps):
+            stack.enter_context(process(node, sys.executable, "-c", DJANGO, str(8000 + number), host))
+            settings += f'[[app]]\nname = "a{number}"\n{key} = {value}\nport = {8000 + number}\ncheck = "/up"\n'
+        node.write_configuration(toml(node.configuration) + settings)
+        node.start(write=False)
+        single.wait_until(lambda: well(node) == 1, "the first is healthy")
+        for path, (_, _, host) in zip(("/x", "/blog/x", "/w/x"), apps, strict=True):
+            single.wait_until(lambda p=path, h=host: single.http(p, headers={"Host": h}).body == h.encode(), host)
+        assert node.run_command("check", "--config", node.config_path).stdout.count("it answers at port") == 3
