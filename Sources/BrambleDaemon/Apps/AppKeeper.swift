@@ -75,7 +75,8 @@ final class AppKeeper: Service {
     }
 
     /// There are these apps from now on, and no others.
-    func follow(_ wanted: [Configuration.App]) {
+    func follow(_ configuration: Configuration) {
+        let wanted = configuration.apps
         apps.follow(wanted.map { AppRoute($0) })
         state.withLock { state in
             state.apps = wanted
@@ -239,6 +240,6 @@ extension AppRoute {
             port: app.port)
         (strips, balance, connectTimeout) = (app.strips, app.balance, app.connectTimeout)
         (queueTimeout, answerTimeout, silence) = (app.queueTimeout, app.answerTimeout, app.idleTimeout)
-        (limit, backups) = (app.limit ?? .max, app.backups)
+        (limit, backups, routes) = (app.limit ?? .max, app.backups, app.routes)
     }
 }

@@ -48,7 +48,9 @@ enum AppReporting {
             }
             let line = apps.totals[.line(of: route.name)]
             var status = AppStatus(
-                name: route.name, places: [route.path].compactMap { $0 } + route.hosts.sorted(), port: route.port,
+                name: route.name,
+                places: [route.path].compactMap { $0 } + route.hosts.sorted() + route.routes.map(\.description),
+                port: route.port,
                 copies: copies.sorted { NameOrder.isBefore($0.name, $1.name) } + backups, waiting: line?.underWay ?? 0)
             (status.now, status.hour) = AppNumbers.periods(of: apps.totals[.whole(route.name)])
             status.hour?.mostWaiting = line?.mostUnderWay

@@ -10,11 +10,13 @@ extension Configuration {
         public var path = ""
         /// The hosts for which it answers, whatever the path.
         public var hosts: [HostName] = []
+        /// The paths of single hosts for which it answers.
+        public var routes: [HostPath] = []
         /// The port at which it listens on each node that runs it.
         public var port: UInt16 = 0
         /// The address that tells whether it is well; empty if it is well as soon as its port accepts connections.
         public var check = ""
-        /// Whether it gets addresses without `path`.
+        /// Whether it gets addresses without `path`, or without the path of its route.
         public var strips = false
         /// How requests are spread over the nodes.
         public var balance = Balance.nearest
@@ -37,12 +39,14 @@ extension Configuration {
 
         /// An app with all defaults.
         public init() {}
+
+        /// Its hosts and its routes, as routes.
+        var allRoutes: [HostPath] { hosts.map { HostPath(host: $0, path: "/") } + routes }
     }
 
     private static let appKeys = [
-        "name", "path", "names", "port", "check", "strip", "balance", "limit", "backup", "memory", "start_timeout",
-        "connect_timeout",
-        "queue_timeout", "answer_timeout", "idle_timeout",
+        "name", "path", "names", "routes", "port", "check", "strip", "balance", "limit", "backup", "memory",
+        "start_timeout", "connect_timeout", "queue_timeout", "answer_timeout", "idle_timeout",
     ]
 
     /// Reads each `[[app]]`.
@@ -52,12 +56,8 @@ extension Configuration {
             var app = App()
             reader.read(section, "name", into: &app.name, App.readName)
             reader.read(section, "path", into: &app.path, App.readPath)
-            reader.readList(section, "names", into: &app.hosts) { node throws(Complaint) in
-                guard let host = HostName(try SettingKinds.text(node)) else {
-                    throw Complaint("must be the name of a host, such as \"book.example.org\"")
-                }
-                return host
-            }
+            reader.readList(section, "names", into: &app.hosts, SettingKinds.hostName)
+            reader.readList(section, "routes", into: &app.routes, App.readRoute)
             reader.read(section, "port", into: &app.port) { node throws(Complaint) in
                 try SettingKinds.integer(node, in: 1...65535)
             }
@@ -98,7 +98,7 @@ extension Configuration {
         where !reader.has(section, key) {
             reader.report("\(section).\(key)", nil, Complaint("is missing", advice: "Add it, such as \(example)."))
         }
-        if !reader.has(section, "path"), !reader.has(section, "names") {
+        if !reader.has(section, "path"), !reader.has(section, "names"), !reader.has(section, "routes") {
             let complaint = Complaint(
                 "is missing, and so is names: visitors couldn't open the app",
                 advice: "Add path = \"/guestbook\", or names = [\"book.example.org\"].")
@@ -110,7 +110,7 @@ extension Configuration {
                 advice: "Use the port at which your program listens.")
             reader.report("\(section).port", .integer(Int64(app.port)), complaint)
         }
-        if app.strips, app.path.isEmpty {
+        if app.strips, app.path.isEmpty, app.routes.isEmpty {
             let complaint = Complaint("does nothing without path")
             reader.report("\(section).strip", .boolean(true), complaint, severity: .warning)
         }
@@ -125,14 +125,16 @@ extension Configuration {
             let complaint = Complaint("belongs to the app \(other.name) already", advice: "Give each app another path.")
             reader.report("\(section).path", .string(app.path), complaint)
         }
-        for host in app.hosts {
-            let owner = others.first { $0.hosts.contains(host) }?.name
-            let hasSite = hosts.contains { ([$0.host] + $0.names).contains(host) }
+        for route in app.allRoutes {
+            let owner = others.first { $0.allRoutes.contains(route) }?.name
+            // A site can leave one of its paths to an app.
+            let hasSite = route.path == "/" && hosts.contains { ([$0.host] + $0.names).contains(route.host) }
+            let (key, host) = app.routes.contains(route) ? ("routes", "\(route)") : ("names", "\(route.host)")
             guard owner != nil || hasSite else { continue }
             let complaint = Complaint(
                 "has \(host), which belongs to \(owner.map { "the app \($0)" } ?? "a site") already",
                 advice: "Leave it out of one.")
-            reader.report("\(section).names", nil, complaint)
+            reader.report("\(section).\(key)", nil, complaint)
         }
     }
 }
@@ -141,7 +143,7 @@ extension Configuration.App: CustomStringConvertible {
     /// All that the settings say of it, in a line.
     public var description: String {
         let times = [connectTimeout, answerTimeout, idleTimeout].map(DurationText.write).joined(separator: "/")
-        let places = [path].filter { !$0.isEmpty } + hosts.map(\.description)
+        let places = [path].filter { !$0.isEmpty } + hosts.map(\.description) + routes.map(\.description)
         return "\(name): \(places.joined(separator: ", ")) at port \(port), \(balance.rawValue), \(times)"
             + (check.isEmpty ? "" : ", check \(check)") + (strips ? ", strip" : "")
             + (limit.map { ", limit \($0), queue \(DurationText.write(queueTimeout))" } ?? "")
@@ -164,8 +166,23 @@ extension Configuration.App {
         return name
     }
 
+    fileprivate static func readRoute(_ node: TOMLNode) throws(Complaint) -> HostPath {
+        let text = try SettingKinds.text(node)
+        let name = text.prefix { $0 != "/" }
+        guard let host = HostName(name) else {
+            throw Complaint(
+                "must be a host and a path, such as \"shop.example.org/api\"",
+                advice: "Leave out https:// and the port. For a path at every host, use path.")
+        }
+        let path = text.dropFirst(name.count)
+        return HostPath(host: host, path: try plainPath(path.isEmpty ? "/" : String(path)))
+    }
+
     fileprivate static func readPath(_ node: TOMLNode) throws(Complaint) -> String {
-        let path = try SettingKinds.text(node)
+        try plainPath(SettingKinds.text(node))
+    }
+
+    private static func plainPath(_ path: String) throws(Complaint) -> String {
         guard path.hasPrefix("/") else { throw Complaint("must start with /, such as \"/guestbook\"") }
         guard !path.contains(where: { "*?#%".contains($0) }) else {
             throw Complaint(

@@ -2,6 +2,13 @@ internal import Wire
 
 /// The kinds of values that settings have: each reads a node, or complains with what is allowed.
 enum SettingKinds {
+    static func hostName(_ node: TOMLNode) throws(Complaint) -> HostName {
+        guard let host = HostName(try text(node)) else {
+            throw Complaint("must be the name of a host, such as \"book.example.org\"")
+        }
+        return host
+    }
+
     static func text(_ node: TOMLNode) throws(Complaint) -> String {
         guard case .string(let text) = node else {
             let advice = node.text.map { "Write it in quotes: \(TOMLNode.quoted($0))." }

@@ -1,6 +1,5 @@
 internal import Balancing
 internal import NIOCore
-internal import SiteRules
 internal import Wire
 
 /// A request as an app gets it.
@@ -53,10 +52,10 @@ struct AppRequest {
         target = Self.write(to: &text) { text in
             if let wanted = errand.target {
                 text.writeString(wanted)
-            } else if app.strips, let own = app.path, own != "/" {
-                text.writeString(Self.strip(own, from: head, in: bytes))
             } else {
-                if head.path.isEmpty { text.writeStaticString("/") } else { text.write(head.path, of: bytes) }
+                let path = errand.stripped?.rest(of: head.path, in: bytes) ?? head.path
+                if path.isEmpty || bytes[path.lowerBound] != UInt8(ascii: "/") { text.writeStaticString("/") }
+                text.write(path, of: bytes)
                 text.write(head.query, of: bytes)
             }
         }
@@ -164,15 +163,6 @@ struct AppRequest {
     private static func isOne(of names: [StaticString], _ method: Range<Int>, in bytes: Span<UInt8>) -> Bool {
         for name in names where bytes.matches(method, name) { return true }
         return false
-    }
-
-    /// The path and the query as they came, without the app's own path.
-    private static func strip(_ own: String, from head: RequestHead, in bytes: Span<UInt8>) -> String {
-        let (path, prefix) = (bytes.text(head.path), RulePath.canonical(decoded: own))
-        // Spelt otherwise, it has to be read first.
-        let isPlain = path.utf8.starts(with: prefix.utf8) && !path.contains("//") && !path.contains("/.")
-        let rest = (isPlain ? path : RulePath.canonical(path.utf8)).dropFirst(prefix.count)
-        return (rest.first == "/" ? String(rest) : "/" + rest) + bytes.text(head.query)
     }
 
     private static func number(_ address: IPAddress?) -> UInt64 {

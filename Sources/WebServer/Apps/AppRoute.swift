@@ -9,9 +9,11 @@ public struct AppRoute: Hashable, Sendable {
     public var path: String?
     /// The hosts that are its own, in small letters.
     public var hosts: Set<String>
+    /// Paths of single hosts that are its own.
+    public var routes: [HostPath] = []
     /// The port at which it listens on each node.
     public var port: UInt16
-    /// Whether it gets paths without the beginning that is ``path``.
+    /// Whether it gets paths without ``path``, or without the path of the route that matched.
     public var strips = false
     /// How requests are spread over its copies.
     public var balance = Balance.nearest

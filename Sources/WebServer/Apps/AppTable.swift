@@ -31,7 +31,6 @@ final class ServedApp: Sendable {
     let state: AppState
     /// Whether this node's copy is about to be another program.
     let isChanging: Bool
-    private let path: [UInt8]
 
     init(
         _ route: AppRoute, _ copies: AppCopies, _ places: [ServedCopy], backups: [ServedCopy], _ state: AppState,
@@ -39,7 +38,6 @@ final class ServedApp: Sendable {
     ) {
         (self.route, self.copies, self.places, self.isChanging) = (route, copies, places, isChanging)
         (self.backups, self.state) = (backups, state)
-        path = Array((route.path ?? "").utf8)
     }
 
     /// The copy that gets a request next. `tried` have just failed at it.
@@ -79,33 +77,46 @@ final class ServedApp: Sendable {
         // Each of these waits for a certain copy.
         if copies.balance == .sticky { state.line.callAll() } else { state.line.callNext() }
     }
-
-    /// Whether a decoded path is this app's, or below it.
-    func answers(_ range: Range<Int>, of bytes: Span<UInt8>) -> Bool {
-        guard !path.isEmpty, range.count >= path.count else { return false }
-        for offset in path.indices where bytes[range.lowerBound + offset] != path[offset] { return false }
-        return path.count == 1 || range.count == path.count
-            || bytes[range.lowerBound + path.count] == UInt8(ascii: "/")
-    }
 }
 
 /// All apps as of one moment. Whoever has it looks things up without waiting for anybody.
 final class AppTable: Sendable {
+    /// A path that leads to an app.
+    struct Mount: Sendable {
+        let app: ServedApp
+        let prefix: PathPrefix
+    }
+
     /// The one with the narrowest path first.
     let apps: [ServedApp]
     /// Nodes that can't be reached any more, and since when.
     let lost: [NodeID: Instant]
-    private let hosts: [String: ServedApp]
+    /// The mounts of single hosts, and those of all hosts. The longest prefix is first in each list.
+    private let byHost: [String: [Mount]]
+    private let anyHost: [Mount]
 
     init(_ apps: [ServedApp] = [], lost: [NodeID: Instant] = [:]) {
         self.lost = lost
         self.apps = apps.sorted { ($0.route.path?.utf8.count ?? 0) > ($1.route.path?.utf8.count ?? 0) }
-        hosts = Dictionary(apps.flatMap { app in app.route.hosts.map { ($0, app) } }) { first, _ in first }
+        anyHost = self.apps.compactMap { app in app.route.path.map { Mount(app: app, prefix: PathPrefix($0)) } }
+        var byHost: [String: [Mount]] = [:]
+        for app in apps {
+            for route in app.route.routes {
+                byHost[route.host.description, default: []].append(Mount(app: app, prefix: PathPrefix(route.path)))
+            }
+        }
+        for app in apps {
+            // At a host of its own, an app's path is stripped as it is elsewhere.
+            let mounts = (["/"] + [app.route.path].compactMap { $0 }).map { Mount(app: app, prefix: PathPrefix($0)) }
+            for host in app.route.hosts { byHost[host, default: []] += mounts }
+        }
+        // The sort is stable, so a route wins a tie.
+        self.byHost = byHost.mapValues { $0.sorted { $0.prefix.length > $1.prefix.length } }
     }
 
     var isEmpty: Bool { apps.isEmpty }
-    /// Whether any app has hosts of its own.
-    var hasHosts: Bool { !hosts.isEmpty }
+    /// Whether the host matters for any app.
+    var hasHosts: Bool { !byHost.isEmpty }
 
     func app(named name: String) -> ServedApp? { apps.first { $0.route.name == name } }
 
@@ -115,8 +126,14 @@ final class AppTable: Sendable {
         return app(named: name)?.copies[node]?.isResting ?? false
     }
 
-    /// The app that answers all that is asked for at a host.
-    func app(at host: String) -> ServedApp? { hosts[host] }
+    /// The most specific match for a decoded path: a host's own mounts go before those of all hosts, then the longest path wins.
+    func mount(host: String?, path: Range<Int>, of bytes: Span<UInt8>) -> Mount? {
+        if let own = host.flatMap({ byHost[$0] }) {
+            for mount in own where mount.prefix.contains(path, of: bytes) { return mount }
+        }
+        for mount in anyHost where mount.prefix.contains(path, of: bytes) { return mount }
+        return nil
+    }
 }
 
 extension Instant {

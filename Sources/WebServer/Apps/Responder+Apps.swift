@@ -8,6 +8,8 @@ struct AppErrand {
     let app: ServedApp
     /// What to ask it for, in place of what the visitor has asked for.
     var target: String?
+    /// What to strip from the path.
+    var stripped: PathPrefix?
     /// Whether the visitor needed a password of this node for it.
     var isGuarded = false
     /// Whether the visitor's password may be one for this node. Nobody outside the cluster learns it.
@@ -21,10 +23,10 @@ extension Responder {
         let table = apps.table
         guard !table.isEmpty, head.form == .path else { return nil }
         let isPlain = Self.isPlain(head.path, in: bytes)
-        // A host of its own goes before a path that is the same at all hosts.
-        var app = table.hasHosts ? head.host.flatMap { table.app(at: RuleRequest.host(of: bytes.text($0))) } : nil
+        let host = table.hasHosts ? head.host.map { RuleRequest.host(of: bytes.text($0)) } : nil
+        let mount: AppTable.Mount?
         if isPlain {
-            for other in table.apps where app == nil && other.answers(head.path, of: bytes) { app = other }
+            mount = table.mount(host: host, path: head.path, of: bytes)
         } else {
             guard let path = Self.appPath(head.path, of: bytes) else { return nil }
             // All paths that are the node's own begin so.
@@ -34,14 +36,25 @@ extension Responder {
                 return nil
             }
             let decoded = Array(path.utf8)
-            for other in table.apps where app == nil && other.answers(decoded.indices, of: decoded.span) { app = other }
+            mount = table.mount(host: host, path: decoded.indices, of: decoded.span)
         }
-        guard let app else { return nil }
+        guard let mount else { return nil }
+        let app = mount.app
         if !visitor.usesHTTPS, let address = secure.address(for: head, in: bytes) {
             let isRead = head.method == .get || head.method == .head
             return .response(redirect(to: address, isRead ? .movedPermanently : .permanentRedirect, "no-cache"))
         }
         var errand = AppErrand(app: app)
+        if app.route.strips, mount.prefix.length > 0 {
+            // At `/app`, a page's relative links would lead out of the app. Programs get their answer without a detour.
+            if head.method == .get, mount.prefix.rest(of: head.path, in: bytes).isEmpty,
+                RequestPurpose(head, in: bytes) == .page
+            {
+                let address = mount.prefix.encoded + "/" + bytes.visibleText(head.query)
+                return .response(redirect(to: address, .movedPermanently, "no-cache"))
+            }
+            errand.stripped = mount.prefix
+        }
         guard !isPlain || privatePages.areAny else { return .app(errand) }
         guard let path = isPlain ? bytes.text(head.path) : Self.guardedPath(head.path, of: bytes) else {
             return .response(respond(to: .badRequest(.dots)))

@@ -19,13 +19,14 @@ extension FuzzTarget {
         var route = AppRoute(name: "a", path: "/app", port: 1)
         for strips in [false, true] {
             route.strips = strips
-            let visitor = Visitor(address: .v4(0x0102_0304))
+            let proxies = ForwardedVisitor(trusted: strips ? [IPNetwork(.v4(0x0102_0304), prefix: 32)] : [])
+            let visitor = proxies.visitor(head, in: bytes.span, over: Visitor(address: .v4(0x0102_0304)))
             var lines = VisitorLines()
-            let introduction = lines.lines(for: head, in: bytes.span, of: visitor, at: 80, isTrusted: strips)
+            let introduction = lines.lines(for: head, in: bytes.span, of: visitor, at: 80)
             let app = ServedApp(
                 route, AppCopies(own: NodeID(high: 1, low: 0), balance: .nearest), [], backups: [], AppState())
-            let request = AppRequest(
-                head, in: bytes.span, of: visitor, introduction: introduction, for: AppErrand(app: app))
+            let errand = AppErrand(app: app, stripped: strips ? PathPrefix("/app") : nil)
+            let request = AppRequest(head, in: bytes.span, of: visitor, introduction: introduction, for: errand)
             var second = RequestParser(RequestLimits(requestLine: 1 << 20, head: 1 << 20, fields: 1000))
             let text = Array(request.head.readableBytesView)
             guard case .request(let found) = second.parse(text.span) else {

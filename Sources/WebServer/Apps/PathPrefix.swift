@@ -1,0 +1,41 @@
+internal import SiteRules
+
+/// The path at which an app begins.
+struct PathPrefix: Sendable {
+    /// Decoded, without a slash at the end. Empty for `/`.
+    private let bytes: [UInt8]
+    /// As a URL has it.
+    let encoded: String
+
+    init(_ path: String) {
+        bytes = path == "/" ? [] : Array(path.utf8)
+        encoded = path == "/" ? "" : RulePath.canonical(decoded: path)
+    }
+
+    /// The longer prefix is the more specific one.
+    var length: Int { bytes.count }
+
+    /// Whether a decoded path is this one, or below it.
+    func contains(_ range: Range<Int>, of path: Span<UInt8>) -> Bool {
+        guard range.count >= bytes.count else { return false }
+        for offset in bytes.indices where path[range.lowerBound + offset] != bytes[offset] { return false }
+        return range.count == bytes.count || path[range.lowerBound + bytes.count] == UInt8(ascii: "/")
+    }
+
+    /// What follows the prefix in a path as the client sent it. The prefix may be percent-encoded there, or have doubled slashes.
+    /// The rest is not normalized: `/https://example.org` and `%2F` mean something to apps.
+    func rest(of range: Range<Int>, in raw: Span<UInt8>) -> Range<Int> {
+        var (index, matched) = (range.lowerBound, 0)
+        while matched < bytes.count, index < range.upperBound {
+            var (byte, width) = (raw[index], 1)
+            if byte == UInt8(ascii: "%"), index + 2 < range.upperBound, let high = raw[index + 1].hexadecimalValue,
+                let low = raw[index + 2].hexadecimalValue
+            {
+                (byte, width) = (high << 4 | low, 3)
+            }
+            if byte == bytes[matched] { matched += 1 }
+            index += width
+        }
+        return index..<range.upperBound
+    }
+}
