@@ -100,6 +100,7 @@ extension Configuration {
         }
         reader.read("http", "log_short_addresses", into: &http.shortensAddresses, SettingKinds.flag)
         reader.read("http", "show_status_to", into: &http.statusAudience, AudienceText.read)
+        reader.readList("http", "status_names", into: &http.statusNames, SettingKinds.hostName)
         http.limits.read(&reader)
         https.read(&reader)
         readProtect(&reader)

@@ -190,6 +190,8 @@ public struct Configuration: Hashable, Sendable {
         public var limits = Limits()
         /// Who sees the pages below `/.bramble/` that tell of the node and its cluster, and why a site is not served.
         public var statusAudience = Audience.local(and: [])
+        /// Public names under which they may see them, besides those of the other settings.
+        public var statusNames: [HostName] = []
 
         /// How a request is logged.
         public enum LogFormat: String, CaseIterable, Sendable {

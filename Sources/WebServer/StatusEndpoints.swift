@@ -26,7 +26,7 @@ struct StatusEndpoints: Sendable {
         case "/.bramble/backup":
             let isBackup = node.isBackup() && !meansHolder(visitor)
             return plain(isBackup, isBackup ? "backup" : "not a backup")
-        case _ where !isInsider: return closed
+        case _ where !isInsider: return closed(to: visitor)
         case _ where UploadOffer.concerns(path): return methodNotAllowed(at: path)
         case "/.bramble": return Self.redirect
         case "/.bramble/":
@@ -70,6 +70,20 @@ struct StatusEndpoints: Sendable {
             $0.add("Allow", allowed.joined(separator: ", "))
             $0.add("Cache-Control", "no-store")
         }
+    }
+
+    private func closed(to visitor: Visitor) -> Response {
+        var byAddress = visitor
+        byAddress.unverifiedHost = nil
+        guard node.isInsider(byAddress) else { return closed }
+        return page(
+            .forbidden, "text/plain; charset=utf-8",
+            """
+            This page isn't shown under this name, because a page on the Internet could use such a name to read it. Open it by \
+            the IP address or the name that ends in .local. If the name is yours, add it to status_names under [http] in \
+            bramble.toml.
+
+            """)
     }
 
     private var closed: Response {

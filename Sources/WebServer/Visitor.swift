@@ -1,4 +1,5 @@
 internal import NIOCore
+internal import SiteRules
 public import Wire
 
 /// Who asks, as far as it decides what there is to see.
@@ -46,6 +47,18 @@ public struct Visitor: Hashable, Sendable {
         let asked = Self.address(channel.localAddress)
         let own = [.v4(0x7F00_0001), .v6(0, 1), asked]
         self.init(address: address, asking: asked, isThisNode: address != nil && own.contains(address))
+    }
+
+    /// The same visitor with ``unverifiedHost``. Over TLS, a browser has checked the host against the certificate.
+    func asking(_ head: RequestHead, in bytes: Span<UInt8>) -> Visitor {
+        guard !isSecure, let host = head.host else { return self }
+        // A script can't remove Accept-Language from a browser's request. Prometheus doesn't send it.
+        let fields = HeadFields(head)
+        let isScraper = fields.joined("accept", in: bytes)?.contains("version=0.0.4") ?? false
+        guard !isScraper || fields.joined("accept-language", in: bytes) != nil else { return self }
+        var visitor = self
+        visitor.unverifiedHost = RuleRequest.host(of: bytes.text(host))
+        return visitor
     }
 
     /// A socket for both families has IPv4 addresses in an IPv6 form.

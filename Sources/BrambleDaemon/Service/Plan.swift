@@ -211,8 +211,7 @@ struct Plan {
 
     private func tellOfFile(_ facts: Facts) {
         facts.note(problems: reading.problems, isRefused: reading.isRefused)
-        let audience = configuration.http.statusAudience
-        facts.update { $0.insiders.audience = audience }
+        facts.update { [configuration] in $0.insiders.follow(configuration) }
     }
 
     private func tellOfKeys(_ facts: Facts) {

@@ -123,13 +123,13 @@ struct ReloadService: Service {
             for warning in warnings { logger.warning("\(warning)") }
             for change in changes { logger.notice("\(change)") }
             facts.note(problems: warnings, isRefused: false)
-            facts.update { $0.insiders.audience = configuration.http.statusAudience }
+            facts.update { $0.insiders.follow(configuration) }
             if let sealingKeys = configuration.cluster.sealingKeys { mailbox.post(.rotate(sealingKeys)) }
             mailbox.post(.privacy(configuration.privacy))
             mailbox.post(.keepQuiet(configuration.lights.quiet))
             names.rename(configuration.floating.publishedName)
             site.follow(configuration)
-            apps.follow(configuration.apps)
+            apps.follow(configuration)
             programs.follow(configuration.apps)
             services.follow(configuration.services)
             publisher.publish(configuration.site.directory)

@@ -29,7 +29,7 @@ struct Waiting {
         let site = ServedSite()
         site.unavailable(reason: text)
         let facts = Facts()
-        facts.update { $0.insiders.audience = configuration.http.statusAudience }
+        facts.update { $0.insiders.follow(configuration) }
         let watch = ObstacleWatch(obstacle, file: file)
         let endpoints = NodeEndpoints(
             nodeName: configuration.node.name, isInsider: { facts.now.insiders.include($0) },

@@ -7,6 +7,8 @@ internal import Wire
 struct Insiders: Sendable {
     /// Whom the configuration names.
     var audience = Configuration.HTTP.Audience.local(and: [])
+    /// The public names that the configuration calls the cluster's own.
+    var names: Set<String> = []
     /// The networks that the node's interfaces are in now.
     var networks: [IPNetwork] = []
 
@@ -21,13 +23,36 @@ struct Insiders: Sendable {
         IPNetwork(.v4(0xA9FE_0000), prefix: 16), IPNetwork(.v6(0xFE8 << 52, 0), prefix: 10),
     ]
 
+    /// Domains in which nobody on the Internet can point a name at a private address: reserved ones, those that routers use,
+    /// and Tailscale's.
+    private static let localDomains = [
+        "local", "localhost", "localdomain", "internal", "home.arpa", "lan", "home", "corp", "intranet", "private",
+        "test", "fritz.box", "speedport.ip", "ts.net",
+    ]
+
+    /// Takes over who may see the status, and under which names.
+    mutating func follow(_ configuration: Configuration) {
+        let sites = configuration.hosts.flatMap { [$0.host] + $0.names }
+        let apps = configuration.apps.flatMap { $0.hosts + $0.routes.map(\.host) }
+        audience = configuration.http.statusAudience
+        names = Set((configuration.http.statusNames + sites + apps).map(\.description) + configuration.https.names)
+    }
+
     /// Whether this visitor is one. Whoever came through a proxy is not: the address is the proxy's.
     func include(_ visitor: Visitor) -> Bool {
         switch audience {
         case .everyone: return true
         case .nobody: return false
-        case .local(let others): return isLocal(visitor, or: others)
+        case .local(let others): return isLocal(visitor, or: others) && visitor.unverifiedHost.map(isOwn) != false
         }
+    }
+
+    /// Whether a host can't be a stranger's. A page on the Internet can point its own name at a node (DNS rebinding), and the
+    /// browser then lets it read the answers.
+    private func isOwn(_ host: String) -> Bool {
+        let name = host.hasSuffix(".") ? String(host.dropLast()) : host
+        return !name.contains(".") || name.hasPrefix("[") || IPAddress(name) != nil || names.contains(name)
+            || Self.localDomains.contains { name.hasSuffix("." + $0) }
     }
 
     /// Whether a visitor with a token may publish over plain HTTP: from the node's own network, also if others may see the status.
