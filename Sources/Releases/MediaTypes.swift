@@ -5,6 +5,7 @@ public enum MediaTypes {
 
     /// The value for `Content-Type` of the file at `path`. Text is UTF-8.
     public static func type(of path: String) -> String {
+        if let type = wellKnownType(of: path) { return type }
         let name = path.utf8.split(separator: UInt8(ascii: "/")).last ?? path.utf8[...]
         guard let dot = name.lastIndex(of: UInt8(ascii: ".")) else { return unknown }
         let lowered = name[name.index(after: dot)...].map { byte in
@@ -12,6 +13,34 @@ public enum MediaTypes {
         }
         return table[String(decoding: lowered, as: UTF8.self)] ?? unknown
     }
+
+    /// The type of a file whose name is fixed by a protocol, and has no extension.
+    private static func wellKnownType(of path: String) -> String? {
+        let folder = ".well-known/"
+        if path.utf8.first == UInt8(ascii: "."), path.hasPrefix(folder) {
+            return wellKnown[String(path.dropFirst(folder.count))]
+        }
+        return path == "apple-app-site-association" ? wellKnown[path] : nil
+    }
+
+    /// By the path below `.well-known/`.
+    private static let wellKnown: [String: String] = [
+        "apple-app-site-association": "application/json",
+        "apple-developer-merchantid-domain-association": "text/plain; charset=utf-8",
+        "api-catalog": "application/linkset+json",
+        "atproto-did": "text/plain; charset=utf-8",
+        "discord": "text/plain; charset=utf-8",
+        "host-meta": "application/xrd+xml; charset=utf-8",
+        "matrix/client": "application/json",
+        "matrix/server": "application/json",
+        "matrix/support": "application/json",
+        "nodeinfo": "application/json",
+        "oauth-authorization-server": "application/json",
+        "openid-configuration": "application/json",
+        "traffic-advice": "application/trafficadvice+json",
+        "webauthn": "application/json",
+        "webfinger": "application/jrd+json",
+    ]
 
     /// Extension to type, from the IANA registry of media types and, for scripts, RFC 9239.
     static let table: [String: String] = [
@@ -53,6 +82,12 @@ public enum MediaTypes {
         "yml": "application/yaml",
         "toml": "application/toml",
         "wasm": "application/wasm",
+        "topojson": "application/json",
+        "ndjson": "application/x-ndjson",
+        "rdf": "application/rdf+xml; charset=utf-8",
+        "opml": "text/x-opml; charset=utf-8",
+        "xslt": "text/xml; charset=utf-8",
+        "kmz": "application/vnd.google-earth.kmz",
         // Images.
         "svg": "image/svg+xml; charset=utf-8",
         "png": "image/png",
@@ -68,6 +103,10 @@ public enum MediaTypes {
         "bmp": "image/bmp",
         "tif": "image/tiff",
         "tiff": "image/tiff",
+        "jfif": "image/jpeg",
+        "heif": "image/heif",
+        "cur": "image/x-icon",
+        "ktx2": "image/ktx2",
         // Fonts.
         "woff": "font/woff",
         "woff2": "font/woff2",
@@ -94,6 +133,13 @@ public enum MediaTypes {
         "mkv": "video/matroska",
         "avi": "video/vnd.avi",
         "mpeg": "video/mpeg",
+        "mpg": "video/mpeg",
+        "3gp": "video/3gpp",
+        "ts": "video/mp2t",
+        "m4s": "video/iso.segment",
+        "m4b": "audio/mp4",
+        "midi": "audio/midi",
+        "m3u": "audio/x-mpegurl",
         "m3u8": "application/vnd.apple.mpegurl",
         "mpd": "application/dash+xml",
         // Documents and archives.
@@ -106,6 +152,14 @@ public enum MediaTypes {
         "odt": "application/vnd.oasis.opendocument.text",
         "ods": "application/vnd.oasis.opendocument.spreadsheet",
         "odp": "application/vnd.oasis.opendocument.presentation",
+        "doc": "application/msword",
+        "xls": "application/vnd.ms-excel",
+        "ppt": "application/vnd.ms-powerpoint",
+        "apk": "application/vnd.android.package-archive",
+        "xpi": "application/x-xpinstall",
+        "jar": "application/java-archive",
+        "pkpass": "application/vnd.apple.pkpass",
+        "mobileconfig": "application/x-apple-aspen-config",
         "zip": "application/zip",
         "gz": "application/gzip",
         "tgz": "application/gzip",
@@ -117,5 +171,6 @@ public enum MediaTypes {
         "glb": "model/gltf-binary",
         "gltf": "model/gltf+json",
         "stl": "model/stl",
+        "usdz": "model/vnd.usdz+zip",
     ]
 }

@@ -24,6 +24,22 @@ public struct HeaderChanges: Hashable, Sendable {
         !removed.contains(name) && !fields.contains { $0.name.lowercased() == name }
     }
 
+    /// The fields for an answer that isn't the file at this address. At a private address, the visitor may not have given a password.
+    public func fieldsWithoutFile(isPrivate: Bool) -> [Field] {
+        fields.filter { field in
+            let name = field.name.lowercased()
+            return isPrivate
+                ? HeaderField.isPolicy(name) : !HeaderField.describesContent(name) && !HeaderField.concernsCaches(name)
+        }
+    }
+
+    /// Removes `Content-Encoding`, and returns its value in lower case.
+    public mutating func takeContentEncoding() -> String? {
+        fields.firstIndex { $0.name.lowercased() == "content-encoding" }.map {
+            fields.remove(at: $0).value.lowercased()
+        }
+    }
+
     /// Leaves it to the server how long a response may be kept, and by whom.
     public mutating func keepOwnCaching() {
         fields.removeAll { HeaderField.concernsCaches($0.name) }

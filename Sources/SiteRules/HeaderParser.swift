@@ -107,6 +107,8 @@ struct HeaderParser {
                 "The header \(name) has no meaning. To ask for a password, write Basic-Auth: name:password"
             } else if value.isEmpty {
                 "The header \(name) has no value."
+            } else if name.lowercased() == "content-encoding", !["gzip", "br", "zstd"].contains(value.lowercased()) {
+                "Content-Encoding must be gzip, br or zstd, so this line has no effect."
             } else if HeaderField.isReserved(name) {
                 "The server sets the header \(name) itself, so this line has no effect."
             } else {

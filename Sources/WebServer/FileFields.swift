@@ -8,6 +8,8 @@ struct FileFields: Sendable {
     var release: String
     /// Whether there are compressed versions, so that caches must ask which is meant.
     var varies = false
+    /// The coding of a file that the site has compressed itself, and declares in `_headers`.
+    var declaredEncoding: String?
     var changes = HeaderChanges()
 
     /// Against guessing what a file is, and against telling other sites more than the own name.
@@ -22,6 +24,7 @@ struct FileFields: Sendable {
     func describe(_ head: inout ResponseHead) {
         head.isPage = isPage
         if changes.leaves("content-type") { head.add("Content-Type", contentType) }
+        if let declaredEncoding { head.add("Content-Encoding", declaredEncoding) }
         addCommon(to: &head)
     }
 

@@ -33,7 +33,8 @@ final class LiveVersions: Sendable {
 
     /// Nil if the file is not worth compressing, or the site has compressed versions of its own.
     private func packed(_ file: PreparedFile) -> ByteBuffer? {
-        guard file.compressed.isEmpty, let content = file.own.source.content, content.readableBytes >= Self.smallest
+        guard file.compressed.isEmpty, file.fields.declaredEncoding == nil, let content = file.own.source.content,
+            content.readableBytes >= Self.smallest
         else { return nil }
         let object = file.own.source.object
         if let known = known.withLock({ $0[object] }) { return known }

@@ -29,7 +29,7 @@ final class PreparedFile: Sendable {
     /// The same bytes with other fields.
     init(_ base: PreparedFile, with fields: FileFields, credentials: Credentials?) {
         own = base.own.with(fields)
-        compressed = base.compressed.map { $0.with(fields) }
+        compressed = fields.declaredEncoding != nil ? [] : base.compressed.map { $0.with(fields) }
         (self.fields, self.credentials, memory, self.base) = (fields, credentials, [], base)
     }
 

@@ -5,7 +5,7 @@ internal import SiteRules
 /// Pages that show what is in a folder.
 extension Responder {
     /// The list of the folder at `path`; nil if there is no such folder.
-    func listing(of path: String, in content: SiteContent) -> Response? {
+    func listing(of path: String, at host: String?, in content: SiteContent) -> Response? {
         guard path.hasSuffix("/") else {
             guard !content.index.children(of: path + "/", atMost: 1).isEmpty else { return nil }
             var head = ResponseHead(.movedPermanently)
@@ -33,7 +33,7 @@ extension Responder {
         var fields = FileFields(
             contentType: "text/html; charset=utf-8", cacheControl: content.cacheControl(),
             release: content.release.short)
-        fields.changes = content.headers.changes(for: RulePath.canonical(decoded: path), host: nil)
+        fields.changes = content.headers.changes(for: RulePath.canonical(decoded: path), host: host)
         fields.describe(&head)
         return Response(head, .memory(body))
     }

@@ -47,7 +47,7 @@ extension Responder {
         if options.hasListings, let path {
             let credentials = content.headers.credentials(for: path, path: nil)
             if let credentials, let refusal = refusal(credentials, head, in: bytes, for: visitor) { return refusal }
-            if let answer = listing(of: path, in: content) { return answer }
+            if let answer = listing(of: path, at: request.host, in: content) { return answer }
         }
         if let fallback = options.fallback, Self.isNavigation(head, in: bytes),
             let page = content.index.file(at: fallback)
@@ -188,29 +188,14 @@ extension Responder {
         return Response(head)
     }
 
-    /// Whether somebody wants a page to show, and not a part of one. Older browsers only say that they take HTML, and programs that
-    /// they take anything: then it is no page if the address ends like a file.
+    /// Whether somebody wants a page to show, and not a part of one. If the client doesn't say, an address that ends like a file's
+    /// is no page.
     private static func isNavigation(_ head: RequestHead, in bytes: Span<UInt8>) -> Bool {
-        let fields = HeadFields(head)
-        if let destination = fields.value(of: "sec-fetch-dest", in: bytes) {
-            return bytes.matchesIgnoringCase(destination, "document")
-                || bytes.matchesIgnoringCase(destination, "iframe")
+        switch RequestPurpose(head, in: bytes) {
+        case .page: true
+        case .resource: false
+        case .unknown: bytes.text(head.path).utf8.last { "/.".utf8.contains($0) } != UInt8(ascii: ".")
         }
-        var takesAnything = true
-        if let accepted = fields.value(of: "accept", in: bytes) {
-            var list = ListElements(accepted)
-            takesAnything = false
-            while let type = list.next(in: bytes) {
-                if type.count >= 9, bytes.matchesIgnoringCase(type.prefix(9), "text/html") { return true }
-                takesAnything = takesAnything || type.count >= 3 && bytes.matches(type.prefix(3), "*/*")
-            }
-        }
-        var index = head.path.upperBound
-        while index > head.path.lowerBound, bytes[index - 1] != UInt8(ascii: "/") {
-            index -= 1
-            if bytes[index] == UInt8(ascii: ".") { return false }
-        }
-        return takesAnything
     }
 }
 

@@ -83,24 +83,57 @@ struct Responder: Sendable {
         if isOwn, isRead, let path, let answer = issuerAnswer(at: path) { return answer }
         if isOwn, let path, StatusEndpoints.contains(path) {
             guard isRead else { return endpoints.methodNotAllowed(at: path) }
-            return openDraft(at: path) ?? endpoints.respond(to: path, for: visitor)
+            return openDraft(at: path) ?? endpoints.respond(to: path, for: visitor.asking(head, in: bytes))
         }
+        var response = siteAnswer(head, in: bytes, at: path, for: visitor)
+        // Responses with a file have the site's headers already.
+        switch response.head.status {
+        case .ok, .partialContent, .notModified: break
+        default: addSiteHeaders(to: &response.head, head, in: bytes, at: path)
+        }
+        return response
+    }
+
+    /// The site of the host that a request names, if that has its own. A draft goes before it.
+    private func hostedSite(for head: RequestHead, in bytes: Span<UInt8>) -> ServedSite? {
+        guard let host = head.host, site.hasHosts.load(ordering: .relaxed), draft(for: head, in: bytes) == nil else {
+            return nil
+        }
+        return site.ownSite(at: RuleRequest.host(of: bytes.text(host)))
+    }
+
+    /// Applies `_headers` to a response that the server has made itself: a preflight's, a redirect, an error.
+    private func addSiteHeaders(
+        to response: inout ResponseHead, _ head: RequestHead, in bytes: Span<UInt8>, at path: String?
+    ) {
+        guard case .active(let live) = (hostedSite(for: head, in: bytes) ?? site).current else { return }
+        let rules = (draft(for: head, in: bytes)?.content ?? live).headers
+        guard !rules.isEmpty else { return }
+        let request = RuleRequest(head, in: bytes, isSecure: false)
+        let path = path ?? "/"
+        let isPrivate = privatePages.area(of: path) != nil || rules.credentials(for: path, path: nil) != nil
+        response.addMissing(
+            rules.changes(for: request.path, host: request.host).fieldsWithoutFile(isPrivate: isPrivate))
+    }
+
+    private func siteAnswer(
+        _ head: RequestHead, in bytes: Span<UInt8>, at path: String?, for visitor: Visitor
+    ) -> Response {
+        let isRead = head.method == .get || head.method == .head
         guard isRead || site.hasFetches else { return answerMethod(head) }
         if !visitor.usesHTTPS, let address = secure.address(for: head, in: bytes) {
             return redirect(to: address, isRead ? .movedPermanently : .permanentRedirect, "no-cache")
         }
-        if let host = head.host, site.hasHosts.load(ordering: .relaxed), draft(for: head, in: bytes) == nil,
-            let own = site.ownSite(at: RuleRequest.host(of: bytes.text(host)))
-        {
-            if let reason = site.withheld { return unavailable(reason, for: visitor) }
+        if let own = hostedSite(for: head, in: bytes) {
+            if let reason = site.withheld { return unavailable(reason, for: visitor.asking(head, in: bytes)) }
             var responder = self
             responder.site = own
-            return responder.answer(head, in: bytes, at: path, for: visitor)
+            return responder.siteAnswer(head, in: bytes, at: path, for: visitor)
         }
         switch site.current {
         // It may name folders of the node, keys or addresses.
         case .unavailable(let reason):
-            return unavailable(reason, for: visitor)
+            return unavailable(reason, for: visitor.asking(head, in: bytes))
         case .active(let content):
             // What no file can have belongs to the whole site alone.
             return guarding(path ?? "/", head, in: bytes, for: visitor) {

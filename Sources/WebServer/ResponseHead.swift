@@ -1,4 +1,5 @@
 internal import NIOCore
+internal import SiteRules
 
 /// The status codes this server answers with (RFC 9110 §15).
 enum Status: UInt16, Sendable {
@@ -125,6 +126,13 @@ struct ResponseHead: Sendable {
         cache = nil
         if name.lowercased() == "strict-transport-security" { tellsOfHTTPS = true }
         bytes.writeString("\(name): \(value)\r\n")
+    }
+
+    /// Adds those of a site's fields that the head doesn't have yet.
+    mutating func addMissing(_ fields: [HeaderChanges.Field]) {
+        guard !fields.isEmpty else { return }
+        let present = Set(String(buffer: bytes).split(separator: "\r\n").map { $0.prefix { $0 != ":" }.lowercased() })
+        for field in fields where !present.contains(field.name.lowercased()) { add(field: field.name, field.value) }
     }
 }
 

@@ -108,6 +108,7 @@ final class SiteContent: Sendable {
         var fields = bytes.fields
         fields.cacheControl = cacheControl(file, at: path)
         fields.changes = headers.changes(for: RulePath.canonical(decoded: path), host: host)
+        if let token = fields.changes.takeContentEncoding() { try declare(encoding: token, of: file, in: &fields) }
         let credentials = headers.credentials(for: path, path: "/" + file.path)
         let isOwn = status == .ok && index.resolve(path) == .file(file)
         // What is shown in place of a missing file must not stay when that is there.
@@ -115,6 +116,19 @@ final class SiteContent: Sendable {
         if !isOwn, !isDraft { fields.cacheControl = "no-cache" }
         if credentials != nil, !isDraft { fields.cacheControl = "private, no-cache" }
         return PreparedFile(bytes, with: fields, credentials: credentials)
+    }
+
+    /// Follows a `Content-Encoding` in `_headers` if the file really has that coding. A rule for a whole folder covers plain files,
+    /// too, and browsers couldn't read those then.
+    private func declare(encoding token: String, of file: SiteFile, in fields: inout FileFields) throws(StoreError) {
+        guard let coding = PackedVersions.Coding.allCases.first(where: { $0.token == token }) else { return }
+        let beginning = try whole(file.object) { () throws(StoreError) in
+            try store.beginning(of: file.object, count: CodingSniffer.window)
+        }
+        guard CodingSniffer.matches(coding, beginning, isWhole: beginning.count == file.size) else { return }
+        (fields.declaredEncoding, fields.varies) = (token, false)
+        let inner = file.path.hasSuffix(coding.sidecarEnding) ? file.path.dropLast(coding.sidecarEnding.count) : nil
+        fields.contentType = inner.map { MediaTypes.type(of: String($0)) } ?? file.mediaType
     }
 
     /// The file as its own address has it, without the site's rules.
