@@ -24,7 +24,7 @@ struct ServedPaths {
     }
 
     /// Whether a path is `wanted`, or starts with it if that ends with a slash.
-    private static func has(_ wanted: String, in entries: Manifest.Entries) -> Bool {
+    static func has(_ wanted: String, in entries: Manifest.Entries) -> Bool {
         let place = partitionPoint(of: entries.count) {
             entries[$0].path.utf8.lexicographicallyPrecedes(wanted.utf8)
         }

@@ -40,7 +40,8 @@ extension ClusterPublisher {
             return refuse(id, error)
         }
         if !wish.isForced,
-            let objection = holder.objection(to: site.manifest, after: current?.release)
+            let objection = holder.sourcesObjection(to: site.manifest, after: current?.release)
+                ?? holder.objection(to: site.manifest, after: current?.release)
                 ?? holder.firstObjection(to: site.manifest, after: current?.release)
         {
             return refuse(id, objection.prefix(1).uppercased() + objection.dropFirst())

@@ -87,7 +87,8 @@ struct ClusterPublisher: Sendable {
     }
 
     private func objection(to manifest: Manifest, isFolder: Bool) -> String? {
-        (isFolder ? folderObjection(to: manifest) : holder.objection(to: manifest))
+        holder.sourcesObjection(to: manifest, after: facts.now.node?.site.served?.release)
+            ?? (isFolder ? folderObjection(to: manifest) : holder.objection(to: manifest))
             ?? holder.firstObjection(to: manifest)
     }
 
