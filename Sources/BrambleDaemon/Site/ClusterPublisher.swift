@@ -95,7 +95,9 @@ struct ClusterPublisher: Sendable {
     /// The store can't take it.
     func refuse(_ release: ReleaseID, _ error: StoreError) -> PublishOutcome {
         let advice = if case .noSpace = error { holder.adviceOnRoom() } else { nil as String? }
-        return refuse(release, "\(error)" + (advice.map { " " + $0 } ?? ""))
+        var outcome = refuse(release, "\(error)" + (advice.map { " " + $0 } ?? ""))
+        outcome.fault = if case .noSpace = error { .noSpace } else { .storage }
+        return outcome
     }
 
     /// Nobody wants the files of what is refused.
@@ -144,7 +146,9 @@ struct ClusterPublisher: Sendable {
                 return .refused(Self.end(of: edition, in: site))
             }
             if let problem = site.nodes.first(where: { $0.node == edition.publisher })?.problem {
-                return .refused("This node can't serve release \(edition): \(problem.text). It keeps trying.")
+                return PublishOutcome.refused(
+                    "This node can't serve release \(edition): \(problem.text). It keeps trying.",
+                    fault: problem == .noSpace ? .noSpace : .storage)
             }
         }
     }

@@ -36,6 +36,15 @@ enum UploadRefusal {
         }
     }
 
+    /// The status of a site that has arrived whole, and wasn't published.
+    static func outcome(of fault: PublishOutcome.Fault?) -> UploadAnswer.Outcome {
+        switch fault {
+        case .noSpace: .noRoom
+        case .storage: .failed
+        case nil: .conflict
+        }
+    }
+
     /// As a sentence, and with the query in place of the command's option.
     static func text(_ refusal: String) -> String {
         let sentence = refusal.prefix(1).uppercased() + refusal.dropFirst()

@@ -160,7 +160,7 @@ struct UploadVisit {
         let text = UploadRefusal.text(refusal)
         logger.notice("an upload with the token \(name) was refused: \(text)")
         report.outcome.refusal = text
-        return answer(.conflict, report, [text])
+        return answer(UploadRefusal.outcome(of: report.outcome.fault), report, [text])
     }
 
     private func answer(_ outcome: UploadAnswer.Outcome, _ report: PublishReport, _ lines: [String]) -> UploadAnswer {

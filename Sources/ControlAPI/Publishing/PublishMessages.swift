@@ -95,6 +95,16 @@ public struct PublishOutcome: Codable, Hashable, Sendable {
     public var refusal: String?
     /// The host whose site it is; nil for the main site.
     public var site: String?
+    /// What is wrong with the node, if the refusal isn't the site's fault.
+    public var fault: Fault?
+
+    /// Why a node couldn't store a site.
+    public enum Fault: String, Codable, Sendable {
+        /// Its disk is full.
+        case noSpace = "no_space"
+        /// Its disk has failed.
+        case storage
+    }
 
     /// It is live on so many nodes.
     public static func done(
@@ -113,7 +123,9 @@ public struct PublishOutcome: Codable, Hashable, Sendable {
     }
 
     /// It was not published, because of this.
-    public static func refused(_ reason: String) -> PublishOutcome { PublishOutcome(refusal: reason) }
+    public static func refused(_ reason: String, fault: Fault? = nil) -> PublishOutcome {
+        PublishOutcome(refusal: reason, fault: fault)
+    }
 }
 
 /// The end of it, with what people should know of the site.
