@@ -18,10 +18,12 @@ final class ArchiveReader {
 
         let path: [UInt8]
         let kind: Kind
+        let isExecutable: Bool
     }
 
     private let archive: OpaquePointer
     private let source: ArchiveSource
+    private let zip: ZipFile?
     /// libarchive takes names apart by the language of the thread, and a daemon has none.
     private let language = newlocale(LC_CTYPE_MASK, "C.UTF-8", nil)
     private let languageBefore: locale_t?
@@ -32,12 +34,13 @@ final class ArchiveReader {
         guard let archive = archive_read_new() else { throw .damaged("out of memory") }
         self.archive = archive
         self.source = source
+        zip = file.map(ZipFile.init)
         languageBefore = language.map { uselocale($0) }
         let result: Int32
-        if let file {
+        if let zip {
             // The other way of reading zip, from its beginning, would not notice that the end is missing.
             archive_read_support_format_zip_seekable(archive)
-            result = archive_read_open_fd(archive, file, 1 << 16)
+            result = zip.open(archive)
         } else {
             archive_read_support_filter_gzip(archive)
             archive_read_support_filter_bzip2(archive)
@@ -71,7 +74,10 @@ final class ArchiveReader {
     /// The next entry; nil after the last. An archive that ends without saying so is cut off.
     func next() throws(ArchiveError) -> Entry? {
         var found: OpaquePointer?
-        let result = archive_read_next_header(archive, &found)
+        let result =
+            zip?.readingHeader { archive_read_next_header(archive, &found) }
+            ?? archive_read_next_header(archive, &found)
+        if let error = zip?.error { throw error }
         if result == ARCHIVE_EOF {
             guard isComplete else { throw .cutOff }
             return nil
@@ -81,7 +87,9 @@ final class ArchiveReader {
         guard archive_entry_is_encrypted(found) == 0 else { throw .locked }
         guard !isDemanding else { throw .tooDemanding }
         let path = Self.bytes(archive_entry_pathname(found))
-        return Entry(path: isZip ? ZipName.text(path) : path, kind: Self.kind(of: found))
+        return Entry(
+            path: isZip ? ZipName.text(path) : path, kind: Self.kind(of: found),
+            isExecutable: archive_entry_perm(found) & 0o111 != 0)
     }
 
     /// Reads the content of the entry that came last: 0 at its end, nil after an error, which `fault` tells.
@@ -94,7 +102,7 @@ final class ArchiveReader {
     func fault(orElse other: ArchiveError? = nil) -> ArchiveError {
         if source.isStopped { return .refused(.stopped) }
         if let code = source.code { return .unreadable(code: code) }
-        if let flaw = source.flaw { return flaw }
+        if let flaw = source.flaw ?? zip?.error { return flaw }
         if let other { return other }
         // It wanted more than there is.
         if source.isAtEnd { return .cutOff }

@@ -40,7 +40,8 @@ public enum PublishRefusal {
                     + "or with xz or zstd at one of their usual levels."
             case .unreadable(let code):
                 "\(SystemError(call: "read the archive", code: code)). Check the disk or the connection that it's on."
-            case .endless: "the archive has more than a million entries. Pack only the site's folder."
+            case .endless:
+                "the archive has too many entries: a tar can have a million, and a zip 250,000. Pack only the site's folder."
             }
         return "\(reason) \(unaffected)"
     }
