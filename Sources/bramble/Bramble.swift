@@ -22,4 +22,14 @@ struct Bramble: AsyncParsableCommand {
             Identify.self, Drain.self, Resume.self, Resign.self, Forget.self, Key.self, Pair.self, Admit.self,
             Image.self, Tidy.self, GitSettings.self,
         ])
+
+    static func main() async {
+        do {
+            var command = try parseAsRoot()
+            if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }
+        } catch {
+            JSONFailure.print(error)
+            exit(withError: error)
+        }
+    }
 }

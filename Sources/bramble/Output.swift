@@ -1,10 +1,15 @@
 import ArgumentParser
 import Glibc
 import OperatorTools
+import Synchronization
 
 /// Writing to the standard output and error, unbuffered.
 enum Output {
+    /// Whether anything went to the standard output, and the last notes.
+    static let history = Mutex<(hasPrinted: Bool, notes: [String])>((false, []))
+
     static func write(_ text: String, to descriptor: Int32 = STDOUT_FILENO) {
+        if descriptor == STDOUT_FILENO { history.withLock { $0.hasPrinted = true } }
         var rest = Array(text.utf8)[...]
         while !rest.isEmpty {
             let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
@@ -20,6 +25,7 @@ enum Output {
     static func say(_ text: String) { line(TerminalShape.text(text, for: STDOUT_FILENO)) }
 
     static func note(_ text: String) {
+        history.withLock { $0.notes = $0.notes.suffix(19) + [text] }
         write(TerminalShape.text(text, for: STDERR_FILENO) + "\n", to: STDERR_FILENO)
     }
 

@@ -10,7 +10,7 @@ struct Layer: Sendable {
     var others: Set<String> = []
 
     static let table = [
-        Layer(name: "bramble", others: ["ArgumentParser", "Glibc", "Logging"]),
+        Layer(name: "bramble", others: ["ArgumentParser", "Glibc", "Logging", "Synchronization"]),
         Layer(
             name: "BrambleDaemon", butNot: ["OperatorTools"],
             others: ["Glibc", "Logging", "ServiceLifecycle", "Synchronization", "UnixSignals"]),
