@@ -57,7 +57,7 @@ let layers: [Target] = [
         name: "OperatorTools",
         dependencies: [
             "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore", "Publishing", "Membership",
-            "DHCP", "Releases", "Balancing", "Wire", crypto,
+            "DHCP", "Archives", "Releases", "Balancing", "Wire", crypto,
         ],
         swiftSettings: strict),
     .target(

@@ -7,7 +7,7 @@ public import Releases
 /// that was cut off is an error, wherever that was.
 public enum ArchiveImport {
     /// Entries beyond this are no site, but a trap; directories and hidden files count.
-    private static let mostEntries = 1_000_000
+    static let mostEntries = 1_000_000
     /// A packed archive may need so many bytes of memory; several may come at once.
     private static let mostMemory: UInt64 = 64 << 20
 
@@ -18,10 +18,7 @@ public enum ArchiveImport {
         tell: (Int) -> Void = { _ in }
     ) throws(ArchiveError) {
         let source = ArchiveSource(descriptor, while: isWanted)
-        let beginning = source.peek(4)
-        guard !beginning.isEmpty else { throw source.code.map { .unreadable(code: $0) } ?? .nothing }
-        guard ZstdHeader.memory(for: source.peek(ZstdHeader.length)) ?? 0 <= mostMemory else { throw .tooDemanding }
-        let isZip = beginning.starts(with: "PK".utf8)
+        let isZip = try inspect(source)
         let file = isZip ? try seekable(source, descriptor, &site) : nil
         defer { if let file, file != descriptor { close(file) } }
         var leftOut = LeftOut()
@@ -29,6 +26,14 @@ public enum ArchiveImport {
         source.drain()
         let tree = catalogue.listed()
         do throws(ImportError) { try place(tree, in: &site, leftOut) } catch { throw .refused(error) }
+    }
+
+    /// Checks an archive's first bytes. Returns whether it's a zip.
+    static func inspect(_ source: ArchiveSource) throws(ArchiveError) -> Bool {
+        let beginning = source.peek(4)
+        guard !beginning.isEmpty else { throw source.code.map { .unreadable(code: $0) } ?? .nothing }
+        guard ZstdHeader.memory(for: source.peek(ZstdHeader.length)) ?? 0 <= mostMemory else { throw .tooDemanding }
+        return beginning.starts(with: "PK".utf8)
     }
 
     /// A zip has its list of files at the end: what comes through a pipe is put aside first.

@@ -1,10 +1,12 @@
 internal import Glibc
 internal import LinuxPlatform
+internal import Synchronization
 
 /// A folder of a command's own, for files that it needs for a moment. It goes with this object.
-final class PassingFolder {
+final class PassingFolder: Sendable {
     /// Its path.
     let path: String
+    private let isRemoved = Mutex(false)
 
     /// Makes it where people want such files (`TMPDIR`), or in `/tmp`.
     init() throws(SystemError) {
@@ -25,7 +27,12 @@ final class PassingFolder {
 
     /// Removes it with its files, for a program that ends before this object does.
     func remove() {
-        for name in Directory.names(in: path) { unlink(file(name)) }
-        rmdir(path)
+        isRemoved.withLock { isRemoved in
+            guard !isRemoved else { return }
+            isRemoved = true
+            // Another thread may still be writing into it.
+            let aside = path + ".removed"
+            try? ChildProcess.run(["/usr/bin/rm", "-rf", "--", rename(path, aside) == 0 ? aside : path])
+        }
     }
 }

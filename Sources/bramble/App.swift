@@ -36,6 +36,9 @@ struct App: ParsableCommand {
                 The folder needs a program called `run`, which may be a script. It finds its port in the environment variable \
                 PORT, and a folder for its own data in STATE_DIRECTORY. It has a user of its own and may change nothing else.
 
+                It can also be an archive: tar (also with gzip, bzip2, xz or zstd) or zip. With -, the archive comes from \
+                another command.
+
                 The nodes change to it one after the other. If it doesn't answer on the first of them, all keep the version that \
                 they had. It has a minute for that, or what start_timeout says in the settings.
 
@@ -45,12 +48,13 @@ struct App: ParsableCommand {
                 EXAMPLES
                   bramble app publish guestbook guestbook
                   bramble app publish --no-wait guestbook build/guestbook
+                  tar c -C guestbook . | ssh root@pi-oak bramble app publish guestbook -
                 """)
 
         @Argument(help: "The app's name in the settings.")
         var name: String
 
-        @Argument(help: "The folder with the program.")
+        @Argument(help: "The folder or the archive with the program, or - for an archive from another command.")
         var folder: String
 
         @Flag(name: .long, help: "Don't wait until the nodes run it.")
@@ -82,8 +86,10 @@ struct App: ParsableCommand {
                 throw ExitCode(1)
             }
             let package: AppPackage
-            do throws(AppPackage.Failure) { package = try AppPackage(of: folder) } catch { throw Output.failure(error) }
+            do throws(AppPackage.Failure) { package = try AppPackage() } catch { throw Output.failure(error) }
             defer { package.remove() }
+            Interruption.beforeExit { package.remove() }
+            do throws(AppPackage.Failure) { try package.pack(folder) } catch { throw Output.failure(error) }
             let wish = PublishWish(isForced: true, origin: PublishOrigin.of(folder), site: host)
             let line = ProgressLine()
             let report: PublishReport

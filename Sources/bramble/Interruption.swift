@@ -1,4 +1,5 @@
 import Glibc
+import LinuxPlatform
 
 /// Signals that end the command, or tell that the window has changed, as something to wait for.
 ///
@@ -45,6 +46,18 @@ enum Interruption {
         watched.append(pollfd(fd: descriptor, events: events, revents: 0))
         while poll(&watched, 2, -1) < 0, errno == EINTR {}
         return watched[0].revents & events != 0 ? wait(milliseconds: 0) : nil
+    }
+
+    /// From now on, a signal that ends the command runs `cleanup` first, on a thread of its own.
+    static func beforeExit(_ cleanup: @escaping @Sendable () -> Void) {
+        listen(to: [SIGINT, SIGTERM, SIGHUP])
+        _ = try? NamedThread<Void>(name: "bramble-signal") {
+            while true {
+                guard let number = wait(milliseconds: -1) else { continue }
+                cleanup()
+                _exit(128 + number)
+            }
+        }
     }
 
     /// From now on these signals do what they do by themselves.

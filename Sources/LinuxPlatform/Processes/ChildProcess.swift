@@ -44,8 +44,10 @@ public final class ChildProcess {
     }
 
     /// Runs a system's program to its end, which may take a while. Throws the first line of what it said if it fails.
-    public static func run(_ arguments: [String]) throws(SystemError) {
-        let child = try ChildProcess(arguments, environment: ["LC_ALL=C.UTF-8", "PATH=/usr/bin:/bin"])
+    /// `endingWithParent`: the kernel kills it when this process ends. It has a session of its own, so Ctrl-C doesn't reach it.
+    public static func run(_ arguments: [String], endingWithParent: Bool = false) throws(SystemError) {
+        let wrapper = endingWithParent ? ["/usr/bin/setpriv", "--pdeathsig", "KILL", "--"] : []
+        let child = try ChildProcess(wrapper + arguments, environment: ["LC_ALL=C.UTF-8", "PATH=/usr/bin:/bin"])
         var output: [UInt8] = []
         while true {
             let bytes = child.read()

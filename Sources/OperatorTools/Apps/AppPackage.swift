@@ -1,12 +1,13 @@
+internal import Archives
 public import ControlAPI
 internal import Glibc
 internal import LinuxPlatform
 internal import Publishing
 internal import Settings
 
-/// The folder of a program, packed as all nodes get it: in one archive, with its links and with who may run what.
-public struct AppPackage {
-    /// Why a folder can't be packed, for people.
+/// A program, packed as all nodes get it: in one archive, with its links and with who may run what.
+public struct AppPackage: Sendable {
+    /// Why a program can't be packed, for people.
     public struct Failure: Error, CustomStringConvertible {
         /// What is wrong, and what to do.
         public let description: String
@@ -15,46 +16,93 @@ public struct AppPackage {
     private let place: PassingFolder
 
     /// A folder with the archive in it, to be published.
-    public var folder: String { place.path }
+    public var folder: String { place.file("package") }
 
-    /// Packs a folder. The same folder becomes the same archive.
-    public init(of program: String) throws(Failure) {
+    /// An empty one, in a temporary folder.
+    public init() throws(Failure) {
+        do throws(SystemError) { place = try PassingFolder() } catch { throw Failure(description: "\(error)") }
+        for path in [folder, place.file("unpacked")] { mkdir(path, 0o755) }
+    }
+
+    /// Packs a folder, an archive, or with `-` an archive from the standard input. The same files become the same package.
+    public func pack(_ source: String) throws(Failure) {
+        let name = source == "-" ? "the archive" : VisibleText.of(source)
+        // Child processes start in /.
+        let program = source != "-" && Self.isFolder(source) ? RealPath.of(source) : try unpack(source, called: name)
+        try Self.checkProgram(in: program, called: name)
+        do throws(SystemError) {
+            try ChildProcess.run(
+                [
+                    "/usr/bin/tar", "--create", "--gzip", "--sort=name", "--mtime=@0", "--owner=0", "--group=0",
+                    "--numeric-owner", "--mode=u+rwX,go+rX,a-s", "--format=gnu", "--exclude-vcs", "--no-unquote",
+                    "--file", "\(folder)/\(AppSite.file)", "--directory", program, ".",
+                ], endingWithParent: true)
+        } catch {
+            throw Failure(description: "\(name) can't be packed: \(error)")
+        }
+    }
+
+    private static func isFolder(_ path: String) -> Bool {
         var status = stat()
-        guard stat(program, &status) == 0, status.st_mode & S_IFMT == S_IFDIR else {
+        return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
+    }
+
+    /// Returns the folder with the program.
+    private func unpack(_ source: String, called name: String) throws(Failure) -> String {
+        guard source != "-" || isatty(STDIN_FILENO) == 0 else {
             throw Failure(
-                description: "\(VisibleText.of(program)) isn't a folder. Write the folder that has your program in it.")
+                description: "`-` reads an archive from another command, but there is none. Use it like this: "
+                    + "`tar c -C FOLDER . | bramble app publish NAME -`.")
         }
-        guard access("\(program)/run", F_OK) == 0 else {
+        let descriptor = source == "-" ? dup(STDIN_FILENO) : open(source, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else {
+            let error = SystemError(call: "read \(name)", code: errno)
+            throw Failure(description: "\(error). Write the folder or the archive that has your program in it.")
+        }
+        defer { close(descriptor) }
+        var top = place.file("unpacked")
+        do throws(ArchiveExtraction.Failure) {
+            try ArchiveExtraction.extract(descriptor, into: top, spool: place.file("zip"))
+        } catch {
+            throw Failure(description: Self.text(error))
+        }
+        let names = Directory.names(in: top).filter { $0 != "__MACOSX" && $0 != ".DS_Store" && !$0.hasPrefix("._") }
+        var status = stat()
+        if names.count == 1, lstat("\(top)/\(names[0])", &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
+            top += "/\(names[0])"
+        }
+        // Archives from Windows have no executable bit.
+        if lstat("\(top)/run", &status) == 0, status.st_mode & S_IFMT == S_IFREG { chmod("\(top)/run", 0o755) }
+        return top
+    }
+
+    private static func text(_ failure: ArchiveExtraction.Failure) -> String {
+        switch failure {
+        case .archive(let error): PublishRefusal.text(error).replacing("the site", with: "the program")
+        case .outside(let path):
+            "\(VisibleText.of(path)) in the archive leads out of it. Pack what is in your program's folder: "
+                + "tar czf program.tar.gz -C FOLDER ."
+        case .tooLarge:
+            "the archive has more than \(ArchiveExtraction.maxBytes >> 30) GB of files. Pack only the program."
+        case .unwritable(let path, let code):
+            "\(SystemError(call: "unpack \(VisibleText.of(path))", code: code)). "
+                + "If there isn't enough room, name another folder for temporary files in TMPDIR."
+        }
+    }
+
+    private static func checkProgram(in folder: String, called name: String) throws(Failure) {
+        guard access("\(folder)/run", F_OK) == 0, !isFolder("\(folder)/run") else {
             throw Failure(
-                description:
-                    "\(VisibleText.of(program)) has no program called run. Add one, such as a script that starts yours."
-            )
+                description: "\(name) has no program called run. Add one, such as a script that starts yours.")
         }
-        guard access("\(program)/run", X_OK) == 0 else {
-            throw Failure(
-                description:
-                    "\(VisibleText.of(program))/run isn't executable. Run `chmod +x \(VisibleText.of(program))/run`."
-            )
+        guard access("\(folder)/run", X_OK) == 0 else {
+            throw Failure(description: "\(name)/run isn't executable. Run `chmod +x \(name)/run`.")
         }
-        if let script = try? WholeFile.read("\(program)/run", limit: 64 << 10), script.starts(with: "#!".utf8),
+        if let script = try? WholeFile.read("\(folder)/run", limit: 64 << 10), script.starts(with: "#!".utf8),
             script.prefix(while: { $0 != UInt8(ascii: "\n") }).last == UInt8(ascii: "\r")
         {
             throw Failure(
-                description:
-                    "\(VisibleText.of(program))/run has Windows line ends (CRLF), so Linux can't start it. Save it with LF."
-            )
-        }
-        do throws(SystemError) { place = try PassingFolder() } catch { throw Failure(description: "\(error)") }
-        do throws(SystemError) {
-            try ChildProcess.run([
-                "/usr/bin/tar", "--create", "--gzip", "--sort=name", "--mtime=@0", "--owner=0", "--group=0",
-                "--numeric-owner",
-                "--mode=u+rwX,go+rX,a-s", "--format=gnu", "--exclude-vcs", "--file", place.file(AppSite.file),
-                "--directory", program, ".",
-            ])
-        } catch {
-            remove()
-            throw Failure(description: "\(VisibleText.of(program)) can't be packed: \(error)")
+                description: "\(name)/run has Windows line ends (CRLF), so Linux can't start it. Save it with LF.")
         }
     }
 
