@@ -2,13 +2,17 @@ internal import Synchronization
 
 /// An amount of memory from which cached files, or request bodies, take their share.
 final class MemoryAllowance: Sendable {
+    let capacity: Int
     private let left: Atomic<Int>
 
-    init(_ bytes: Int) { left = Atomic(bytes) }
+    init(_ bytes: Int) {
+        capacity = bytes
+        left = Atomic(bytes)
+    }
 
-    /// Takes a part of it; nil if there is not so much left.
-    func take(_ bytes: Int) -> MemoryShare? {
-        guard left.subtract(bytes, ordering: .relaxed).newValue >= 0 else {
+    /// Takes a part of it; nil if less than `reserve` would be left.
+    func take(_ bytes: Int, leaving reserve: Int = 0) -> MemoryShare? {
+        guard left.subtract(bytes, ordering: .relaxed).newValue >= reserve else {
             left.add(bytes, ordering: .relaxed)
             return nil
         }

@@ -29,6 +29,18 @@ while True:
         + b"Connection: close, X-Hop\r\nX-Hop: 1\r\nSet-Cookie: " + cookie + b"\r\nContent-Length: 0\r\n\r\n")
     client.close()
 """
+ONE_AT_A_TIME = r"""
+from http.server import BaseHTTPRequestHandler, HTTPServer
+class Handler(BaseHTTPRequestHandler):
+    def do_GET(self):
+        size = len(self.rfile.read(int(self.headers.get("Content-Length", 0))))
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(b"%d\n" % size)
+    do_POST = do_GET
+HTTPServer.request_queue_size = 128
+HTTPServer(("127.0.0.1", 8000), Handler).serve_forever()
+"""
 
 
 @contextlib.contextmanager
@@ -48,6 +60,7 @@ class Client:
         self.wire = secure_socket(lab.client, node.address)
         self.h2 = h2.connection.H2Connection(h2.config.H2Configuration(header_encoding=None))
         self.h2.initiate_connection()
+        self.exchange(30)
 
     def request(self, method, path, *more):
         stream = self.h2.get_next_available_stream_id()
@@ -90,13 +103,25 @@ def test_header_bytes_that_are_not_utf8_pass_in_both_directions(single):
 
 def test_bodies_for_a_slow_app_are_bounded_for_the_whole_node(single):
     with served(single) as node:
-        clients = [Client(single, node) for _ in range(40)]
+        clients = [Client(single, node) for _ in range(24)]
         streams = [[client.request("POST", "/a/slow") for _ in range(8)] for client in clients]
         total, quiet_rounds = 0, 0
         while quiet_rounds < 3:
             sent = sum(client.fill(own) for client, own in zip(clients, streams, strict=True))
             total, quiet_rounds = total + sent, 0 if sent else quiet_rounds + 1
-            # The pool, each connection's first window, and each stream's socket buffers. Stream windows allow 80 MiB.
-            assert total < (16 << 20) + 40 * (64 << 10) + 320 * (32 << 10)
-        assert total > 16 << 20, "the windows never opened"
+            # The pool, each connection's first window, and each stream's socket buffers.
+            assert total < (16 << 20) + 24 * (64 << 10) + 192 * (32 << 10)
+        assert total > 12 << 20, "the windows never opened"
         assert shell(single, f"curl -fsk --http2 -d a=b https://{node.address}/a").returncode == 0
+
+
+def test_uploads_that_wait_do_not_hold_up_the_one_that_the_app_reads(single):
+    """The app answers one request at a time, as gunicorn's default worker does."""
+    node = single.nodes[0]
+    with process(node, sys.executable, "-c", ONE_AT_A_TIME):
+        node.write_configuration(toml(node.configuration) + '[[app]]\nname = "a"\npath = "/a"\nport = 8000\n')
+        node.start(write=False)
+        single.wait_until(lambda: shell(single, f"curl -fsk https://{node.address}/a").returncode == 0, "it answers")
+        sending = f"curl -fsk -Z --http2 --data-binary @body 'https://{node.address}/a/[1-8]'"
+        done = shell(single, f"head -c 8000000 /dev/zero >body; {sending}")
+        assert done.stdout.split() == ["8000000"] * 8, done

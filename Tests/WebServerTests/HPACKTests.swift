@@ -50,17 +50,4 @@ struct HPACKTests {
         var decoder = HPACKDecoder(maxListSize: 1000)
         #expect(throws: HTTP2Fault.self) { try decoder.decode(Self.block(hex)) }
     }
-
-    @Test("a connection borrows window for what it expects, and returns it")
-    func budget() {
-        let pool = MemoryAllowance(1 << 20)
-        var (first, second) = (HTTP2ReceiveBudget(), HTTP2ReceiveBudget())
-        #expect(first.window(current: 65535, buffered: 0, expected: 100, pool: pool) == 65535 && first.isMinimal)
-        let large = first.window(current: 65535, buffered: 0, expected: 4 << 20, pool: pool)
-        #expect(large >= 1 << 20)
-        #expect(second.window(current: 0, buffered: 65535, expected: 4 << 20, pool: pool) == 0)
-        #expect(first.window(current: 0, buffered: large, expected: 4 << 20, pool: pool) == 0)
-        #expect(first.window(current: 0, buffered: 0, expected: 0, pool: pool) == 65535 && first.isMinimal)
-        #expect(second.window(current: 0, buffered: 65535, expected: 4 << 20, pool: pool) > 900_000)
-    }
 }

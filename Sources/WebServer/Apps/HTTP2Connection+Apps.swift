@@ -77,13 +77,12 @@ extension HTTP2Connection: AppVisitor {
         if let exchange = apps[stream]?.exchange { feed(exchange) }
     }
 
-    /// Hands on what has come of the request's body. The client may send as much again.
+    /// Hands on what has come of the request's body.
     private func feed(_ exchange: AppExchange) {
         guard let app = apps[exchange.stream], exchange.isAwaitingRequest else { return }
         if app.input.readableBytes > 0 {
             apps[exchange.stream]?.input = ByteBuffer()
             exchange.send(app.input)
-            session.took(app.input.readableBytes, of: exchange.stream)
         }
         if app.hasAllInput { exchange.endRequest() } else { exchange.flushRequest() }
     }

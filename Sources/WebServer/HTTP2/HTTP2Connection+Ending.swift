@@ -32,7 +32,7 @@ extension HTTP2Connection {
         session.calmDown()
         session.endUnwanted()
         // No event tells that a small rest of a body has left an app's write buffer.
-        if session.output.readableBytes > 0 || session.window.in < HTTP2ReceiveBudget.initialWindow { advance() }
+        if session.output.readableBytes > 0 || isReceiving { advance() }
         let (deadlines, unsent) = (loop.settings.deadlines, unsent)
         if progress.isStalled(waiting: unsent, written: written, now: now, limit: deadlines.write) { return timeOut() }
         endStalledBodies(now)

@@ -37,13 +37,11 @@ extension HTTP2Connection {
         pass(stream)
     }
 
-    /// Hands over what has come. The client may send as much again.
+    /// Hands over what has come.
     private func pass(_ stream: HTTP2StreamID) {
         guard let upload = uploads[stream]?.upload, var input = uploads[stream]?.input else { return }
         uploads[stream]?.input = ByteBuffer()
-        let before = input.readableBytes
         let progress = upload.take(&input)
-        session.took(before - input.readableBytes, of: stream)
         uploads[stream]?.input.writeBuffer(&input)
         if progress == .refused { reset(stream, .protocolError) }
         if progress == .isTooLarge {

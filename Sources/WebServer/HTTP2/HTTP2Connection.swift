@@ -148,14 +148,21 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
         if needsInput, phase != .ending, context.channel.isWritable { context.read() }
     }
 
-    /// Reopens the connection's window as apps and uploads take the request bodies.
+    /// Whether a receive window may have to be opened, or memory returned.
+    var isReceiving: Bool {
+        session.window.in < HTTP2ReceiveBudget.initialWindow || !receiveBudget.isMinimal
+            || session.streams.contains(where: \.expectsBody)
+    }
+
+    /// Reopens the windows as apps and uploads take the request bodies.
     private func updateReceiveWindow() {
-        let (current, expected) = (session.window.in, session.expectedBytes)
-        guard expected > 0 || current < HTTP2ReceiveBudget.initialWindow || !receiveBudget.isMinimal else { return }
-        session.openWindow(
-            to: receiveBudget.window(
-                current: current, buffered: bufferedRequestBytes, expected: expected, pool: loop.settings.requestBodies)
-        )
+        guard isReceiving else { return }
+        receiveBudget.update(&session, total: bufferedRequestBytes, pool: loop.settings.requestBodies) { stream in
+            if let app = apps[stream] {
+                return .init(waiting: app.input.readableBytes, unsent: app.exchange.unsentBytes)
+            }
+            return .init(waiting: (uploads[stream]?.input ?? asking[stream]?.content)?.readableBytes ?? 0)
+        }
     }
 
     private func flush(_ context: ChannelHandlerContext) {

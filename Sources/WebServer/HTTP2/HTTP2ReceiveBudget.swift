@@ -1,30 +1,62 @@
-/// Sizes one connection's receive window, so that request bodies use a bounded amount of memory on the whole node.
+/// The memory that one connection may use for request bodies, so that the whole node uses a bounded amount.
 ///
-/// Window and buffered bytes together never exceed the budget: the protocol's initial window, plus what the connection has borrowed
-/// from a pool that all connections share. When the pool is empty, uploads go on with the initial window.
+/// Receive window and buffered bytes together never exceed the budget: the protocol's initial window, plus what the connection has
+/// borrowed from a pool that all connections share.
+///
+/// Every stream gets a small window. It gets a large one only while its body is being taken, and only if the budget covers that, too.
+/// So the connection's window covers all streams' windows, and streams that are stalled can't starve the others.
 struct HTTP2ReceiveBudget {
     /// Every connection starts with this window, and no setting can lower it (RFC 9113 §6.9.2).
     static let initialWindow = 65535
-    static let maxPerConnection = 1 << 20
+    static let smallWindow = 16 << 10
+    static let largeWindow = 256 << 10
+    /// Large windows stop when a connection has this much.
+    private static let maxForLargeWindows = 4 << 20
     private static let unit = 64 << 10
+
+    /// Where a stream's body is.
+    struct Buffered {
+        /// Here: nobody has taken it.
+        var waiting = 0
+        /// In the write buffer of an app's connection.
+        var unsent = 0
+    }
 
     private var borrowed: [MemoryShare] = []
 
     private var size: Int { Self.initialWindow + borrowed.count * Self.unit }
 
-    /// The window that the client may have now. A window can't shrink, so this may be less than `current`.
-    /// - Parameters:
-    ///   - current: the window that it has.
-    ///   - buffered: the bytes that have arrived, and that no app or upload has taken.
-    ///   - expected: the bytes that open requests are still going to send.
-    ///   - pool: where the memory comes from.
-    mutating func window(current: Int, buffered: Int, expected: Int, pool: MemoryAllowance) -> Int {
-        let wanted = min(buffered + expected, Self.maxPerConnection)
-        while size < wanted, let share = pool.take(Self.unit) { borrowed.append(share) }
-        while !borrowed.isEmpty, size - Self.unit >= max(wanted, buffered + current) { borrowed.removeLast() }
-        return min(size - buffered, max(expected, Self.initialWindow))
-    }
-
     /// Whether it has nothing to return to the pool.
     var isMinimal: Bool { borrowed.isEmpty }
+
+    /// Opens the windows of the streams and of the connection as far as the budget allows, and returns what it no longer needs.
+    /// - Parameter total: the buffered bytes of all streams, also of those whose body has arrived whole.
+    mutating func update(
+        _ session: inout HTTP2Session, total: Int, pool: MemoryAllowance, buffered: (HTTP2StreamID) -> Buffered
+    ) {
+        var expected = session.expectedBytes
+        for index in session.streams.indices where session.streams[index].expectsBody {
+            let stream = session.streams[index]
+            let (held, before) = (buffered(stream.id), stream.expectedBytes)
+            var window = Self.smallWindow - held.waiting
+            if held.waiting == 0, stream.received > 0 {
+                let large = min(Self.largeWindow - held.unsent, stream.remainingBytes)
+                let needed = total + expected - before + large
+                // A quarter of the pool stays free for small windows.
+                if needed <= Self.maxForLargeWindows, grow(to: needed, from: pool, leaving: pool.capacity / 4) {
+                    window = max(window, large)
+                }
+            }
+            session.openWindow(at: index, to: window)
+            expected += session.streams[index].expectedBytes - before
+        }
+        _ = grow(to: total + expected, from: pool, leaving: 0)
+        session.openWindow(to: min(size - total, max(expected, Self.initialWindow)))
+        while !borrowed.isEmpty, size - Self.unit >= total + max(expected, session.window.in) { borrowed.removeLast() }
+    }
+
+    private mutating func grow(to wanted: Int, from pool: MemoryAllowance, leaving reserve: Int) -> Bool {
+        while size < wanted, let share = pool.take(Self.unit, leaving: reserve) { borrowed.append(share) }
+        return size >= wanted
+    }
 }

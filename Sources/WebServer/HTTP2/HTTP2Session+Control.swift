@@ -8,7 +8,10 @@ extension HTTP2Session {
         guard frame.stream == 0 else { throw .connection(.protocolError) }
         let acknowledges = frame.has(HTTP2FrameHead.Flag.acknowledges)
         guard frame.length % 6 == 0, !acknowledges || frame.length == 0 else { throw .connection(.frameSizeError) }
-        if acknowledges { return nil }
+        if acknowledges {
+            knowsSettings = true
+            return nil
+        }
         noteNuisance()
         let before = firstWindow
         var payload = payload

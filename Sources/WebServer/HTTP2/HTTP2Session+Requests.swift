@@ -46,7 +46,7 @@ extension HTTP2Session {
         }
         last = head.stream
         guard streams.count < limits.streams else { throw .stream(head.stream, .refusedStream) }
-        var stream = HTTP2Stream(id: head.stream, inWindow: limits.streamWindow, outWindow: firstWindow)
+        var stream = HTTP2Stream(id: head.stream, inWindow: HTTP2ReceiveBudget.smallWindow, outWindow: firstWindow)
         stream.hasRequest = head.isWhole
         streams.append(stream)
         return .request(head.stream, headers, isWhole: head.isWhole)
@@ -79,7 +79,9 @@ extension HTTP2Session {
         }
         guard !streams[index].hasRequest else { throw .stream(frame.stream, .streamClosed) }
         streams[index].inWindow -= frame.length
-        guard streams[index].inWindow >= 0 else { throw .stream(frame.stream, .flowControlError) }
+        // Until it has our settings, a client goes by the protocol's larger window (§6.9.3).
+        let slack = knowsSettings ? 0 : HTTP2ReceiveBudget.initialWindow - HTTP2ReceiveBudget.smallWindow
+        guard streams[index].inWindow >= -slack else { throw .stream(frame.stream, .flowControlError) }
         streams[index].received += UInt64(content.readableBytes)
         let (stream, isLast) = (streams[index], frame.has(Flag.endsStream))
         guard !stream.isWrong(stream.received, isAll: isLast) else { throw .stream(frame.stream, .protocolError) }
@@ -88,7 +90,6 @@ extension HTTP2Session {
         } else if content.readableBytes == 0 {
             noteNuisance()
         }
-        took(frame.length - content.readableBytes, of: frame.stream)
         return .content(frame.stream, content, isLast: isLast)
     }
 
@@ -107,27 +108,23 @@ extension HTTP2Session {
         if let index = index(of: stream) { streams[index].promised = length }
     }
 
-    /// So much of a request's body is with whoever wants it: the client may send as much again.
-    mutating func took(_ count: Int, of stream: HTTP2StreamID) {
-        guard count > 0, let index = index(of: stream), !streams[index].hasRequest else { return }
-        streams[index].inWindow += count
-        output.writeFrameHead(.window, 0, stream, 4)
-        output.writeInteger(UInt32(count))
+    /// How much of their bodies the open requests may send now, as far as their own windows go.
+    var expectedBytes: Int { streams.reduce(0) { $0 + $1.expectedBytes } }
+
+    /// Opens a stream's receive window to this size, once half of it is used up.
+    mutating func openWindow(at index: Int, to size: Int) {
+        let stream = streams[index]
+        guard size > 0, stream.inWindow <= size / 2, stream.inWindow <= stream.remainingBytes else { return }
+        output.writeFrameHead(.window, 0, stream.id, 4)
+        output.writeInteger(UInt32(size - stream.inWindow))
+        streams[index].inWindow = size
     }
 
-    /// How much of their bodies the open requests may still send, as far as their own windows go.
-    var expectedBytes: Int {
-        streams.reduce(0) { sum, stream in
-            guard !stream.hasRequest, !stream.hasResponse else { return sum }
-            let left = stream.promised.map { Int(clamping: $0 - min($0, stream.received)) } ?? .max
-            return sum + min(stream.inWindow, left)
-        }
-    }
-
-    /// Opens the connection's receive window to this size. Small steps wait while the client has room for a frame.
+    /// Opens the connection's receive window to this size. Small steps wait while the client has enough room.
     mutating func openWindow(to size: Int) {
         let step = size - window.in
-        guard step >= HTTP2FrameHead.longest || step > 0 && window.in < HTTP2FrameHead.longest else { return }
+        guard step >= HTTP2FrameHead.longest || step > 0 && window.in < max(expectedBytes, HTTP2FrameHead.longest)
+        else { return }
         output.writeFrameHead(.window, 0, 0, 4)
         output.writeInteger(UInt32(step))
         window.in = size

@@ -8,7 +8,7 @@ struct HTTP2Session {
     enum Event {
         /// `isWhole`: no body follows.
         case request(HTTP2StreamID, [HPACKField], isWhole: Bool)
-        /// A part of a request's body. The client may send as much again after ``took(_:of:)``.
+        /// A part of a request's body. ``HTTP2ReceiveBudget`` decides when the client may send more.
         case content(HTTP2StreamID, ByteBuffer, isLast: Bool)
         /// Nothing more happens here: the client has given it up, or done something wrong.
         case ended(HTTP2StreamID)
@@ -23,8 +23,6 @@ struct HTTP2Session {
         var head = 16 << 10
         /// Requests that are under way at once.
         var streams = 100
-        /// How much of one request's body may be on its way. ``HTTP2ReceiveBudget`` limits all together.
-        var streamWindow = 256 << 10
     }
 
     /// A head whose end has not come.
@@ -49,6 +47,8 @@ struct HTTP2Session {
     var pieces: Pieces?
     var decoder: HPACKDecoder
     var hasSentHead = false
+    /// Whether the client has acknowledged this side's settings.
+    var knowsSettings = false
     /// Whether the client has broken the rules: it gets no answers any more.
     private(set) var hasFailed = false
     private var greeting = Greeting.preface
@@ -67,7 +67,7 @@ struct HTTP2Session {
         decoder = HPACKDecoder(maxListSize: 4 * limits.head)
         output.writeFrameHead(.settings, 0, 0, 18)
         output.writeMultipleIntegers(UInt16(3), UInt32(limits.streams))
-        output.writeMultipleIntegers(UInt16(4), UInt32(limits.streamWindow))
+        output.writeMultipleIntegers(UInt16(4), UInt32(HTTP2ReceiveBudget.smallWindow))
         output.writeMultipleIntegers(UInt16(6), UInt32(limits.head))
     }
 
