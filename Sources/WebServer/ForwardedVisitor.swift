@@ -19,10 +19,11 @@ struct ForwardedVisitor {
         visitor.trust = signIn.contains { $0.contains(proxy) } ? .signIn : .trusted
         guard head.cameThroughProxy else { return visitor }
         let fields = HeadFields(head)
+        var hops = 0
         // Most proxies add to this one, and pass the others on as visitors have sent them.
         if let list = fields.joined("x-forwarded-for", in: bytes) {
             let chain = list.split(separator: ",").map { Self.address(String($0)) }
-            visitor.origin = visitorIndex(in: chain).flatMap { chain[$0] }
+            if let index = visitorIndex(in: chain) { (visitor.origin, hops) = (chain[index], chain.count - 1 - index) }
         } else if let element = fields.joined("forwarded", in: bytes).flatMap(visitorElement) {
             (visitor.origin, visitor.scheme) = (Self.address(element["for"]), element["proto"].map(Self.scheme))
             visitor.forwardedHost = element["host"]
@@ -31,10 +32,12 @@ struct ForwardedVisitor {
                 visitor.origin = fields.value(of: name, in: bytes).flatMap { Self.address(bytes.text($0)) }
             }
         }
-        if let scheme = fields.joined("x-forwarded-proto", in: bytes).flatMap(Self.first) {
+        if let scheme = Self.entry(of: fields.joined("x-forwarded-proto", in: bytes), hops: hops) {
             visitor.scheme = Self.scheme(scheme)
         }
-        if let host = fields.joined("x-forwarded-host", in: bytes).flatMap(Self.first) { visitor.forwardedHost = host }
+        if let host = Self.entry(of: fields.joined("x-forwarded-host", in: bytes), hops: hops) {
+            visitor.forwardedHost = host
+        }
         return visitor
     }
 
@@ -54,9 +57,10 @@ struct ForwardedVisitor {
         }
     }
 
-    /// Some proxies append to `X-Forwarded-Proto` and `-Host`. The first value is the visitor's.
-    private static func first(of list: String) -> String? {
-        list.split(separator: ",").first.map { $0.filter { $0 != " " && $0 != "\t" } }
+    /// Some proxies append to `X-Forwarded-Proto` and `-Host`. The visitor's entry is the one before those of `hops` further
+    /// proxies. Earlier ones may be forged.
+    private static func entry(of list: String?, hops: Int) -> String? {
+        list?.split(separator: ",").suffix(hops + 1).first.map { $0.filter { $0 != " " && $0 != "\t" } }
     }
 
     /// Traefik writes `wss` for a WebSocket over TLS.

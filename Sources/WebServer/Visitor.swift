@@ -54,11 +54,22 @@ public struct Visitor: Hashable, Sendable {
         guard !isSecure, let host = head.host else { return self }
         // A script can't remove Accept-Language from a browser's request. Prometheus doesn't send it.
         let fields = HeadFields(head)
-        let isScraper = fields.joined("accept", in: bytes)?.contains("version=0.0.4") ?? false
+        let isScraper =
+            bytes.matches(head.path, "/.bramble/metrics")
+            && fields.joined("accept", in: bytes)?.contains("version=0.0.4") ?? false
         guard !isScraper || fields.joined("accept-language", in: bytes) != nil else { return self }
         var visitor = self
         visitor.unverifiedHost = RuleRequest.host(of: bytes.text(host))
         return visitor
+    }
+
+    /// The path that a trusted proxy has stripped, without a slash at its end; nil if there is none that is valid.
+    func forwardedPrefix(_ head: RequestHead, in bytes: Span<UInt8>) -> String? {
+        guard trust >= .trusted, let value = HeadFields(head).value(of: "x-forwarded-prefix", in: bytes) else {
+            return nil
+        }
+        let names = bytes.visibleText(value).split { $0 == "/" || $0 == "\\" }
+        return names.isEmpty ? nil : "/" + names.joined(separator: "/")
     }
 
     /// A socket for both families has IPv4 addresses in an IPv6 form.

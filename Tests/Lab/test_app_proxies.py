@@ -24,6 +24,7 @@ execute_from_command_line(["", "runserver", "--noreload", sys.argv[1]])
 """
 TLS_PROXY = {"X-Forwarded-For": "203.0.113.7", "X-Forwarded-Proto": "https", "X-Forwarded-Host": "shop.example.org"}
 PLAIN = {"X-Forwarded-Prefix": "/outer", "CF-Connecting-IP": "203.0.113.7", "X-Forwarded-Server": "edge"}
+PLAIN |= {"True-Client-IP": "203.0.113.7"}
 IDENTITY = {"X-Forwarded-User": "ann", "X-Forwarded-Email": "ann@example.org", "Remote-User": "ann"}
 IDENTITY |= {"X-Auth-Request-Groups": "admins", "X-Forwarded-Preferred-Username": "ann", "X-WEBAUTH-USER": "ann"}
 
@@ -48,8 +49,12 @@ def test_every_forwarded_element_has_the_visitors_scheme_and_host():
     with Lab(1, {"http": {"trusted_proxies": [CLIENT]}}) as lab, running(lab):
         about = 'host="shop.example.org";proto=https'
         assert seen(lab, TLS_PROXY)["forwarded"] == f"for=203.0.113.7;{about}, for={CLIENT};{about}"
-        for scheme in ("https, http", "wss", "HTTPS"):
+        for scheme in ("http, https", "wss", "HTTPS"):
             assert seen(lab, TLS_PROXY | {"X-Forwarded-Proto": scheme})["x-forwarded-proto"] == "https"
+        # Two proxies that append; and one, behind what the visitor has forged.
+        for chain, scheme in ((f"203.0.113.7, {CLIENT}", "https"), ("203.0.113.7", "http")):
+            got = seen(lab, {"X-Forwarded-For": chain, "X-Forwarded-Proto": "https, http"})
+            assert got["x-forwarded-proto"] == scheme
         standard = seen(lab, {"Forwarded": 'for=203.0.113.7;proto=https;host="shop.example.org:8443"'})
         assert standard["forwarded"].endswith(f'for={CLIENT};host="shop.example.org:8443";proto=https')
         assert (standard["x-forwarded-host"], standard["x-forwarded-port"]) == ("shop.example.org:8443", "8443")
@@ -60,7 +65,7 @@ def test_every_forwarded_element_has_the_visitors_scheme_and_host():
 )
 def test_headers_pass_only_from_proxies_that_may_set_them(setting, passing):
     with Lab(1, {"http": {setting: [] if setting == "status_names" else [CLIENT]}}) as lab, running(lab):
-        got = seen(lab, TLS_PROXY | PLAIN | IDENTITY | {"X_Forwarded_User": "root", "Remote_User": "root"})
+        got = seen(lab, TLS_PROXY | PLAIN | IDENTITY | {"X_Forwarded_User": "root", "Remote_User": "root", "X-Client-IP": "root"})
         assert {name: got[name.lower()] for name in PLAIN | IDENTITY if name.lower() in got} == passing
         assert "root" not in json.dumps(got)
 

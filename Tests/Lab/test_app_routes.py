@@ -7,6 +7,7 @@ from chromium import Chromium
 from lab import FLOATING
 from programs import ask, running
 from test_app_proxies import process
+from test_private_pages import hash_of
 
 ROUTES = """
 [[app]]
@@ -58,6 +59,7 @@ def test_strip_changes_nothing_after_the_prefix(single):
         for path, wanted in [
             ("/web/https://example.org", "/https://example.org"),
             ("/web/a//b/", "/a//b/"),
+            ("/web//a", "/a"),
             ("/web/a%2Fb%2fc", "/a%2Fb%2fc"),
             ("/web/.well-known/%7Eann?x=//y", "/.well-known/%7Eann?x=//y"),
             ("/%77eb/a%20b", "/a%20b"),
@@ -67,6 +69,14 @@ def test_strip_changes_nothing_after_the_prefix(single):
         ]:
             assert ask(single, path)["path"] == wanted
         assert single.http("/web/../files/x").status == 400
+
+
+def test_no_spelling_of_a_path_opens_a_private_part_of_an_app(single):
+    private = f'[[protect]]\npath = "/web/admin"\nusers = {{ ann = "{hash_of("secret")}" }}\n'
+    with running(single, ROUTES + private):
+        for path in ("/web//admin", "/web/\\x/admin", "/web/x\\..\\admin", "/web/x%5C..%5Cadmin", "/web/%61dmin"):
+            assert single.http(path).status in (400, 401), path
+        assert ask(single, "/web//x/admin")["path"] == "/x/admin"
 
 
 @pytest.mark.xdist_group("busy")

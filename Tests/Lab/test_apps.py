@@ -112,7 +112,7 @@ def test_requests_are_spread_as_the_settings_say(lab):
 
         asked = ask(lab, "/my%20book/new?a=/b")
         assert asked["path"] == "/new?a=/b" and ["x-forwarded-prefix", "/my%20book"] in asked["headers"]
-        assert ask(lab, "/my%20book")["path"] == "/" and ask(lab, "/m%79%20book//a%2fb")["path"] == "/a%2Fb"
+        assert ask(lab, "/my%20book")["path"] == "/" and ask(lab, "/m%79%20book//a%2fb")["path"] == "/a%2fb"
         lab.wait_until(
             lambda: len({ask(lab, "/my%20book/", address=node.address)["app"] for node in lab.nodes * 5}) == 1,
             "a visitor gets the same copy at every node",

@@ -22,4 +22,5 @@ def test_the_status_is_only_shown_under_names_that_strangers_cannot_have():
             assert status(host, "/") == status(host, "/.bramble/health") == 200
         assert b"status_names" in lab.http(STATUS, headers={"Host": "evil.example"}).body
         assert status("nas.example.org", "/.bramble/metrics", **PROMETHEUS) == 200
+        assert status("evil.example", STATUS, **PROMETHEUS) == 403
         assert status("evil.example", "/.bramble/metrics", **PROMETHEUS, **{"Accept-Language": ""}) == 403

@@ -77,14 +77,12 @@ struct AppRequest {
         // Other people's servers don't learn who has signed in here.
         let trust = app.isOutside ? min(visitor.trust, .trusted) : visitor.trust
         passings = Self.writeFields(
-            head, in: bytes, fields, from: trust, but: secret == nil ? nil : "authorization", to: &text)
+            head, in: bytes, fields, from: trust, origin: visitor.origin, but: secret == nil ? nil : "authorization",
+            to: &text)
         text.writeImmutableBuffer(introduction)
-        let outer = trust >= .trusted ? AppRequestFields.joined("x-forwarded-prefix", head, in: bytes) : nil
-        if let own = errand.stripped?.encoded {
-            let outer = outer.map { $0.hasSuffix("/") ? $0.dropLast() : $0[...] } ?? ""
-            text.writeString("X-Forwarded-Prefix: \(outer)\(own)\r\n")
-        } else if let outer {
-            text.writeString("X-Forwarded-Prefix: \(outer)\r\n")
+        let outer = head.cameThroughProxy ? visitor.forwardedPrefix(head, in: bytes) : nil
+        if outer != nil || errand.stripped != nil {
+            text.writeString("X-Forwarded-Prefix: \(outer ?? "")\(errand.stripped?.encoded ?? "")\r\n")
         }
         switch head.body {
         case .none: if !isPlain { text.writeStaticString("Content-Length: 0\r\n") }
@@ -124,6 +122,7 @@ struct AppRequest {
     /// Writes what comes from the visitor, but for the field `left`. Returns how often the request has been passed on by a cluster.
     private static func writeFields(
         _ head: RequestHead, in bytes: Span<UInt8>, _ fields: AppRequestFields, from trust: ProxyTrust,
+        origin: IPAddress?,
         but left: StaticString?, to text: inout ByteBuffer
     ) -> Int {
         var (passings, lines, taken) = (0, FieldLines(head, in: bytes), 0..<0)
@@ -135,7 +134,7 @@ struct AppRequest {
                 }
             }
             let isLeft = left.map { bytes.matchesIgnoringCase(field.name, $0) } ?? false
-            guard !isLeft, fields.isForApp(field.name, in: bytes, from: trust) else { continue }
+            guard !isLeft, fields.isForApp(field, in: bytes, from: trust, origin: origin) else { continue }
             if field.name.count == 6, bytes.matchesIgnoringCase(field.name, "cookie"),
                 let others = DraftCookie.others(in: field.value, of: bytes)
             {

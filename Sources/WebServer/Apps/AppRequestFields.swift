@@ -1,4 +1,5 @@
 internal import NIOCore
+internal import Wire
 
 /// The lines of a head, one by one. They are known to be valid.
 struct FieldLines {
@@ -72,7 +73,9 @@ struct AppRequestFields {
     }
 
     /// Whether a field is for the app as it came: neither between the visitor and this server alone, nor written anew.
-    func isForApp(_ name: Range<Int>, in bytes: Span<UInt8>, from trust: ProxyTrust) -> Bool {
+    func isForApp(_ field: FieldLines.Field, in bytes: Span<UInt8>, from trust: ProxyTrust, origin: IPAddress?) -> Bool
+    {
+        let name = field.name
         let isOwn =
             switch name.count {
             case 2: bytes.matchesIgnoringCase(name, "te")
@@ -86,7 +89,12 @@ struct AppRequestFields {
             case 17: bytes.matchesIgnoringCase(name, "transfer-encoding")
             default: false
             }
-        if isOwn || ProxyHeader(name, in: bytes)?.reachesApp(from: trust) == false { return false }
+        if isOwn
+            || ProxyHeader(name, in: bytes)?.reachesApp(value: bytes.text(field.value), from: trust, origin: origin)
+                == false
+        {
+            return false
+        }
         return listed.isEmpty || !listed.contains(bytes.text(name).lowercased())
     }
 }

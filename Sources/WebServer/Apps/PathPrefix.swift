@@ -15,6 +15,9 @@ struct PathPrefix: Sendable {
     /// The longer prefix is the more specific one.
     var length: Int { bytes.count }
 
+    /// How many names it has.
+    var depth: Int { bytes.count { $0 == UInt8(ascii: "/") } }
+
     /// Whether a decoded path is this one, or below it.
     func contains(_ range: Range<Int>, of path: Span<UInt8>) -> Bool {
         guard range.count >= bytes.count else { return false }
@@ -36,6 +39,9 @@ struct PathPrefix: Sendable {
             if byte == bytes[matched] { matched += 1 }
             index += width
         }
+        // Many apps would read `//x/a` as the path `/a` of the host `x`.
+        let slash = UInt8(ascii: "/")
+        while index + 1 < range.upperBound, raw[index] == slash, raw[index + 1] == slash { index += 1 }
         return index..<range.upperBound
     }
 }

@@ -1,18 +1,19 @@
+internal import Wire
+
 /// A request header that apps expect a proxy to set, so that a visitor must not be able to send it.
 enum ProxyHeader {
     /// ``VisitorLines`` writes it anew.
     case rewritten
     /// It reaches the app from a peer with at least this trust.
     case passes(from: ProxyTrust)
+    /// It repeats the visitor's address. Tunnels pass it on unchecked, so it only reaches the app if it's right.
+    case address
     /// One of the others, with `_` for `-`. CGI-style servers read both alike, and proxies don't filter this form.
     case disguised
 
     private static let rewrittenNames: Set<String> = [
         "forwarded", "x-real-ip", "x-forwarded-for", "x-forwarded-proto", "x-forwarded-host", "x-forwarded-port",
         "x-forwarded-prefix",
-    ]
-    private static let addressNames: Set<String> = [
-        "x-client-ip", "true-client-ip", "cf-connecting-ip", "cf-connecting-ipv6",
     ]
     /// The identity headers of oauth2-proxy, Authelia, authentik, Grafana, Pomerium, Vouch, Cloudflare Access and Tailscale.
     /// Signed assertions aren't among them: the app verifies those.
@@ -23,7 +24,8 @@ enum ProxyHeader {
     ]
     /// An `X-Forwarded-` header with one of these in its name is about a user.
     private static let identityWords: [String] = [
-        "user", "mail", "group", "role", "token", "cert", "auth", "login", "claim", "identity", "-name", "-uid", "-sub",
+        "user", "mail", "group", "role", "token", "cert", "auth", "login", "claim", "identity", "principal", "account",
+        "-name", "-uid", "-upn", "-sub", "forwarded-id",
     ]
 
     /// Nil for an ordinary header.
@@ -36,7 +38,9 @@ enum ProxyHeader {
         } else if name.hasPrefix("x-forwarded-") {
             let isIdentity = !name.hasSuffix("-user-agent") && Self.identityWords.contains { name.contains($0) }
             self = .passes(from: isIdentity ? .signIn : .trusted)
-        } else if Self.addressNames.contains(name) {
+        } else if name == "x-client-ip" || name == "true-client-ip" {
+            self = .address
+        } else if name.hasPrefix("cf-connecting-ip") {
             self = .passes(from: .trusted)
         } else if Self.identityPrefixes.contains(where: name.hasPrefix) {
             self = .passes(from: .signIn)
@@ -57,7 +61,12 @@ enum ProxyHeader {
         }
     }
 
-    func reachesApp(from trust: ProxyTrust) -> Bool {
-        if case .passes(let needed) = self { needed <= trust } else { false }
+    /// `origin`: the visitor's address, as a trusted proxy has told it.
+    func reachesApp(value: String, from trust: ProxyTrust, origin: IPAddress?) -> Bool {
+        switch self {
+        case .passes(let needed): needed <= trust
+        case .address: origin != nil && IPAddress(value) == origin
+        case .rewritten, .disguised: false
+        }
     }
 }

@@ -50,7 +50,8 @@ extension Responder {
             if head.method == .get, mount.prefix.rest(of: head.path, in: bytes).isEmpty,
                 RequestPurpose(head, in: bytes) == .page
             {
-                let address = mount.prefix.encoded + "/" + bytes.visibleText(head.query)
+                let outer = visitor.forwardedPrefix(head, in: bytes) ?? ""
+                let address = outer + mount.prefix.encoded + "/" + bytes.visibleText(head.query)
                 return .response(redirect(to: address, .movedPermanently, "no-cache"))
             }
             errand.stripped = mount.prefix
@@ -59,7 +60,14 @@ extension Responder {
         guard let path = isPlain ? bytes.text(head.path) : Self.guardedPath(head.path, of: bytes) else {
             return .response(respond(to: .badRequest(.dots)))
         }
-        for path in isPlain ? [path] : [Self.appPath(head.path, of: bytes) ?? path, path] {
+        var readings = isPlain ? [path] : [Self.appPath(head.path, of: bytes) ?? path, path]
+        let target = errand.stripped?.rest(of: head.path, in: bytes) ?? head.path
+        if target.count > 1, "/\\".utf8.contains(bytes[target.lowerBound + 1]) {
+            // URL parsers take what follows `//` or `/\` for a host.
+            let names = path.split(separator: "/").enumerated().filter { $0.offset != errand.stripped?.depth ?? 0 }
+            readings.append("/" + names.map(\.element).joined(separator: "/"))
+        }
+        for path in readings {
             guard let area = privatePages.area(of: path) else { continue }
             if let refusal = refusal(area, head, in: bytes, for: visitor) {
                 if refusal.question == nil { app.state.meter.add(.denied) }
@@ -123,10 +131,11 @@ extension Responder {
         }
     }
 
-    /// The path as an app may read it, at its most careless: an encoded slash parts names, and what follows a semicolon is no part of one.
+    /// The path as an app may read it, at its most careless: an encoded slash or a backslash parts names, and what follows a semicolon is no part of one.
     /// Nil if it has steps such as `..`, or isn't UTF-8: apps don't agree on where such a path leads, so nobody could say who may go there.
     private static func guardedPath(_ range: Range<Int>, of bytes: Span<UInt8>) -> String? {
-        let names = separated(range, of: bytes).split(separator: "/").map { name in
+        let text = separated(range, of: bytes).replacing("%5C", with: "/").replacing("%5c", with: "/")
+        let names = text.replacing("\\", with: "/").split(separator: "/").map { name in
             RulePath.decoded("/" + name).map {
                 String(decoding: $0.utf8.prefix { $0 != UInt8(ascii: ";") }, as: UTF8.self)
             }
