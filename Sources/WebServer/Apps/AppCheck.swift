@@ -10,6 +10,7 @@ public struct AppCheck: Hashable, Sendable {
     private let path: String
     /// The candidates for `Host`. The one that passed last is first.
     private var hosts: [String]
+    private var hasPassed = false
     private let isSecure: Bool
     /// The machine's own address, for programs that don't listen on localhost.
     public var address: IPAddress?
@@ -29,8 +30,10 @@ public struct AppCheck: Hashable, Sendable {
     /// Nil if the app is healthy. It remembers which host the app has accepted.
     public mutating func run() async -> CopyProblem? {
         let (problem, index) = (try? await begin(from: 0).get()) ?? (.broken, 0)
-        if problem == nil { hosts.swapAt(0, index) }
-        return problem
+        guard problem == nil else { return problem }
+        hosts.swapAt(0, index)
+        hasPassed = true
+        return nil
     }
 
     /// The same for a thread that may wait.
@@ -41,14 +44,16 @@ public struct AppCheck: Hashable, Sendable {
         [AF_INET, AF_INET6].flatMap { OutsideResolver.addresses(of: backup.host, $0) }
     }
 
-    /// Tries one host after the other, until the app knows one.
+    /// Tries one host after the other, until the app knows one. The first one's problem is the one to report.
     private func begin(from index: Int) -> EventLoopFuture<(CopyProblem?, Int)> {
         let attempt = begin(host: hosts[index])
         return attempt.flatMap { problem in
-            guard Self.unknownHost.contains(problem), index + 1 < hosts.count else {
+            // Until a host has passed, any answer may mean that the app doesn't know this one.
+            let isAnswer = problem != nil && problem != .refused && problem != .silent
+            guard hasPassed ? Self.unknownHost.contains(problem) : isAnswer, index + 1 < hosts.count else {
                 return attempt.map { ($0, index) }
             }
-            return begin(from: index + 1)
+            return begin(from: index + 1).map { $0.0 == nil ? $0 : (problem, index) }
         }
     }
 
