@@ -14,17 +14,22 @@ public enum CodingSniffer {
         }
     }
 
-    /// Brotli has no magic number, so the decoder has to try.
+    /// Brotli has no magic number, so the decoder has to try. It accepts some text, too: that is ruled out first.
     private static func isBrotli(_ beginning: [UInt8], isWhole: Bool) -> Bool {
-        guard let decoder = BrotliDecoderCreateInstance(nil, nil, nil) else { return false }
+        guard beginning.contains(where: { $0 < 0x09 || (0x0E...0x1F).contains($0) }),
+            let decoder = BrotliDecoderCreateInstance(nil, nil, nil)
+        else { return false }
         defer { BrotliDecoderDestroyInstance(decoder) }
+        var output = [UInt8](repeating: 0, count: 256 << 10)
         return beginning.withUnsafeBufferPointer { input in
-            var (next, available, room) = (input.baseAddress, input.count, 0)
-            return switch BrotliDecoderDecompressStream(decoder, &available, &next, &room, nil, nil) {
-            case BROTLI_DECODER_RESULT_SUCCESS: available == 0
-            case BROTLI_DECODER_RESULT_NEEDS_MORE_OUTPUT: true
-            case BROTLI_DECODER_RESULT_NEEDS_MORE_INPUT: !isWhole
-            default: false
+            output.withUnsafeMutableBufferPointer { output in
+                var (next, available, place, room) = (input.baseAddress, input.count, output.baseAddress, output.count)
+                return switch BrotliDecoderDecompressStream(decoder, &available, &next, &room, &place, nil) {
+                case BROTLI_DECODER_RESULT_SUCCESS: available == 0
+                case BROTLI_DECODER_RESULT_NEEDS_MORE_OUTPUT: true
+                case BROTLI_DECODER_RESULT_NEEDS_MORE_INPUT: !isWhole
+                default: false
+                }
             }
         }
     }

@@ -110,8 +110,9 @@ struct Responder: Sendable {
         let rules = (draft(for: head, in: bytes)?.content ?? live).headers
         guard !rules.isEmpty else { return }
         let request = RuleRequest(head, in: bytes, isSecure: false)
-        let path = path ?? "/"
-        let isPrivate = privatePages.area(of: path) != nil || rules.credentials(for: path, path: nil) != nil
+        // A path that no file can have may still match the rules of a private area.
+        let isPrivate =
+            path.map { privatePages.area(of: $0) != nil || rules.credentials(for: $0, path: nil) != nil } ?? true
         response.addMissing(
             rules.changes(for: request.path, host: request.host).fieldsWithoutFile(isPrivate: isPrivate))
     }

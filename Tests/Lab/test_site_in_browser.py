@@ -20,6 +20,7 @@ FILES = {
     "Build/game.wasm.gz": gzip.compress(WASM),
     "Build/game.js.br": brotli.compress(SCRIPT),
     "Build/loader.js": SCRIPT,
+    "Build/plain.js.br": b"/**\n * A licence\n */" + SCRIPT,
     "source.tar.gz": gzip.compress(b"stays packed"),
     ".well-known/apple-app-site-association": b"{}",
     "_redirects": b"/api/old /api/data.json 302\n",
@@ -69,7 +70,8 @@ def test_headers_apply_to_preflights_redirects_and_errors(visit):
         assert browser.run(asking.replace("PATH", path).replace("HEADERS", headers)) == status
     assert lab.http("/api/missing.json").headers["content-type"].startswith("text/html")
     for method in ("GET", "OPTIONS"):
-        assert "set-cookie" not in lab.http("/members/list.json", method=method).headers
+        for path in ("/members/list.json", "/members/%2F", "/members/%ff"):
+            assert "set-cookie" not in lab.http(path, method=method).headers
 
 
 def test_a_game_that_was_exported_with_compression_loads(visit):
@@ -78,7 +80,8 @@ def test_a_game_that_was_exported_with_compression_loads(visit):
     assert browser.run("return !!await WebAssembly.instantiateStreaming(fetch('/Build/game.wasm.gz'))")
     for name in ("game.js.br", "loader.js"):
         assert browser.run(f"delete window.engine; await import('/Build/{name}'); return window.engine") == "loaded"
-    assert "content-encoding" not in lab.http("/source.tar.gz").headers
+    for path in ("/source.tar.gz", "/Build/plain.js.br"):
+        assert "content-encoding" not in lab.http(path).headers
     assert lab.http("/.well-known/apple-app-site-association").headers["content-type"] == "application/json"
 
 
