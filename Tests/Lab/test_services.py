@@ -86,11 +86,13 @@ def test_connections_go_where_the_service_is():
             lab.wait_until(lambda: who(lab.client, address=FLOATING6) == "n3", "IPv6 leads there as well")
         text = first.run_command("check", "--config", first.config_path).stdout
         assert "service at port 5000: not on this node: nothing listens on port 6000" in text
-        with program(first, "127.0.0.1"):
+        with program(first, "127.0.0.1"), program(first, "::1"):
             lab.wait_until(
                 lambda: "listen_addresses" in first.run_command("check", "--config", first.config_path).stdout,
                 "a program that listens on localhost is found",
             )
+            lab.wait_until(lambda: not first.status().report["services"][0]["nodes"], "no node has it")
+            lab.stays_true(lambda: not first.status().report["services"][0]["nodes"], "it gets no connections", 2)
         assert b'bramble_service_nodes{port="5001"} 0' in lab.http("/.bramble/metrics", address=first.address).body
 
 

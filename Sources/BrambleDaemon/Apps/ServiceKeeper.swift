@@ -97,7 +97,12 @@ final class ServiceKeeper: Service {
             (check.address, check.maxStatus) = (address, 200)
             return await check.run()
         }
-        return CopyProblem(await PortProbe.run(port: service.target, at: Configuration.Service.probed(address)))
+        let probe = { await PortProbe.run(SocketAddress(ip: $0, port: service.target)) }
+        let result = await probe(address ?? .v4(0x7F00_0001))
+        guard result == .closed else { return result == .open ? nil : .silent }
+        // It may listen for IPv6 alone. One that has both localhost addresses and no other is of no use to anybody else.
+        guard await probe(.v6(0, 1)) == .open, await probe(.v4(0x7F00_0001)) != .open else { return .refused }
+        return nil
     }
 
     /// One that comes and goes all the time is told of once a minute.

@@ -21,24 +21,18 @@ public enum PortProbe {
     private static let pollInterval = Duration.milliseconds(20)
     private static let maxPolls = 100
 
-    /// Tries the addresses in order, until one isn't closed.
-    public static func run(port: UInt16, at addresses: [IPAddress]) async -> Result {
-        for ip in addresses {
-            var attempt = Attempt(SocketAddress(ip: ip, port: port))
-            while attempt.isPending, (try? await Task.sleep(for: pollInterval)) != nil { attempt.poll(waiting: .zero) }
-            if attempt.result != .closed { return attempt.result }
-        }
-        return .closed
+    /// Probes a port at one address.
+    public static func run(_ address: SocketAddress) async -> Result {
+        var attempt = Attempt(address)
+        while attempt.isPending, (try? await Task.sleep(for: pollInterval)) != nil { attempt.poll(waiting: .zero) }
+        return attempt.result
     }
 
     /// The same for a thread that may wait.
-    public static func wait(port: UInt16, at addresses: [IPAddress]) -> Result {
-        for ip in addresses {
-            var attempt = Attempt(SocketAddress(ip: ip, port: port))
-            while attempt.isPending { attempt.poll(waiting: pollInterval) }
-            if attempt.result != .closed { return attempt.result }
-        }
-        return .closed
+    public static func wait(_ address: SocketAddress) -> Result {
+        var attempt = Attempt(address)
+        while attempt.isPending { attempt.poll(waiting: pollInterval) }
+        return attempt.result
     }
 
     private struct Attempt {

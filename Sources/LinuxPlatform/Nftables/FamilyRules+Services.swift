@@ -60,11 +60,14 @@ extension FamilyRules {
                 "meta l4proto tcp ct original \(rules.family) daddr \(rules.here) "
                 + "ct original proto-dst \(FamilyRules.set(group.ports))"
             if !homes.isEmpty {
-                // A container on this node has an address of its own, so there only nodes count as the wrong place.
-                let others = rules.rules.knownNodes.filter { $0.isIPv4 && !homes.contains($0) }
-                let wrong = isHere ? others.isEmpty ? nil : FamilyRules.set(others) : "!= " + FamilyRules.set(homes)
-                if let wrong {
-                    stale = ["ct status dnat ct direction original \(original) ip daddr \(wrong) reject with tcp reset"]
+                let elsewhere = "ct status dnat ct direction original \(original) ip daddr != \(FamilyRules.set(homes))"
+                // A container on this node has an address of its own, so then only nodes are the wrong place: the known ones, and
+                // the neighbours of this one, since a restart forgets who is gone.
+                let neighbours = rules.address(rules.rules.own).map { "ip daddr \($0)/24 " }
+                let known =
+                    rules.rules.knownNodes.isEmpty ? nil : "ip daddr \(FamilyRules.set(rules.rules.knownNodes)) "
+                stale = (isHere ? [known, neighbours].compactMap { $0 } : [""]).map {
+                    "\(elsewhere) \($0)reject with tcp reset"
                 }
             } else if group.ring.isEmpty {
                 // The holder may know more already. But a connection through it would hang if the service moved here.

@@ -13,9 +13,8 @@ enum ServiceChecks {
         let address = interfaces.lazy.compactMap { $0.ownAddress(ipv4: true, except: floating)?.ip }.first
         return configuration.services.map { service in
             let subject = "service at port \(service.port)"
-            if let address, PortProbe.wait(port: service.target, at: [address]) != .open,
-                PortProbe.wait(port: service.target, at: [.v4(0x7F00_0001), .v6(0, 1)]) == .open
-            {
+            let isOpen = { PortProbe.wait(SocketAddress(ip: $0, port: service.target)) == .open }
+            if let address, !isOpen(address), isOpen(.v4(0x7F00_0001)) || isOpen(.v6(0, 1)) {
                 return .warning(
                     subject, "its program listens on port \(service.target) of localhost, but not of \(address)",
                     unaffected: "the site and your apps",
@@ -25,9 +24,7 @@ enum ServiceChecks {
             let port = hasCheck ? service.checkPort : service.target
             var check = AppCheck(port: port, path: service.checkPath)
             (check.address, check.maxStatus) = (address, 200)
-            let problem =
-                hasCheck
-                ? check.wait() : CopyProblem(PortProbe.wait(port: port, at: Configuration.Service.probed(address)))
+            let problem = hasCheck ? check.wait() : isOpen(address ?? .v4(0x7F00_0001)) ? nil : .refused
             let place = problem.map { "not on this node: \($0.text(at: port))" } ?? "on this node"
             return .good(subject, place)
         }

@@ -1,6 +1,5 @@
-public import Balancing
-public import LinuxPlatform
-public import Wire
+internal import Balancing
+internal import Wire
 
 extension Configuration {
     /// A TCP service that not every node has, such as the database that may be written to: the floating address leads to the
@@ -18,9 +17,6 @@ extension Configuration {
 
         /// A service with all defaults.
         public init() {}
-
-        /// Where a service without a check must listen: at the node's own address, or for IPv6.
-        public static func probed(_ own: IPAddress?) -> [IPAddress] { [own ?? .v4(0x7F00_0001), .v6(0, 1)] }
     }
 
     /// Reads each `[[service]]`.
@@ -96,16 +92,5 @@ extension Configuration.Service: CustomStringConvertible {
         var service = self
         (service.checkPort, service.checkPath) = (port, path.isEmpty ? "/" : String(path))
         return service
-    }
-}
-
-extension CopyProblem {
-    /// What a probe of a service's port has found; nil if it's open.
-    public init?(_ result: PortProbe.Result) {
-        switch result {
-        case .open: return nil
-        case .closed: self = .refused
-        case .timedOut: self = .silent
-        }
     }
 }
