@@ -23,12 +23,12 @@ cat key.pem chain.pem >both
 for part in leaf middle; do openssl x509 -in $part.pem -outform der; done >chain.der
 openssl pkey -in key.pem -outform der -out key.der
 openssl crl2pkcs7 -nocrl -certfile reversed -out chain.p7b
-openssl pkcs12 -export -in chain.pem -inkey key.pem -passout pass: -out open.pfx
+openssl pkcs12 -export -in chain.pem -nokeys -passout pass: -out keyless.pfx
 openssl pkcs12 -export -in chain.pem -inkey key.pem -passout pass:secret -out locked.pfx
 openssl pkcs12 -in locked.pfx -passin pass:secret -nodes -out bags.pem
 openssl pkey -in key.pem -aes256 -passout pass:secret -out key.locked
 openssl req -new -key key.pem -subj /CN=site -out request.csr
-head -5 chain.pem >cut
+head -n -3 chain.pem >cut
 """
 GOOD = [
     ("chain.bom", "key.bom"),
@@ -40,13 +40,13 @@ GOOD = [
     ("key.pem", "chain.pem"),
     ("chain.der", "key.der"),
     ("chain.p7b", "key.pem"),
-    ("open.pfx", "open.pfx"),
     ("bags.pem", "bags.pem"),
 ]
 BAD = [
     ("chain.pem", "root.key", "don't belong together"),
     ("chain.pem", "key.locked", "has a password"),
     ("locked.pfx", "locked.pfx", "PKCS #12"),
+    ("keyless.pfx", "key.pem", "PKCS #12"),
     ("request.csr", "key.pem", "certificate request"),
     ("cut", "key.pem", "cut off"),
 ]

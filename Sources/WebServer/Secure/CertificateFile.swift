@@ -7,6 +7,8 @@ struct CertificateFile {
     private(set) var key: NIOSSLPrivateKey?
     /// What it holds that can't be used, for people.
     private(set) var unusable: String?
+    /// Whether a certificate in it can't be read. The chain would have a gap.
+    private(set) var hasDamagedCertificate = false
 
     init(_ bytes: [UInt8]) {
         // Without NUL and non-ASCII bytes, ASCII text is the same in UTF-16 and with byte order marks.
@@ -22,6 +24,7 @@ struct CertificateFile {
     private mutating func read(_ block: Substring) {
         let label = block.prefix { $0 != "-" }
         guard let end = block.firstRange(of: "-----END ") else {
+            hasDamagedCertificate = hasDamagedCertificate || !label.contains("KEY")
             return unusable = "it's cut off: a line with -----END is missing"
         }
         let body = block[label.endIndex..<max(label.endIndex, end.lowerBound)].drop { $0 == "-" }
@@ -38,6 +41,7 @@ struct CertificateFile {
             let before = (certificates.count, key == nil)
             read(der: Self.decode(body) ?? [])
             guard before == (certificates.count, key == nil) else { return }
+            hasDamagedCertificate = hasDamagedCertificate || label.contains("CERTIFICATE")
             unusable =
                 label.contains("KEY")
                 ? "the key is damaged, or of a kind that browsers don't take. They take RSA, P-256 and P-384"
@@ -48,12 +52,10 @@ struct CertificateFile {
     private mutating func read(der: [UInt8]) {
         guard !der.isEmpty else { return }
         if Self.isPKCS12(der) {
-            guard let bundle = try? NIOSSLPKCS12Bundle(buffer: der) else {
-                return unusable =
-                    "it's a PKCS #12 file (.pfx, .p12) with a password. Convert it, and use the result as both certificate and "
-                    + "key: openssl pkcs12 -in FILE -out both.pem -nodes"
-            }
-            (certificates, key) = (certificates + bundle.certificateChain, bundle.privateKey)
+            // Nearly all have a password, and NIOSSL traps on one that lacks the key or the certificate.
+            unusable =
+                "it's a PKCS #12 file (.pfx, .p12). Convert it, and use the result as both certificate and key: "
+                + "openssl pkcs12 -in FILE -out both.pem -nodes"
         } else if let found = try? NIOSSLPrivateKey(bytes: der, format: .der) {
             key = key ?? found
         } else {

@@ -91,6 +91,9 @@ public struct ServerCertificate: Hashable, Sendable {
                 first.unusable ?? "it must have a line -----BEGIN CERTIFICATE-----, or be a DER or PKCS #7 file"
             throw Problem(text: "there is no certificate in the file: \(reason)")
         }
+        if first.hasDamagedCertificate, let reason = first.unusable {
+            throw Problem(text: "the certificate file is incomplete: \(reason)")
+        }
         guard let key = second.key ?? first.key else {
             let reason = second.unusable ?? "it must have a line that ends in PRIVATE KEY-----, or be a DER file"
             throw Problem(text: "there is no key in the file that can be read: \(reason)")
