@@ -58,8 +58,8 @@ extension Configuration {
             Self.fixed("https.names", Self.list(https.names)),
             Self.fixed("https.issuer", Self.text(https.issuer)),
             Self.fixed("https.email", Self.text(https.email)),
-            // Without the secret.
             Self.fixed("https.eab_key_id", Self.text(https.externalKeyID)),
+            Self.fixed("https.eab_hmac_key", Self.text(https.externalKeyMark)),
             Self.fixed("https.redirect", "\(https.redirects)"),
             Self.fixed("https.strict", "\(https.isStrict)"),
             // Without the hashes.

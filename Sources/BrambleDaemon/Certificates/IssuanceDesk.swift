@@ -168,13 +168,10 @@ struct IssuanceDesk: Sendable {
         // The daemon stops, or another node has finished what both have tried.
         guard !Task.isCancelled, step != .collect || facts.now.node?.site.issuance.order == order else { return true }
         let (before, time) = (history, Int64(Glibc.time(nil)))
-        var failed = before.failing(failure.reason, failure.detail, pause: failure.pause, at: time)
-        if !failure.names.isEmpty {
-            failed = IssuanceSchedule(issuance, for: wish).history(after: failure.names, pause: failure.pause, at: time)
-        } else if before.nextOrder != .withoutFailedNames, order?.names ?? wish.names == wish.names {
-            failed.failedNames = []
-        }
-        let next = failed
+        let next =
+            failure.names.isEmpty
+            ? before.failing(failure.reason, failure.detail, pause: failure.pause, at: time)
+            : IssuanceSchedule(issuance, for: wish).history(after: failure.names, pause: failure.pause, at: time)
         log(next, after: before)
         let endsOrder = step == .collect && (failure.endsOrder || !failure.names.isEmpty)
         return await share({ $0.share(next, nil, endsOrder: endsOrder, at: $1) }, until: { $0.history == next })

@@ -120,7 +120,10 @@ public struct IssuerVisit: Sendable {
         while true {
             let (state, pause) = try await read(IssuerMessage.Order.self, at: order.address)
             switch state.status {
-            case "pending": _ = try await validate(state)
+            case "pending":
+                // Some issuers keep a failed challenge open, and try it again (RFC 8555 §8.2).
+                let failure = Self.reason(of: state, try await validate(state))
+                if waited >= Self.validationTime, !failure.names.isEmpty { throw failure }
             case "ready": try await finalize(state, order)
             case "processing": break
             case "valid":
@@ -188,7 +191,7 @@ public struct IssuerVisit: Sendable {
         of state: IssuerMessage.Order, _ authorizations: [IssuerMessage.Authorization]
     ) -> IssuerFailure {
         let names = authorizations.compactMap { authorization in
-            authorization.challenges.compactMap(\.error).first.map {
+            authorization.challenges.compactMap(\.error).first { _ in authorization.status != "valid" }.map {
                 IssuerFailure($0, isOfName: true).of(authorization.identifier.value.lowercased())
             }
         }

@@ -32,20 +32,24 @@ extension Issuance {
     public func notice(for wish: CertificateWish, at time: Int64?) -> IssuanceNotice? {
         guard !wish.names.isEmpty else { return nil }
         let history = history(for: wish)
-        let isPartial = !history.failedNames.isEmpty && !history.workingNames.isEmpty
+        // Another kind of failure concerns the working names, too, once their certificate is near its end.
+        let areOthersSafe = issued.map { $0.period.upperBound - (time ?? 0) > Self.lastDays * Self.day } ?? false
+        let isPartial =
+            !history.failedNames.isEmpty && !history.workingNames.isEmpty
+            && (areOthersSafe || history.failure?.reason == history.failedNames.first?.reason)
         let affected = isPartial ? history.failedNames.map(\.name) : wish.names
         let names = CertificateWish(issuer: wish.issuer, names: affected).shortText
-        let issued = [issued, former].compactMap { $0 }.first { $0.wish.issuer == wish.issuer && $0.covers(affected) }
+        let covering = [issued, former].compactMap { $0 }.first { $0.wish.issuer == wish.issuer && $0.covers(affected) }
         guard let failure = history.failure else {
-            guard issued == nil, time == nil else { return nil }
+            guard covering == nil, time == nil else { return nil }
             return IssuanceNotice(
                 problem: "There is no certificate for \(names) yet, because this node doesn't know the time",
                 advice: "It requests one when its clock is set, which needs a connection to the Internet.")
         }
-        let othersWork = isPartial && self.issued?.covers(history.workingNames) == true
+        let othersWork = isPartial && issued?.covers(history.workingNames) == true
         let advice = (othersWork ? "The other names have their certificate. " : "") + failure.advice
         let reason = failure.text(for: wish)
-        guard let issued else {
+        guard let issued = covering else {
             return IssuanceNotice(problem: "There is no certificate for \(names) yet: \(reason)", advice: advice)
         }
         guard let time else { return nil }

@@ -12,8 +12,9 @@ public struct CertificateText {
     public var text: String {
         let source = report.source == .cluster ? "this cluster's own authority" : "unknown"
         let names = report.names + (report.source == .cluster ? ["the nodes' addresses"] : [])
+        let none = report.expires == nil ? "none: there is no certificate yet" : "no host names"
         var rows = [
-            ("Names", names.isEmpty ? "none: there is no certificate yet" : names.joined(separator: ", ")),
+            ("Names", names.isEmpty ? none : names.joined(separator: ", ")),
             ("Issuer", report.issuer ?? source), ("Expires", report.expires.map(Self.date) ?? "-"),
         ]
         if report.source == .acme {

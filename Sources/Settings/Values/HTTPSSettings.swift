@@ -57,6 +57,11 @@ extension Configuration.HTTPS {
         return address
     }
 
+    /// Shows that the HMAC key has changed, without giving it away.
+    var externalKeyMark: String {
+        externalKey.isEmpty ? "" : "secret \(externalKey.reduce(UInt16(0)) { $0 &* 31 &+ UInt16($1) })"
+    }
+
     private static func email(_ node: TOMLNode) throws(Complaint) -> String {
         let address = try SettingKinds.text(node)
         let isPlain = address.utf8.count <= 254 && address.utf8.allSatisfy { (0x21...0x7E).contains($0) }
