@@ -52,6 +52,23 @@ struct RemovalTests {
         #expect(network.nodes.values.allSatisfy { !$0.lacksRecords })
     }
 
+    @Test("nor does it bring back a host's site that was removed")
+    func site() throws {
+        var network = AgreementNetwork(2)
+        let host = try #require(HostName("blog.example.org"))
+        var site = PublishedRelease(Edition(number: 0, publisher: node(0), release: Self.release(900)))
+        site.site = host
+        network.tell(1) { $0.launch(site, at: $1) }
+        network.bring(to: 2)
+        #expect(network.hosts[node(2)]?.count == 1)
+        network.separate()
+        network.tell(1) { $0.removeSite(of: host, at: $1) ?? [] }
+        Self.churn(1...Removals.limit + 5, in: &network)
+        network.introduce()
+        network.run(for: .seconds(5))
+        #expect(network.nodes.values.allSatisfy { !$0.hasHostedSites && !$0.lacksRecords })
+    }
+
     @Test("records that an earlier version has filled make room for new releases")
     func full() {
         var kept = KeptSite()

@@ -6,14 +6,21 @@ internal import Wire
 /// oldest, and forget the same ones. A node that has missed a forgotten removal sees that by a peer's ``horizon``, and drops what it
 /// could bring back before it sends any record.
 struct Removals: Sendable {
-    /// So many are remembered.
+    /// So many are remembered, apart from those of whole sites.
     static let limit = 200
+    /// Removed sites have a limit of their own. An absent node keeps a site's current release, so only this record takes it away.
+    static let siteLimit = 300
+
+    private typealias Entry = (count: UInt64, name: String)
 
     /// The newest first.
-    private let entries: [(count: UInt64, name: String)]
+    private let entries: [Entry]
+    private let sites: [Entry]
 
     init(_ records: some Sequence<SharedRecord>) {
-        entries = records.filter { Self.isRemoval($0.name, $0.value) }.map { ($0.version.count, $0.name) }.sorted(by: >)
+        let all = records.filter { Self.isRemoval($0.name, $0.value) }
+        entries = all.filter { $0.value == nil }.map { ($0.version.count, $0.name) }.sorted(by: >)
+        sites = all.filter { $0.value != nil }.map { ($0.version.count, $0.name) }.sorted(by: >)
     }
 
     /// Whether records of this name come and go. Tokens and the parts of certificates reuse a fixed set of names.
@@ -25,16 +32,19 @@ struct Removals: Sendable {
         (value == nil || name.hasSuffix(HostedSites.endName(""))) && concern(name)
     }
 
-    /// The count of the newest one.
+    /// The highest count of all.
+    var clock: UInt64 { max(latest, sites.first?.count ?? 0) }
+
+    /// The count of the newest one, apart from those of whole sites.
     var latest: UInt64 { entries.first?.count ?? 0 }
 
     /// Removals with a lower count may be forgotten; 0 while none is.
     var horizon: UInt64 { entries.count < Self.limit ? 0 : entries[Self.limit - 1].count }
 
     /// The names of those that are too many.
-    var surplus: [String] { entries.dropFirst(Self.limit).map(\.name) }
+    var surplus: [String] { (entries.dropFirst(Self.limit) + sites.dropFirst(Self.siteLimit)).map(\.name) }
 
-    /// The names of all.
+    /// The names of all, apart from those of whole sites.
     var names: [String] { entries.map(\.name) }
 }
 

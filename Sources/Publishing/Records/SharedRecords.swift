@@ -47,7 +47,7 @@ public struct SharedRecords: Hashable, Sendable {
         guard before?.value != value else { return nil }
         // A name that is new here must also win against its own removal, which only an absent node may still have.
         let isOnClock = Removals.isRemoval(name, value) || before == nil && Removals.concern(name)
-        let count = max(before?.version.count ?? 0, isOnClock ? removals.latest : 0) + 1
+        let count = max(before?.version.count ?? 0, isOnClock ? removals.clock : 0) + 1
         let version = SharedRecord.Version(count: count, node: node)
         guard let record = SharedRecord(name, version, value), merge(record) else { return nil }
         return record
