@@ -45,6 +45,10 @@ public struct SiteGenerator: Hashable, Sendable {
         .init(npm: "Astro", "dist", config: "astro.config"),
         .init(npm: "Docusaurus", "build", config: "docusaurus.config"),
         .init(npm: "Eleventy", "_site", config: "eleventy.config"),
+        // Its older settings file is hidden, and so never part of a site.
+        .init(
+            "Eleventy", "npm run build", "_site", settings: ["package.json"],
+            evidence: ["_includes/", "src/_includes/", "index.njk", "src/index.njk"]),
         .init(npm: "Gatsby", "public", config: "gatsby-config"),
         .init(npm: "Next.js", "out", config: "next.config"),
         .init(npm: "Nuxt", "dist", config: "nuxt.config"),
@@ -57,9 +61,11 @@ public struct SiteGenerator: Hashable, Sendable {
         if let found = all.first(where: { $0.settings.contains(where: has) && $0.evidence.contains(where: has) }) {
             return found
         }
-        // With a theme from a gem, only the front matter of the first page shows it.
-        guard jekyll.settings.contains(where: has), let page = site.files["index.html"] else { return nil }
-        return (try? store.beginning(of: page.object, count: 3)) == Array("---".utf8) ? jekyll : nil
+        // Jekyll needs neither a settings file nor layouts of its own. Then the front matter of the first page shows it.
+        guard (jekyll.settings + jekyll.evidence).contains(where: has), let page = site.files["index.html"],
+            let beginning = try? store.beginning(of: page.object, count: 6)
+        else { return nil }
+        return beginning.drop { $0 >= 0x80 }.starts(with: "---".utf8) ? jekyll : nil
     }
 
     /// Why such a site isn't published, and what to do, for people.

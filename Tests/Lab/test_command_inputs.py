@@ -87,7 +87,7 @@ def test_a_generators_sources_are_refused_unless_forced(single):
         hugo new site hugo >/dev/null; echo x >hugo/content/_index.md; echo x >hugo/index.html
         mkdir -p jekyll/_layouts theme plain; echo x >jekyll/_layouts/default.html
         for site in jekyll theme plain; do echo 'title: x' >$site/_config.yml; echo $site >$site/index.html; done
-        printf -- '---\\n---\\n' >theme/index.html
+        printf '\\xef\\xbb\\xbf---\\n---\\n' >theme/index.html
     """
     assert shell(single, script).returncode == 0
     for site, name in (("hugo", "Hugo"), ("jekyll", "Jekyll"), ("theme", "Jekyll")):

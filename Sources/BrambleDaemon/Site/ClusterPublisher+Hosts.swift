@@ -40,7 +40,7 @@ extension ClusterPublisher {
             return refuse(id, error)
         }
         if !wish.isForced,
-            let objection = holder.sourcesObjection(to: site.manifest, after: current?.release)
+            let objection = SiteGenerator.of(site.manifest, in: holder.store)?.refusal
                 ?? holder.objection(to: site.manifest, after: current?.release)
                 ?? holder.firstObjection(to: site.manifest, after: current?.release)
         {

@@ -87,7 +87,7 @@ struct ClusterPublisher: Sendable {
     }
 
     private func objection(to manifest: Manifest, isFolder: Bool) -> String? {
-        holder.sourcesObjection(to: manifest, after: facts.now.node?.site.served?.release)
+        SiteGenerator.of(manifest, in: holder.store)?.refusal
             ?? (isFolder ? folderObjection(to: manifest) : holder.objection(to: manifest))
             ?? holder.firstObjection(to: manifest)
     }

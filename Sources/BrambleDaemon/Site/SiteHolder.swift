@@ -115,13 +115,6 @@ final class SiteHolder: Sendable {
         return SiteGuard.objection(to: new, after: current).map { "\($0)" }
     }
 
-    /// A generator's sources are refused, unless somebody has forced the same kind before.
-    func sourcesObjection(to new: Manifest, after current: ReleaseID?) -> String? {
-        guard let generator = SiteGenerator.of(new, in: store) else { return nil }
-        let before = current.flatMap { try? store.manifest($0) }.flatMap { SiteGenerator.of($0, in: store) }
-        return before?.name == generator.name ? nil : generator.refusal
-    }
-
     /// Where there was only the page that comes with Bramble, a site without a first page is probably something else.
     func firstObjection(to new: Manifest) -> String? { firstObjection(to: new, after: site.release) }
 
