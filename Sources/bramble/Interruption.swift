@@ -50,7 +50,14 @@ enum Interruption {
 
     /// From now on, a signal that ends the command runs `cleanup` first, on a thread of its own.
     static func beforeExit(_ cleanup: @escaping @Sendable () -> Void) {
-        listen(to: [SIGINT, SIGTERM, SIGHUP])
+        // Under nohup, a hangup must not end the command.
+        let signals = [SIGINT, SIGTERM, SIGHUP].filter { number in
+            var action = sigaction()
+            sigaction(number, nil, &action)
+            return unsafeBitCast(action.__sigaction_handler.sa_handler, to: Int.self)
+                != unsafeBitCast(SIG_IGN, to: Int.self)
+        }
+        listen(to: signals)
         _ = try? NamedThread<Void>(name: "bramble-signal") {
             while true {
                 guard let number = wait(milliseconds: -1) else { continue }
