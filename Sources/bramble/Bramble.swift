@@ -23,7 +23,10 @@ struct Bramble: AsyncParsableCommand {
             Image.self, Tidy.self, GitSettings.self,
         ])
 
-    static func main() async {
+    static func main() async { await runCommand() }
+
+    /// Not on the main thread: that one must be free to take signals, also where the parent has blocked them.
+    @concurrent private static func runCommand() async {
         do {
             var command = try parseAsRoot()
             if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }

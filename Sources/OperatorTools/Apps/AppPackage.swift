@@ -56,7 +56,8 @@ public struct AppPackage: Sendable {
         }
         let descriptor = source == "-" ? dup(STDIN_FILENO) : open(source, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
-            let error = SystemError(call: "read \(name)", code: errno)
+            let code = errno
+            let error = SystemError(call: "read \(name)", code: code)
             throw Failure(description: "\(error). Write the folder or the archive that has your program in it.")
         }
         defer { close(descriptor) }
