@@ -61,8 +61,8 @@ struct HTTP2SessionTests {
             return
         }
         session.send((HTTP2Fields.encode([(":status", "405")]), ByteBuffer()), on: 1, isWhole: true)
-        #expect(said() == [.headers])
-        for _ in 0..<200 {
+        #expect(said() == [.headers, .window])
+        for _ in 0..<60 {
             input.writeFrameHead(.data, 0, 1, 1024)
             input.writeRepeatingByte(0, count: 1024)
         }

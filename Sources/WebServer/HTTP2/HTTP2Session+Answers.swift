@@ -59,12 +59,13 @@ extension HTTP2Session {
         if isLast { endResponse(on: stream) }
     }
 
-    /// The request's body may still be on its way. Its window isn't opened any more, and ``endUnwanted()`` ends it after a while: some
+    /// The request's body may still be on its way. It gets one large window, which costs no memory, and ``endUnwanted()`` ends it after a while: some
     /// clients lose the answer if they are told to stop right behind it.
     private mutating func endResponse(on stream: HTTP2StreamID) {
         guard let index = index(of: stream) else { return }
         streams[index].hasResponse = true
-        if streams[index].hasRequest { end(at: index) }
+        guard !streams[index].hasRequest else { return end(at: index) }
+        openWindow(at: index, to: HTTP2ReceiveBudget.largeWindow)
     }
 
     /// Ends the requests that still go on though they were answered before the last call. To be called about once a second.
