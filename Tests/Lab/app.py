@@ -80,7 +80,7 @@ class App(BaseHTTPRequestHandler):
             {
                 "app": NAME,
                 "method": self.command,
-                "path": self.path,
+                "path": self.requestline.split()[1],
                 "size": size,
                 "busy": busy,
                 "sha256": received.hexdigest(),
