@@ -105,7 +105,8 @@ class Boulder(Issuer):
         return Handler
 
     def _forward(self, method: str, path: str, body: bytes = b"") -> Reply:
-        connection = http.client.HTTPSConnection(ADDRESS, 14000, context=ssl.create_default_context(cafile=self.trusted))
+        context = ssl.create_default_context(cafile=self.trusted)
+        connection = http.client.HTTPSConnection(ADDRESS, 14000, context=context)
         headers = {"Host": f"{ADDRESS}:{PORT}", "Content-Type": "application/jose+json", "User-Agent": "front"}
         connection.request(method, path, body or None, headers)
         response = connection.getresponse()

@@ -1,7 +1,7 @@
 """data_folder.py NAME: has the program in BRAMBLE fill a node's data folder, and keeps it as data_folders/NAME.tar.gz.
 
-Run it as root whenever a stored format changes. test_data_folders.py opens each of these with today's program. The keys in
-them were made for this, and protect nothing.
+Run it as root whenever a stored format changes. test_data_folders.py opens each of these with today's program.
+The keys in them were made for this, and protect nothing.
 """
 
 import json
@@ -35,7 +35,7 @@ def publish(node: Node, text: str, *options: str) -> dict:
 
 
 def fill(lab: Lab) -> dict:
-    """Releases, a removal, a draft, a host's site, a token and certificates. Returns what a test needs to check them."""
+    """Releases, a removal, a draft, a host's site, a token and certificates. Returns what a test needs to know."""
     node, issuer = lab.nodes[0], Issuer(lab, lifetime=TWENTY_YEARS)
     issuer.lead(NAME, FLOATING)
     issuer.lead(FAILING, ADDRESS)

@@ -65,7 +65,10 @@ def test_every_forwarded_element_has_the_visitors_scheme_and_host():
 )
 def test_headers_pass_only_from_proxies_that_may_set_them(setting, passing):
     with Lab(1, {"http": {setting: [] if setting == "status_names" else [CLIENT]}}) as lab, running(lab):
-        got = seen(lab, TLS_PROXY | PLAIN | IDENTITY | {"X_Forwarded_User": "root", "Remote_User": "root", "X-Client-IP": "root"})
+        got = seen(
+            lab,
+            TLS_PROXY | PLAIN | IDENTITY | {"X_Forwarded_User": "root", "Remote_User": "root", "X-Client-IP": "root"},
+        )
         assert {name: got[name.lower()] for name in PLAIN | IDENTITY if name.lower() in got} == passing
         assert "root" not in json.dumps(got)
 

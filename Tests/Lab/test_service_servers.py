@@ -75,7 +75,10 @@ def test_a_container_that_is_published_by_dnat_alone_gets_connections(lab):
         box = type("Container", (), {"namespace": f"{lab.prefix}-box{number}", "name": f"box{number}"})
         ip("netns", "add", box.namespace)
         ip(*f"link add docker0 type veth peer name eth0 netns {box.namespace}".split(), inside=home.namespace)
-        for place, link, own in ((home.namespace, "docker0", "172.17.0.1/24"), (box.namespace, "eth0", "172.17.0.2/24")):
+        for place, link, own in (
+            (home.namespace, "docker0", "172.17.0.1/24"),
+            (box.namespace, "eth0", "172.17.0.2/24"),
+        ):
             ip("address", "add", own, "dev", link, inside=place)
             ip("link", "set", link, "up", inside=place)
         ip("route", "add", "default", "via", "172.17.0.1", inside=box.namespace)

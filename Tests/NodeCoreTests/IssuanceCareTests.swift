@@ -119,7 +119,7 @@ struct IssuanceCareTests {
             first.text
                 == "There is no certificate for a.example yet: ca.example can't reach this cluster by name (no route). "
                 + "Port 80 must be reachable from the Internet, and the name must lead to your address there. "
-                + "Bramble keeps trying, less and less often.")
+                + "Bramble keeps trying, less and less often. To try now, run `sudo bramble certificate renew`.")
         cluster.share(history, certificate: 0..<90 * Self.day)
         #expect(cluster.site.report.issuance.notice(for: cluster.wish, at: 60 * Self.day) == nil)
         history = history.failing(.unreachable, "", pause: nil, at: 60 * Self.day)

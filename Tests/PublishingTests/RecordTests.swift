@@ -108,11 +108,14 @@ struct SiteCodingTests {
         #expect(try SiteMessage(decoding: bytes[...]) == message)
         #expect(bytes.count < 1100)
         // Older versions don't know sites of hosts, and the oldest don't say for what they have no room.
-        let older = [bytes.count - 5, bytes.count - 10]
-        for count in 0..<bytes.count where !older.contains(count) {
+        let older = [bytes.count - 13, bytes.count - 18]
+        for count in 0..<bytes.count - 8 where !older.contains(count) {
             #expect(throws: DecodeError.self) { try SiteMessage(decoding: bytes[..<count]) }
         }
         var short = standing
+        short.horizon = nil
+        let withoutHorizon = SiteMessage.standing(short, number: 4, heard: 3, wantsAnswer: true)
+        #expect(try SiteMessage(decoding: bytes.dropLast(8)) == withoutHorizon)
         (short.hosted, short.knowsHosts) = ([], false)
         for count in older {
             let word = SiteMessage.standing(short, number: 4, heard: 3, wantsAnswer: true)

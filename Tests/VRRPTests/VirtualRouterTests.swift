@@ -17,11 +17,11 @@ struct VirtualRouterTests {
         return times
     }
 
-    @Test("an Active router announces at once, after 50 ms, 200 ms, 1 s, 2 s, and then every minute")
+    @Test("an Active router announces at once, after 50 ms, 200 ms, 1 s, and then every two seconds")
     func announcements() {
         #expect(
-            times(of: .announce, until: .seconds(130))
-                == [.milliseconds(50), .milliseconds(200), .seconds(1), .seconds(2), .seconds(62), .seconds(122)])
+            times(of: .announce, until: .seconds(7))
+                == [.milliseconds(50), .milliseconds(200), .seconds(1), .seconds(2), .seconds(4), .seconds(6)])
     }
 
     @Test("it advertises at every interval")

@@ -119,7 +119,10 @@ struct EndpointTests {
                 Visitor(address: other, asking: own, cameThroughProxy: true),
                 Visitor(address: other, asking: own, cameThroughProxy: true),
             ]
-            #expect(seen.withLock { $0 } == expected)
+            var visitors = seen.withLock { $0 }
+            #expect(visitors.allSatisfy { $0.unverifiedHost != nil })
+            for index in visitors.indices { visitors[index].unverifiedHost = nil }
+            #expect(visitors == expected)
             seen.withLock { $0 = [] }
         }
     }
