@@ -101,7 +101,7 @@ struct App: ParsableCommand {
                 throw error.asExit
             }
             guard report.outcome.refusal == nil, let release = report.outcome.release else {
-                if json { Output.line(try JSONText.text(report)) }
+                if json { Output.line(try JSONText.text(PublishJSON(report: report))) }
                 Output.note("bramble: \(report.outcome.refusal ?? "it wasn't published")")
                 throw ExitCode(1)
             }

@@ -84,7 +84,9 @@ struct Certificate: ParsableCommand {
                     "bramble: not done after \(timeout) s. The nodes carry on; `bramble certificate` shows the result.")
                 throw ExitCode(3)
             }
-            if report.lastError != nil { throw ExitCode(1) }
+            guard report.lastError != nil else { return }
+            Output.note("bramble: not all names have a new certificate. `bramble status` says what you can do.")
+            throw ExitCode(1)
         }
     }
 }

@@ -21,3 +21,18 @@ struct JSONFailure: Encodable {
         if let text = try? JSONText.text(failure) { Output.line(text) }
     }
 }
+
+/// A publication's report as JSON. A refusal has `ok` and `error` besides, like that of every other command.
+struct PublishJSON: Encodable {
+    let report: PublishReport
+
+    private enum Key: String, CodingKey { case ok, error }
+
+    func encode(to encoder: any Encoder) throws {
+        try report.encode(to: encoder)
+        guard let refusal = report.outcome.refusal else { return }
+        var container = encoder.container(keyedBy: Key.self)
+        try container.encode(false, forKey: .ok)
+        try container.encode(refusal, forKey: .error)
+    }
+}

@@ -74,6 +74,11 @@ struct DaemonOptions: ParsableArguments {
         do throws(ControlClient.Failure) {
             return try client.ask(request)
         } catch {
+            if case .refused = error, "\(error)".hasPrefix("unknown command") {
+                Output.note(
+                    "bramble: the running Bramble is older than this command. Run `sudo systemctl restart bramble`.")
+                throw ExitCode(1)
+            }
             if case .refused = error { throw Output.failure(error) }
             throw Output.failure(error, code: 2)
         }

@@ -98,7 +98,7 @@ struct Publish: ParsableCommand {
             line.clear()
             throw error.asExit
         }
-        if json { Output.line(try JSONText.text(report)) }
+        if json { Output.line(try JSONText.text(PublishJSON(report: report))) }
         if let refusal = report.outcome.refusal {
             if !json { Output.note("bramble: \(refusal)") }
             throw ExitCode(1)

@@ -53,12 +53,15 @@ def test_a_stopped_command_leaves_no_tar_and_no_files(single, tmp_path):
         with open(tmp_path / "big" / "zeros", "wb") as file:
             file.truncate(200 << 30)
 
+        options = ["--config", node.config_path]
+
         def packing():
             return subprocess.run(["pgrep", "-f", f"tar .*{tmp_path}/big"], capture_output=True).returncode == 0
 
         for number in (signal.SIGINT, signal.SIGKILL):
             command = subprocess.Popen(
-                node.command("app", "publish", "guestbook", ".", "--config", node.config_path),
+                # Tests that run in the background inherit an ignored SIGINT.
+                ["env", "--default-signal=INT", *node.command("app", "publish", "guestbook", ".", *options)],
                 cwd=tmp_path / "big",
                 env=os.environ | {"TMPDIR": f"{tmp_path}/tmp"},
             )
@@ -94,6 +97,8 @@ def test_a_generators_sources_are_refused_unless_forced(single):
         for command in (f"bramble publish {site}", f"tar c -C {site} . | bramble publish --site a.example.org -"):
             done = on_node(single, command)
             assert done.returncode == 1 and f"site that {name} builds" in " ".join(done.stderr.split()), done
+    done = on_node(single, "rm hugo/index.html; bramble publish --json hugo")
+    assert "build the site first" in json.loads(done.stdout)["error"], done
     assert on_node(single, "bramble publish plain; bramble publish --force jekyll").returncode == 0
     assert single.http("/", address=node.address).body == b"jekyll\n"
 

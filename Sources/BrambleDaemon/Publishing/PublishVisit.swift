@@ -200,7 +200,11 @@ struct PublishVisit {
                 + "`sudo systemctl restart bramble`. \(PublishRefusal.unaffected)"
         case .refused(let error): reason = PublishRefusal.text(error)
         case .unusable(let error): reason = PublishRefusal.text(error)
-        case .unwanted(let objection): reason = PublishRefusal.text(objection)
+        case .unwanted(let objection):
+            // The folder wasn't read, so nobody knows whether it holds a generator's sources.
+            reason =
+                PublishRefusal.text(objection)
+                + " If these are the sources for Hugo, Jekyll or the like, build the site first, and publish the result."
         }
         if failure.isLackOfRoom, let advice = adviseOnRoom() { reason += " " + advice }
         logger.notice("a site was not published: \(reason)")

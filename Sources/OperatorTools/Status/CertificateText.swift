@@ -15,14 +15,20 @@ public struct CertificateText {
         let none = report.expires == nil ? "none: there is no certificate yet" : "no host names"
         var rows = [
             ("Names", names.isEmpty ? none : names.joined(separator: ", ")),
-            ("Issuer", report.issuer ?? source), ("Expires", report.expires.map(Self.date) ?? "-"),
+            ("Issuer", report.issuer ?? source),
+            (
+                "Expires",
+                report.expires.map(Self.date) ?? (report.source == .cluster ? "it's renewed automatically" : "-")
+            ),
         ]
         if report.source == .acme {
             let next = report.nextAttempt.map(Self.date) ?? "when this node knows the time"
             rows.append(("Next attempt", report.isRenewing ? "under way" : next))
         }
         rows.append(("Last error", report.lastError ?? "none"))
-        rows += report.failedNames.map { ("Failed name", $0.error) }
+        rows += report.failedNames.map {
+            ("Failed name", $0.error.hasPrefix($0.name) ? $0.error : "\($0.name): \($0.error)")
+        }
         return rows.map { label, value in
             label + ":" + String(repeating: " ", count: 14 - label.count) + VisibleText.of(value) + "\n"
         }.joined()
