@@ -212,32 +212,6 @@ public struct Configuration: Hashable, Sendable {
         }
     }
 
-    /// HTTPS.
-    public struct HTTPS: Hashable, Sendable {
-        /// Whether it is there.
-        public var isOn = true
-        /// Its TCP port.
-        public var port: UInt16 = 443
-        /// The file with the certificate; empty for one of the cluster's own authority.
-        public var certificate = ""
-        /// The file with its key.
-        public var key = ""
-        /// The public names that a certificate is requested for, in small letters; empty for none.
-        public var names: [String] = []
-        /// Who gives it: the address of an ACME directory (RFC 8555).
-        public var issuer = "https://acme-v02.api.letsencrypt.org/directory"
-        /// The address at which the issuer can reach the owner; empty for none.
-        public var email = ""
-        /// The ID of an account from the issuer's website (external account binding); empty for none.
-        public var externalKeyID = ""
-        /// That account's HMAC key. It's a secret.
-        public var externalKey: [UInt8] = []
-        /// Whether visitors are sent there from HTTP.
-        public var redirects = false
-        /// Whether browsers are told to use HTTPS only, for a year.
-        public var isStrict = false
-    }
-
     /// The status lights.
     public struct Lights: Hashable, Sendable {
         /// What shows the signals.

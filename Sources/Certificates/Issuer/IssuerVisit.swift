@@ -19,7 +19,7 @@ public struct IssuerVisit: Sendable {
 
     /// For so long an issuer may look at the names, and then make the certificate.
     private static let patience: Int64 = 300
-    /// For so long the other names are waited for, after one has failed.
+    /// How many seconds to wait for the other names after one has failed.
     private static let validationTime: Int64 = 90
     private static let longestToken = 200
 
