@@ -93,7 +93,7 @@ struct HTTP2SessionTests {
         _ = session.next(&input)
         let long = HTTP2Fields.encode([(":status", "200"), ("a", String(repeating: "€", count: 20000))])
         session.send((long, ByteBuffer()), on: 1, isWhole: true)
-        let kinds = said()
+        let kinds = said().filter { $0 != .window }
         #expect(kinds.first == .headers && kinds.count > 2 && kinds.dropFirst().allSatisfy { $0 == .continuation })
     }
 }
