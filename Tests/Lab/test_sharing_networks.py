@@ -88,16 +88,20 @@ def test_rules_that_another_program_removes_come_back():
         lab.wait_until(lambda: "were added again" in flushed.log(), "its log says so")
 
 
-@pytest.mark.parametrize("command", ["flush ruleset", "flush table ip bramble-share-7373"])
-def test_removed_rules_are_noticed_although_a_new_plan_replaces_them(command):
+def test_removed_rules_are_noticed_although_a_new_plan_replaces_them():
     with Lab(3, SHARED) as lab:
         lab.start()
-        flushed, leaving = lab.backups(wait_shared(lab))
+        leader = wait_shared(lab)
+        flushed, leaving = lab.backups(leader)
         # The plan usually changes before the node's next look at its rules.
-        run(flushed.namespace, "nft", command)
+        run(flushed.namespace, "nft", "flush ruleset")
         leaving.stop()
         lab.wait_until(lambda: "were added again" in flushed.log(), "its log says so")
-        wait_answering(lab, [node for node in lab.nodes if node is not leaving])
+        wait_answering(lab, [leader, flushed])
+        assert "were added again" not in leader.log()
+
+        run(flushed.namespace, "nft", "flush table ip bramble-share-7373")
+        lab.wait_until(lambda: "mark" in run(flushed.namespace, "nft", "list ruleset"), "an emptied table is filled")
 
 
 def test_all_answer_at_several_addresses_once_all_have_them():

@@ -103,6 +103,9 @@ public struct ShareRules: Hashable, Sendable {
     /// Puts these rules in place of those that there are; one transaction.
     public var commands: String { Self.removal(port: port) + families.map(\.commands).joined() }
 
+    /// Deletes these rules' tables. Put before ``commands``, it makes the transaction fail if another program was first.
+    public var strictRemoval: String { families.map { "delete table \($0.family) \(table)\n" }.joined() }
+
     /// The UDP port of gossip.
     var gossip: UInt16 { port }
 }

@@ -146,7 +146,7 @@ private final class ShareWork {
             let present = wanted.plan.members.compactMap(\.place.ipv4)
             knownNodes = (knownNodes.filter { !present.contains($0) } + present).suffix(Self.maxKnownNodes)
             try routes.add(wanted.addresses)
-            try install(rules(wanted, own), replacingRemoved: installed?.areInForce(in: filter) == false, in: filter)
+            try install(rules(wanted, own), in: filter)
             try routes.remove(Set(current?.addresses ?? []).subtracting(wanted.addresses))
             current = wanted
             mailbox.post(.shared(wanted.plan))
@@ -164,17 +164,22 @@ private final class ShareWork {
         guard let current, let filter, let installed else { return }
         do {
             try routes?.add(current.addresses)
-            if !installed.areInForce(in: filter) { try install(installed, replacingRemoved: true, in: filter) }
+            if !installed.areInForce(in: filter) { try install(installed, in: filter) }
         } catch {
             // The next trial fails, and this node gets no visitors.
             logger.debug("\(error)")
         }
     }
 
-    private func install(_ rules: ShareRules, replacingRemoved: Bool, in filter: Nftables) throws(Nftables.Failure) {
-        try filter.run(rules.commands)
+    /// Replaces the installed rules, and logs it if they were gone. Another program may remove them until the moment of the commit.
+    private func install(_ rules: ShareRules, in filter: Nftables) throws(Nftables.Failure) {
+        let (before, commands) = (installed, rules.commands)
+        let wereThere = before.map {
+            $0.areInForce(in: filter) && (try? filter.run($0.strictRemoval + commands)) != nil
+        }
+        if wereThere != true { try filter.run(commands) }
         installed = rules
-        guard replacingRemoved else { return }
+        guard wereThere == false else { return }
         logger.notice("another program removed Bramble's rules from the packet filter, so they were added again")
     }
 
