@@ -4,14 +4,19 @@ internal import NIOCore
 /// What the system knows of a connection.
 enum ConnectionEnds {
     /// Whether the client has yet to acknowledge something that was handed to the system.
-    static func owes(_ channel: any Channel) -> Bool {
-        guard channel.isActive else { return false }
+    static func owes(_ channel: any Channel) -> Bool { queuedBytes(TIOCOUTQ, of: channel) > 0 }
+
+    /// Whether the kernel has received bytes that the event loop hasn't read yet. Closing then resets the connection.
+    static func hasUnreadInput(_ channel: any Channel) -> Bool { queuedBytes(FIONREAD, of: channel) > 0 }
+
+    private static func queuedBytes(_ request: CInt, of channel: any Channel) -> CInt {
+        guard channel.isActive else { return 0 }
         let queued = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(
             of: NIOBSDSocket.Handle.self
         ) { socket -> CInt in
             var bytes: CInt = 0
-            return ioctl(socket, UInt(TIOCOUTQ), &bytes) == 0 ? bytes : 0
+            return ioctl(socket, UInt(request), &bytes) == 0 ? bytes : 0
         }
-        return (queued ?? 0) > 0
+        return queued ?? 0
     }
 }

@@ -36,9 +36,11 @@ extension ConnectionHandler {
             if bodyLeft > 0 { return end(context, lingers: false) }
             refuse(.timeout, context)
         } else if responses == 0 {
-            if waited > (loop.isClosing ? min(deadlines.freshWhenStopping, deadlines.head) : deadlines.head) {
-                timeOut(context)
-            }
+            // On an overloaded node, the request may have arrived long ago and still wait in the kernel.
+            let isUnused =
+                loop.isClosing && waited > deadlines.freshWhenStopping
+                && !ConnectionEnds.hasUnreadInput(context.channel)
+            if isUnused || waited > deadlines.head { timeOut(context) }
         } else if waiting == 0, waited > deadlines.idle {
             close(context)
         }
@@ -77,7 +79,7 @@ extension ConnectionHandler {
     /// The server stops: an idle connection ends, any other one with its next response.
     func stop() {
         guard let context, isOpen, responses > 0, isBetweenRequests else { return }
-        end(context, lingers: false)
+        if !ConnectionEnds.hasUnreadInput(context.channel) { end(context, lingers: false) }
     }
 
     /// The server can't wait any longer.

@@ -1,4 +1,5 @@
 import Glibc
+import Synchronization
 import Testing
 import Wire
 
@@ -57,6 +58,38 @@ struct DrainTests {
             let isWhole = try await Client.blocking { try download.reply().body == file && download.rest() == [] }
             #expect(isWhole)
             try await Self.wait { Self.inFlight(server) == 0 && server.openConnections == 0 }
+        }
+    }
+
+    @Test("a drain answers a request that waits in the kernel while the event loop is busy", arguments: [true, false])
+    func answersUnreadRequest(isFirstRequest: Bool) async throws {
+        let gate = LoopGate()
+        var endpoints = NodeEndpoints.test()
+        endpoints.metrics = {
+            gate.block()
+            return ""
+        }
+        let files = ["file": pattern(100)]
+        try await TestServer.with(files: files, configure: { $0.threads = 1 }, endpoints: endpoints) { server in
+            let reply = try await Client.blocking { () throws -> Reply in
+                defer { gate.open() }
+                let waiting = try Client(port: server.port, stranger: true)
+                if !isFirstRequest {
+                    waiting.send(Self.request)
+                    _ = try waiting.reply()
+                }
+                try Self.waitHere { server.openConnections == 1 }
+                let blocker = try Client(port: server.port)
+                blocker.send("GET /.bramble/metrics HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                try Self.waitHere { gate.isBlocking }
+                waiting.send(Self.request)
+                // The event loop runs the drain and its timers before it polls its sockets again.
+                server.running.beginDrain(within: .seconds(600))
+                usleep(1_200_000)
+                gate.open()
+                return try waiting.reply()
+            }
+            #expect(reply.status == 200 && reply["Connection"] == "close")
         }
     }
 
@@ -146,4 +179,18 @@ struct DrainTests {
             tasks.cancelAll()
         }
     }
+}
+
+/// Blocks an event loop until the test lets it continue.
+private final class LoopGate: Sendable {
+    private let state = Mutex((isBlocking: false, isOpen: false))
+
+    var isBlocking: Bool { state.withLock { $0.isBlocking } }
+
+    func block() {
+        state.withLock { $0.isBlocking = true }
+        while !state.withLock({ $0.isOpen }) { usleep(1000) }
+    }
+
+    func open() { state.withLock { $0.isOpen = true } }
 }
