@@ -3,6 +3,7 @@
 import collections
 import json
 import re
+import signal
 import subprocess
 import time
 
@@ -119,6 +120,23 @@ def test_what_others_send_goes_on_when_the_holder_stops(shared):
     assert all(download.finish() == content for download in downloads.values()), lab.describe()
 
 
+def test_a_node_that_stops_soon_after_its_start_finishes_its_downloads(shared):
+    """One of its services returns 15 seconds after the start. That must not cancel the others."""
+    lab, leader, content = shared
+    downloads = downloads_from_all(lab)
+    node = lab.backups(leader)[0]
+    node.signal(signal.SIGTERM)
+    # The client reads slowly, so the stop takes longer than that.
+    download, end = downloads.pop(node.name), time.monotonic() + 16
+    while time.monotonic() < end:
+        download.received += download.wire.recv(1000)
+        time.sleep(0.1)
+    assert download.finish() == content, lab.describe()
+    assert node.process.wait(60) == 0 and "didn't stop properly" not in lab.describe()
+    for other in downloads.values():
+        other.wire.close()
+
+
 def test_a_killed_node_refuses_no_new_connection(shared):
     lab, leader, _ = shared
     victim = lab.backups(leader)[0]
@@ -167,7 +185,7 @@ def test_one_after_the_other_is_restarted_under_load_and_no_request_fails(shared
             node.start()
             wait_shared(lab)
         answers = asker.finish()
-    assert answers.failures == {}, lab.describe()
+    assert answers.failures == {}, f"{answers.failures}\n{lab.describe()}"
 
 
 def test_a_node_that_joins_or_is_drained_breaks_no_connection():
