@@ -1,13 +1,13 @@
 internal import Glibc
 
 /// Unpacks an archive into an empty folder, with its hidden files, links and executable bits. Nothing is written outside of it.
-public struct ArchiveExtraction {
+public struct ArchiveExtractor {
     /// Why an archive wasn't unpacked.
     public enum Failure: Error, Equatable {
         /// It can't be read.
         case archive(ArchiveError)
         /// This entry would be outside of the folder.
-        case outside(String)
+        case pathOutsideFolder(String)
         /// It has more than ``maxBytes``.
         case tooLarge
         /// This entry can't be written; `code` is the number of the system's error.
@@ -20,51 +20,54 @@ public struct ArchiveExtraction {
     private let folder: [UInt8]
     private var bytesLeft = maxBytes
     /// They are made last, when all folders exist, so that no entry is written through one.
-    private var links: [(path: [UInt8], target: [UInt8])] = []
+    private var deferredSymlinks: [(path: [UInt8], target: [UInt8])] = []
 
     /// Unpacks what `descriptor` gives. A zip that comes through a pipe is copied to `spool` first.
     public static func extract(_ descriptor: Int32, into folder: String, spool: String) throws(Failure) {
-        var extraction = ArchiveExtraction(folder: Array(folder.utf8))
+        var extractor = ArchiveExtractor(folder: Array(folder.utf8))
         let source = ArchiveSource(descriptor) { true }
-        var zip = try reading { () throws(ArchiveError) in try ArchiveImport.inspect(source) } ? descriptor : nil
+        var zip =
+            try wrappingArchiveError { () throws(ArchiveError) in try ArchiveImporter.validateAndDetectZip(source) }
+            ? descriptor : nil
         if zip != nil, lseek(descriptor, 0, SEEK_SET) != 0 {
-            var copy = extraction
+            var copy = extractor
             zip = try copy.write(Array(spool.utf8), mode: 0o600, from: source.read) {
-                .unreadable(code: source.code ?? EIO)
+                .unreadable(code: source.errorCode ?? EIO)
             }
         }
         defer { if let zip, zip != descriptor { close(zip) } }
-        let reader = try reading { [zip] () throws(ArchiveError) in try ArchiveReader(source, file: zip) }
+        let reader = try wrappingArchiveError { [zip] () throws(ArchiveError) in try ArchiveReader(source, file: zip) }
         var count = 0
-        while let entry = try reading({ () throws(ArchiveError) in try reader.next() }) {
+        while let entry = try wrappingArchiveError({ () throws(ArchiveError) in try reader.next() }) {
             count += 1
-            guard count <= ArchiveImport.mostEntries else { throw .archive(.endless) }
-            try extraction.add(entry, from: reader)
+            guard count <= ArchiveImporter.maxEntries else { throw .archive(.tooManyEntries) }
+            try extractor.add(entry, from: reader)
         }
         source.drain()
-        for (path, target) in extraction.links { try check(symlink(cString(target), cString(path)), path) }
+        for (path, target) in extractor.deferredSymlinks { try check(symlink(cString(target), cString(path)), path) }
     }
 
     private mutating func add(_ entry: ArchiveReader.Entry, from reader: ArchiveReader) throws(Failure) {
-        let path = try place(of: entry.path)
+        let path = try prepareDestination(of: entry.path)
         guard path != folder else { return }
         switch entry.kind {
         case .directory: try Self.makeFolder(path)
         case .file:
             unlink(Self.cString(path))
-            close(try write(path, mode: entry.isExecutable ? 0o755 : 0o644, from: reader.read) { reader.fault() })
-        case .link(let target): links.append((path, target))
-        case .sameAs(let other): try Self.check(link(Self.cString(try place(of: other)), Self.cString(path)), path)
+            close(try write(path, mode: entry.isExecutable ? 0o755 : 0o644, from: reader.read) { reader.lastError() })
+        case .symlink(let target): deferredSymlinks.append((path, target))
+        case .hardLink(let other):
+            try Self.check(link(Self.cString(try prepareDestination(of: other)), Self.cString(path)), path)
         case .other: break
         }
     }
 
     /// The whole path of an entry, whose parent folders exist then.
-    private func place(of name: [UInt8]) throws(Failure) -> [UInt8] {
+    private func prepareDestination(of name: [UInt8]) throws(Failure) -> [UInt8] {
         let slash = UInt8(ascii: "/")
         let parts = name.split(separator: slash).filter { !$0.elementsEqual(".".utf8) }
         guard !parts.contains(where: { $0.elementsEqual("..".utf8) }) else {
-            throw .outside(String(decoding: name, as: UTF8.self))
+            throw .pathOutsideFolder(String(decoding: name, as: UTF8.self))
         }
         var path = folder
         for part in parts {
@@ -76,14 +79,14 @@ public struct ArchiveExtraction {
 
     /// Copies content into a new file, and returns that open.
     private mutating func write(
-        _ path: [UInt8], mode: mode_t, from read: (UnsafeMutableRawBufferPointer) -> Int?, fault: () -> ArchiveError
+        _ path: [UInt8], mode: mode_t, from read: (UnsafeMutableRawBufferPointer) -> Int?, readError: () -> ArchiveError
     ) throws(Failure) -> Int32 {
         let file = open(Self.cString(path), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, mode)
         try Self.check(file, path)
         var buffer = [UInt8](repeating: 0, count: 1 << 16)
         do throws(Failure) {
             while true {
-                guard let count = buffer.withUnsafeMutableBytes(read) else { throw .archive(fault()) }
+                guard let count = buffer.withUnsafeMutableBytes(read) else { throw .archive(readError()) }
                 if count == 0 { return file }
                 bytesLeft -= count
                 guard bytesLeft >= 0 else { throw .tooLarge }
@@ -108,7 +111,7 @@ public struct ArchiveExtraction {
 
     private static func cString(_ bytes: [UInt8]) -> [CChar] { bytes.map(CChar.init(truncatingIfNeeded:)) + [0] }
 
-    private static func reading<Value>(_ read: () throws(ArchiveError) -> Value) throws(Failure) -> Value {
+    private static func wrappingArchiveError<Value>(_ read: () throws(ArchiveError) -> Value) throws(Failure) -> Value {
         do { return try read() } catch { throw .archive(error) }
     }
 }

@@ -5,108 +5,114 @@ public import Releases
 ///
 /// It may come from anywhere. Nothing in it gets a path outside of the site, it takes no more room than the disk has, and one
 /// that was cut off is an error, wherever that was.
-public enum ArchiveImport {
+public enum ArchiveImporter {
     /// Entries beyond this are no site, but a trap; directories and hidden files count.
-    static let mostEntries = 1_000_000
+    static let maxEntries = 1_000_000
     /// A packed archive may need so many bytes of memory; several may come at once.
-    private static let mostMemory: UInt64 = 64 << 20
+    private static let maxWindowBytes: UInt64 = 64 << 20
 
     /// Puts the files of the archive that `descriptor` gives into the site. `tell` learns how many there are so far. The answer
-    /// no of `isWanted`, which is asked again and again, ends it with ``ImportError/stopped``.
+    /// no of `shouldContinue`, which is asked again and again, ends it with ``ImportError/stopped``.
     public static func read(
-        _ descriptor: Int32, into site: inout SiteAssembly, while isWanted: @escaping @Sendable () -> Bool = { true },
-        tell: (Int) -> Void = { _ in }
+        _ descriptor: Int32, into site: inout SiteAssembler,
+        while shouldContinue: @escaping @Sendable () -> Bool = { true },
+        onProgress: (Int) -> Void = { _ in }
     ) throws(ArchiveError) {
-        let source = ArchiveSource(descriptor, while: isWanted)
-        let isZip = try inspect(source)
-        let file = isZip ? try seekable(source, descriptor, &site) : nil
+        let source = ArchiveSource(descriptor, while: shouldContinue)
+        let isZip = try validateAndDetectZip(source)
+        let file = isZip ? try makeSeekable(source, descriptor, &site) : nil
         defer { if let file, file != descriptor { close(file) } }
-        var leftOut = LeftOut()
-        let catalogue = try store(ArchiveReader(source, file: file), in: &site, &leftOut, tell)
+        var skippedFiles = SkipSummary()
+        let catalog = try storeEntries(ArchiveReader(source, file: file), in: &site, &skippedFiles, onProgress)
         source.drain()
-        let tree = catalogue.listed()
-        do throws(ImportError) { try place(tree, in: &site, leftOut) } catch { throw .refused(error) }
+        let tree = catalog.makeTree()
+        do throws(ImportError) { try addTree(tree, in: &site, skippedFiles) } catch { throw .importFailed(error) }
     }
 
     /// Checks an archive's first bytes. Returns whether it's a zip.
-    static func inspect(_ source: ArchiveSource) throws(ArchiveError) -> Bool {
-        let beginning = source.peek(4)
-        guard !beginning.isEmpty else { throw source.code.map { .unreadable(code: $0) } ?? .nothing }
-        guard ZstdHeader.memory(for: source.peek(ZstdHeader.length)) ?? 0 <= mostMemory else { throw .tooDemanding }
-        return beginning.starts(with: "PK".utf8)
+    static func validateAndDetectZip(_ source: ArchiveSource) throws(ArchiveError) -> Bool {
+        let prefix = source.peek(4)
+        guard !prefix.isEmpty else { throw source.errorCode.map { .unreadable(code: $0) } ?? .empty }
+        guard ZstdHeader.windowSize(for: source.peek(ZstdHeader.maxLength)) ?? 0 <= maxWindowBytes else {
+            throw .memoryLimitExceeded
+        }
+        return prefix.starts(with: "PK".utf8)
     }
 
     /// A zip has its list of files at the end: what comes through a pipe is put aside first.
-    private static func seekable(
-        _ source: ArchiveSource, _ descriptor: Int32, _ site: inout SiteAssembly
+    private static func makeSeekable(
+        _ source: ArchiveSource, _ descriptor: Int32, _ site: inout SiteAssembler
     ) throws(ArchiveError) -> Int32 {
         if lseek(descriptor, 0, SEEK_SET) == 0 { return descriptor }
         let copy: Int32?
-        do throws(ImportError) { copy = try site.scratchFile(source.read) } catch { throw .refused(error) }
-        guard let copy else { throw source.code.map { .unreadable(code: $0) } ?? .refused(.stopped) }
+        do throws(ImportError) { copy = try site.spoolToTemporaryFile(source.read) } catch {
+            throw .importFailed(error)
+        }
+        guard let copy else { throw source.errorCode.map { .unreadable(code: $0) } ?? .importFailed(.cancelled) }
         return copy
     }
 
-    private static func store(
-        _ reader: ArchiveReader, in site: inout SiteAssembly, _ leftOut: inout LeftOut, _ tell: (Int) -> Void
-    ) throws(ArchiveError) -> Catalogue {
-        var catalogue = Catalogue()
+    private static func storeEntries(
+        _ reader: ArchiveReader, in site: inout SiteAssembler, _ skippedFiles: inout SkipSummary,
+        _ onProgress: (Int) -> Void
+    ) throws(ArchiveError) -> ArchiveCatalog {
+        var catalog = ArchiveCatalog()
         var last: SkippedFile?
         var (entries, files) = (0, 0)
         while let entry = try reader.next() {
             entries += 1
-            guard entries <= mostEntries else { throw .endless }
+            guard entries <= maxEntries else { throw .tooManyEntries }
             switch EntryPath(entry.path) {
-            case .top: catalogue.hasTop = true
-            case .nowhere(let skipped):
-                if skipped != last { leftOut.add(skipped) }
+            case .root: catalog.hasRootEntry = true
+            case .skipped(let skipped):
+                if skipped != last { skippedFiles.add(skipped) }
                 last = skipped
-            case .place(let path):
-                if let item = try item(entry, reader, &site, catalogue) {
-                    try catalogue.set(item, at: path)
+            case .sitePath(let path):
+                if let item = try storeEntry(entry, reader, &site, catalog) {
+                    try catalog.set(item, at: path)
                     files += 1
-                    tell(files)
+                    onProgress(files)
                 } else if case .directory = entry.kind {
                     continue
                 } else {
-                    leftOut.add(SkippedFile(path: String(decoding: path, as: UTF8.self), reason: .special))
+                    skippedFiles.add(SkippedFile(path: String(decoding: path, as: UTF8.self), reason: .special))
                 }
             }
         }
-        return catalogue
+        return catalog
     }
 
     /// What the site gets for an entry; nil if that is nothing.
-    private static func item(
-        _ entry: ArchiveReader.Entry, _ reader: ArchiveReader, _ site: inout SiteAssembly, _ catalogue: Catalogue
-    ) throws(ArchiveError) -> Catalogue.Item? {
+    private static func storeEntry(
+        _ entry: ArchiveReader.Entry, _ reader: ArchiveReader, _ site: inout SiteAssembler, _ catalog: ArchiveCatalog
+    ) throws(ArchiveError) -> ArchiveCatalog.Item? {
         switch entry.kind {
         case .directory, .other: return nil
-        case .link(let target): return .link(target)
-        case .sameAs(let other):
-            guard case .place(let path) = EntryPath(other) else { return nil }
-            return catalogue[path]
+        case .symlink(let target): return .symlink(target)
+        case .hardLink(let other):
+            guard case .sitePath(let path) = EntryPath(other) else { return nil }
+            return catalog[path]
         case .file:
             let stored: StoredFile?
-            do throws(ImportError) { stored = try site.store(reader.read) } catch { throw .refused(error) }
-            guard let stored else { throw reader.fault() }
+            do throws(ImportError) { stored = try site.store(reader.read) } catch { throw .importFailed(error) }
+            guard let stored else { throw reader.lastError() }
             return .file(stored)
         }
     }
 
-    static func place(
-        _ tree: ArchiveTree, in site: inout SiteAssembly, _ leftOut: LeftOut
+    static func addTree(
+        _ tree: ArchiveTree, in site: inout SiteAssembler, _ skippedFiles: SkipSummary
     ) throws(ImportError) {
-        var walk = TreeWalk(tree, followsLinks: true)
+        var walker = ArchiveTreeWalker(tree, followsLinks: true)
         do throws(ImportError) {
-            try walk.run { file, path throws(ImportError) in try site.add(file, at: path) }
-        } catch  where error.isTooMuch {
+            try walker.forEachFile { file, path throws(ImportError) in try site.add(file, at: path) }
+        } catch  where error.exceedsLimits {
             // What a link adds must not cost what the site has without it.
-            site.startAgain()
-            walk = TreeWalk(tree, followsLinks: false)
-            try walk.run { file, path throws(ImportError) in try site.add(file, at: path) }
+            site.reset()
+            walker = ArchiveTreeWalker(tree, followsLinks: false)
+            try walker.forEachFile { file, path throws(ImportError) in try site.add(file, at: path) }
         }
-        site.leaveOut(leftOut)
-        site.leaveOut(walk.leftOut)
+        site.recordSkipped(skippedFiles)
+        site.recordSkipped(walker.skippedFiles)
     }
 }

@@ -10,9 +10,9 @@ final class ArchiveReader {
             case file
             case directory
             /// A symbolic link to this place.
-            case link([UInt8])
+            case symlink([UInt8])
             /// Another name of an entry that came before.
-            case sameAs([UInt8])
+            case hardLink([UInt8])
             case other
         }
 
@@ -25,17 +25,17 @@ final class ArchiveReader {
     private let source: ArchiveSource
     private let zip: ZipFile?
     /// libarchive takes names apart by the language of the thread, and a daemon has none.
-    private let language = newlocale(LC_CTYPE_MASK, "C.UTF-8", nil)
-    private let languageBefore: locale_t?
+    private let locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", nil)
+    private let previousLocale: locale_t?
 
     /// Begins to read. `file` is an archive that must be read from its end (zip); else it comes from `source`, piece by piece.
     /// To be used on one thread only.
     init(_ source: ArchiveSource, file: Int32?) throws(ArchiveError) {
-        guard let archive = archive_read_new() else { throw .damaged("out of memory") }
+        guard let archive = archive_read_new() else { throw .corrupt("out of memory") }
         self.archive = archive
         self.source = source
         zip = file.map(ZipFile.init)
-        languageBefore = language.map { uselocale($0) }
+        previousLocale = locale.map { uselocale($0) }
         let result: Int32
         if let zip {
             // The other way of reading zip, from its beginning, would not notice that the end is missing.
@@ -48,26 +48,26 @@ final class ArchiveReader {
             archive_read_support_format_tar(archive)
             result = archive_read_open(
                 archive, Unmanaged.passUnretained(source).toOpaque(), nil,
-                { _, context, place in
-                    guard let context, let place else { return -1 }
+                { _, context, buffer in
+                    guard let context, let buffer else { return -1 }
                     let source = Unmanaged<ArchiveSource>.fromOpaque(context).takeUnretainedValue()
-                    guard let piece = source.next() else { return -1 }
-                    place.pointee = piece.baseAddress
-                    return piece.count
+                    guard let chunk = source.nextChunk() else { return -1 }
+                    buffer.pointee = chunk.baseAddress
+                    return chunk.count
                 }, nil)
         }
         guard result == ARCHIVE_OK else {
             // That it is unknown (ARCHIVE_ERRNO_FILE_FORMAT) says of a zip that its end is missing.
             let isUnknown = archive_errno(archive) == EILSEQ
-            throw fault(orElse: isUnknown ? file == nil ? .notAnArchive : .cutOff : nil)
+            throw lastError(orElse: isUnknown ? file == nil ? .notAnArchive : .truncated : nil)
         }
     }
 
     deinit {
         archive_read_free(archive)
-        if let language {
-            if let languageBefore { uselocale(languageBefore) }
-            freelocale(language)
+        if let locale {
+            if let previousLocale { uselocale(previousLocale) }
+            freelocale(locale)
         }
     }
 
@@ -79,16 +79,16 @@ final class ArchiveReader {
             ?? archive_read_next_header(archive, &found)
         if let error = zip?.error { throw error }
         if result == ARCHIVE_EOF {
-            guard isComplete else { throw .cutOff }
+            guard isComplete else { throw .truncated }
             return nil
         }
         // A warning says that a name or a time is odd, and names are looked at here.
-        guard result == ARCHIVE_OK || result == ARCHIVE_WARN, let found else { throw fault() }
-        guard archive_entry_is_encrypted(found) == 0 else { throw .locked }
-        guard !isDemanding else { throw .tooDemanding }
+        guard result == ARCHIVE_OK || result == ARCHIVE_WARN, let found else { throw lastError() }
+        guard archive_entry_is_encrypted(found) == 0 else { throw .encrypted }
+        guard !usesUnboundedMemory else { throw .memoryLimitExceeded }
         let path = Self.bytes(archive_entry_pathname(found))
         return Entry(
-            path: isZip ? ZipName.text(path) : path, kind: Self.kind(of: found),
+            path: isZip ? ZipName.toUTF8(path) : path, kind: Self.kind(of: found),
             isExecutable: archive_entry_perm(found) & 0o111 != 0)
     }
 
@@ -99,14 +99,14 @@ final class ArchiveReader {
     }
 
     /// What went wrong.
-    func fault(orElse other: ArchiveError? = nil) -> ArchiveError {
-        if source.isStopped { return .refused(.stopped) }
-        if let code = source.code { return .unreadable(code: code) }
-        if let flaw = source.flaw ?? zip?.error { return flaw }
+    func lastError(orElse other: ArchiveError? = nil) -> ArchiveError {
+        if source.isCancelled { return .importFailed(.cancelled) }
+        if let code = source.errorCode { return .unreadable(code: code) }
+        if let error = source.decompressionError ?? zip?.error { return error }
         if let other { return other }
         // It wanted more than there is.
-        if source.isAtEnd { return .cutOff }
-        return .damaged(archive_error_string(archive).map { String(cString: $0) } ?? "unknown error")
+        if source.isAtEnd { return .truncated }
+        return .corrupt(archive_error_string(archive).map { String(cString: $0) } ?? "unknown error")
     }
 
     /// Whether the end of the archive was there. A tar has blocks of zeros after its last entry; libarchive also does without,
@@ -120,7 +120,7 @@ final class ArchiveReader {
 
     /// Whether the entry that came last is in a zip and packed in a way that may take any amount of memory: hardly a program uses
     /// these.
-    private var isDemanding: Bool {
+    private var usesUnboundedMemory: Bool {
         guard isZip,
             let name = archive_format_name(archive).map({ String(cString: $0) })
         else { return false }
@@ -128,11 +128,13 @@ final class ArchiveReader {
     }
 
     private static func kind(of entry: OpaquePointer) -> Entry.Kind {
-        if let target = archive_entry_hardlink(entry), archive_entry_size(entry) == 0 { return .sameAs(bytes(target)) }
+        if let target = archive_entry_hardlink(entry), archive_entry_size(entry) == 0 {
+            return .hardLink(bytes(target))
+        }
         return switch archive_entry_filetype(entry) {
         case S_IFREG: .file
         case S_IFDIR: .directory
-        case S_IFLNK: .link(bytes(archive_entry_symlink(entry)))
+        case S_IFLNK: .symlink(bytes(archive_entry_symlink(entry)))
         default: .other
         }
     }

@@ -4,56 +4,56 @@ internal import Releases
 /// The site that an archive holds, with its symbolic links: what one leads to in the archive is shown at its own path, too.
 struct ArchiveTree {
     /// In the order of the bytes of the paths, each path once.
-    let entries: [(path: [UInt8], item: Catalogue.Item)]
+    let entries: [(path: [UInt8], item: ArchiveCatalog.Item)]
 
     /// Where a link leads.
     enum Target {
         case file(StoredFile)
         case directory([UInt8])
-        case leftOut(SkippedFile.Reason)
+        case skipped(SkippedFile.Reason)
     }
 
     private static let slash = UInt8(ascii: "/")
     /// As in the kernel.
-    private static let mostLinks = 40
-    private static let longestLink = 4096
+    private static let maxLinkDepth = 40
+    private static let maxLinkLength = 4096
 
     /// Where a link at `path` leads, by way of others if need be. No path ever leaves the archive.
     func target(of link: [UInt8], at path: [UInt8]) -> Target {
-        var place = Self.parts(path).dropLast().map { $0 }
-        var rest = Array(Self.parts(link).reversed())
+        var resolved = Self.components(path).dropLast().map { $0 }
+        var rest = Array(Self.components(link).reversed())
         var (link, links) = (link, 0)
         while true {
-            guard link.first != Self.slash else { return .leftOut(.leadsOutside) }
-            guard !link.isEmpty, link.count <= Self.longestLink else { return .leftOut(.leadsNowhere(ENAMETOOLONG)) }
+            guard link.first != Self.slash else { return .skipped(.leadsOutside) }
+            guard !link.isEmpty, link.count <= Self.maxLinkLength else { return .skipped(.leadsNowhere(ENAMETOOLONG)) }
             var next: [UInt8]?
             while next == nil, let part = rest.popLast() {
                 if part.elementsEqual(".".utf8) { continue }
                 if part.elementsEqual("..".utf8) {
-                    guard place.popLast() != nil else { return .leftOut(.leadsOutside) }
+                    guard resolved.popLast() != nil else { return .skipped(.leadsOutside) }
                     continue
                 }
                 if part.first == UInt8(ascii: "."), !part.elementsEqual(".well-known".utf8) {
-                    return .leftOut(.leadsToHidden)
+                    return .skipped(.leadsToHidden)
                 }
-                place.append(part)
-                if case .link(let other) = self[Self.joined(place)] { next = other }
+                resolved.append(part)
+                if case .symlink(let other) = self[Self.joined(resolved)] { next = other }
             }
             guard let next else { break }
             links += 1
-            guard links < Self.mostLinks else { return .leftOut(.leadsNowhere(ELOOP)) }
-            place.removeLast()
-            rest += Self.parts(next).reversed()
+            guard links < Self.maxLinkDepth else { return .skipped(.leadsNowhere(ELOOP)) }
+            resolved.removeLast()
+            rest += Self.components(next).reversed()
             link = next
         }
-        let found = Self.joined(place)
+        let found = Self.joined(resolved)
         if case .file(let file) = self[found] { return .file(file) }
-        return range(below: found).isEmpty ? .leftOut(.leadsNowhere(ENOENT)) : .directory(found)
+        return range(below: found).isEmpty ? .skipped(.leadsNowhere(ENOENT)) : .directory(found)
     }
 
-    subscript(path: [UInt8]) -> Catalogue.Item? {
-        let place = position(of: path)
-        return place < entries.count && entries[place].path == path ? entries[place].item : nil
+    subscript(path: [UInt8]) -> ArchiveCatalog.Item? {
+        let index = position(of: path)
+        return index < entries.count && entries[index].path == path ? entries[index].item : nil
     }
 
     /// The entries in a directory and in those below it; the top's path is empty.
@@ -72,7 +72,7 @@ struct ArchiveTree {
         return low
     }
 
-    private static func parts(_ path: [UInt8]) -> [ArraySlice<UInt8>] { path.split(separator: slash) }
+    private static func components(_ path: [UInt8]) -> [ArraySlice<UInt8>] { path.split(separator: slash) }
 
     private static func joined(_ parts: [ArraySlice<UInt8>]) -> [UInt8] { Array(parts.joined(separator: [slash])) }
 }

@@ -6,23 +6,23 @@ struct FileListLine: Equatable {
     let object: ObjectID
     let path: [UInt8]
     /// The path as it stands in the line: `tar -T` reads it in this form, too.
-    let writtenPath: [UInt8]
+    let rawPath: [UInt8]
 
     private static let backslash = UInt8(ascii: "\\")
-    private static let digits = 64
+    private static let hashDigits = 64
 
     /// Reads a line without its end; nil for anything else.
     init?(_ line: ArraySlice<UInt8>) {
         let isEscaped = line.first == Self.backslash
         let line = isEscaped ? line.dropFirst() : line
-        let rest = line.dropFirst(Self.digits)
-        guard let object = ObjectID(String(decoding: line.prefix(Self.digits), as: UTF8.self)), rest.count > 2,
+        let rest = line.dropFirst(Self.hashDigits)
+        guard let object = ObjectID(String(decoding: line.prefix(Self.hashDigits), as: UTF8.self)), rest.count > 2,
             rest.first == UInt8(ascii: " "), let kind = rest.dropFirst().first,
             kind == UInt8(ascii: " ") || kind == UInt8(ascii: "*")
         else { return nil }
         let written = Array(rest.dropFirst(2))
         guard let path = isEscaped ? Self.unescape(written) : written, !path.contains(0) else { return nil }
-        (self.object, self.path, writtenPath) = (object, path, written)
+        (self.object, self.path, rawPath) = (object, path, written)
     }
 
     private static func unescape(_ text: [UInt8]) -> [UInt8]? {

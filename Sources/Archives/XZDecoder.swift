@@ -4,11 +4,11 @@ internal import Glibc
 /// Unpacks xz. libarchive could do it, too, but gives an archive up to a gigabyte of memory if it asks for that, and a node has a
 /// quarter of it for all it does.
 final class XZDecoder {
-    enum Flaw: Error {
+    enum Failure: Error {
         /// It was packed with a larger dictionary than a node has room for.
-        case tooLarge
-        case cutOff
-        case damaged
+        case memoryLimitExceeded
+        case truncated
+        case corrupt
     }
 
     private var stream = lzma_stream()
@@ -18,14 +18,14 @@ final class XZDecoder {
 
     private static let outputBytes = 128 << 10
     /// `xz -9` asks for 65 MiB, and no preset asks for more.
-    private static let mostMemory: UInt64 = 80 << 20
+    private static let memoryLimit: UInt64 = 80 << 20
     /// How every file begins.
     static let magic: [UInt8] = [0xFD, 0x37, 0x7A, 0x58, 0x5A, 0x00]
 
     /// Nil if there is no memory.
     init?() {
         // A file may be several that were put together.
-        guard lzma_stream_decoder(&stream, Self.mostMemory, BRAMBLE_LZMA_CONCATENATED) == LZMA_OK else {
+        guard lzma_stream_decoder(&stream, Self.memoryLimit, BRAMBLE_LZMA_CONCATENATED) == LZMA_OK else {
             output.deallocate()
             return nil
         }
@@ -38,31 +38,31 @@ final class XZDecoder {
 
     /// The next piece of what was packed: there until the next call, and empty at the end. `source` gives what there is to unpack, in
     /// the same way; its nil is handed on.
-    func next(from source: () -> UnsafeRawBufferPointer?) throws(Flaw) -> UnsafeRawBufferPointer? {
+    func nextChunk(from source: () -> UnsafeRawBufferPointer?) throws(Failure) -> UnsafeRawBufferPointer? {
         stream.next_out = output.baseAddress?.assumingMemoryBound(to: UInt8.self)
         stream.avail_out = output.count
         while !isFinished, stream.avail_out > 0 {
             if stream.avail_in == 0, !isInputEnded {
                 // What is there already need not wait for more.
                 if stream.avail_out < output.count { break }
-                guard let piece = source() else { return nil }
-                isInputEnded = piece.isEmpty
-                stream.next_in = piece.baseAddress?.assumingMemoryBound(to: UInt8.self)
-                stream.avail_in = piece.count
+                guard let chunk = source() else { return nil }
+                isInputEnded = chunk.isEmpty
+                stream.next_in = chunk.baseAddress?.assumingMemoryBound(to: UInt8.self)
+                stream.avail_in = chunk.count
             }
             switch lzma_code(&stream, isInputEnded ? LZMA_FINISH : LZMA_RUN) {
             case LZMA_OK: continue
             case LZMA_STREAM_END: isFinished = true
-            case LZMA_BUF_ERROR where stream.avail_out < output.count: return unpacked
-            case LZMA_BUF_ERROR: throw .cutOff
-            case LZMA_MEMLIMIT_ERROR, LZMA_MEM_ERROR: throw .tooLarge
-            default: throw .damaged
+            case LZMA_BUF_ERROR where stream.avail_out < output.count: return decompressed
+            case LZMA_BUF_ERROR: throw .truncated
+            case LZMA_MEMLIMIT_ERROR, LZMA_MEM_ERROR: throw .memoryLimitExceeded
+            default: throw .corrupt
             }
         }
-        return unpacked
+        return decompressed
     }
 
-    private var unpacked: UnsafeRawBufferPointer {
+    private var decompressed: UnsafeRawBufferPointer {
         UnsafeRawBufferPointer(rebasing: output[..<(output.count - stream.avail_out)])
     }
 }

@@ -29,10 +29,10 @@ final class ZipFile {
     /// Makes an archive read from this file, which must outlive it. Returns libarchive's result.
     func open(_ archive: OpaquePointer) -> Int32 {
         archive_read_set_callback_data(archive, Unmanaged.passUnretained(self).toOpaque())
-        archive_read_set_read_callback(archive) { _, context, place in
-            guard let context, let place else { return -1 }
+        archive_read_set_read_callback(archive) { _, context, buffer in
+            guard let context, let buffer else { return -1 }
             let file = Unmanaged<ZipFile>.fromOpaque(context).takeUnretainedValue()
-            place.pointee = UnsafeRawPointer(file.block.baseAddress)
+            buffer.pointee = UnsafeRawPointer(file.block.baseAddress)
             return file.read()
         }
         archive_read_set_seek_callback(archive) { _, context, offset, whence in
@@ -54,7 +54,9 @@ final class ZipFile {
         offset += Int64(count)
         guard let (bytes, entries) = budget else { return count }
         let found = hasReadDirectory ? 0 : countEntries(in: count)
-        guard count <= bytes, found <= entries else { return fail(hasReadDirectory ? .tooDemanding : .endless) }
+        guard count <= bytes, found <= entries else {
+            return fail(hasReadDirectory ? .memoryLimitExceeded : .tooManyEntries)
+        }
         budget = (bytes - count, entries - found)
         return count
     }

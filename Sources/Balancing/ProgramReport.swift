@@ -7,25 +7,25 @@ public struct ProgramReport: Hashable, Sendable {
     /// The first bytes of the release's ID.
     public var release: UInt64
     /// The same of a release that didn't get well there; 0 for none.
-    public var refused: UInt64
+    public var failedRelease: UInt64
 
     /// The node runs this release; 0 for none.
-    public init(app: String, release: UInt64, refused: UInt64 = 0) {
-        (self.app, self.release, self.refused) = (app, release, refused)
+    public init(app: String, release: UInt64, failedRelease: UInt64 = 0) {
+        (self.app, self.release, self.failedRelease) = (app, release, failedRelease)
     }
 
     /// So many fit into one datagram, and there are no more.
-    public static let most = 16
+    public static let maxPerMessage = 16
 
     /// The message with these reports. It says also that there is no other.
-    public static func message(of reports: [ProgramReport]) -> [UInt8] {
-        let reports = reports.prefix(most)
+    public static func encodeMessage(of reports: [ProgramReport]) -> [UInt8] {
+        let reports = reports.prefix(maxPerMessage)
         var writer = ByteWriter(capacity: 256)
-        writer.integer(UInt8(reports.count))
+        writer.writeInteger(UInt8(reports.count))
         for report in reports {
-            writer.string(report.app)
-            writer.integer(report.release)
-            writer.integer(report.refused)
+            writer.writeString(report.app)
+            writer.writeInteger(report.release)
+            writer.writeInteger(report.failedRelease)
         }
         return writer.bytes
     }
@@ -34,10 +34,11 @@ public struct ProgramReport: Hashable, Sendable {
     public static func decode(_ bytes: ArraySlice<UInt8>) throws(DecodeError) -> [ProgramReport] {
         var reader = ByteReader(bytes)
         var reports: [ProgramReport] = []
-        for _ in 0..<(try reader.integer(UInt8.self)) {
+        for _ in 0..<(try reader.readInteger(UInt8.self)) {
             let report = ProgramReport(
-                app: try reader.string(), release: try reader.integer(), refused: try reader.integer())
-            guard report.app.utf8.count <= CopyReport.longestName else { throw .badValue }
+                app: try reader.readString(), release: try reader.readInteger(), failedRelease: try reader.readInteger()
+            )
+            guard report.app.utf8.count <= UpstreamReport.maxAppNameLength else { throw .badValue }
             reports.append(report)
         }
         return reports

@@ -19,15 +19,15 @@ public struct SharePlan: Hashable, Sendable {
         /// How many new connections it takes beside the others; 0 for none.
         public let weight: UInt8
         /// Where packets for it go.
-        public let place: SharePlace
+        public let address: ShareAddress
         /// The services that it has, each by its port at the floating addresses.
         public let services: [UInt16]
         /// Whether its daemon is gone. Its services may still be there, and nobody else has them.
         public var isLost = false
 
         /// A node that takes so many.
-        public init(node: NodeID, weight: UInt8, place: SharePlace, services: [UInt16] = []) {
-            (self.node, self.weight, self.place, self.services) = (node, weight, place, services)
+        public init(node: NodeID, weight: UInt8, address: ShareAddress, services: [UInt16] = []) {
+            (self.node, self.weight, self.address, self.services) = (node, weight, address, services)
         }
     }
 
@@ -40,7 +40,7 @@ public struct SharePlan: Hashable, Sendable {
     public init(of node: NodeID, members: [Member]) {
         self.node = node
         // In any case with the node itself: it may have to lead others to theirs.
-        let others = members.filter { $0.node != node }.sorted { $0.node < $1.node }.prefix(Self.mostMembers - 1)
+        let others = members.filter { $0.node != node }.sorted { $0.node < $1.node }.prefix(Self.maxMembers - 1)
         self.members = (others + members.filter { $0.node == node }).sorted { $0.node < $1.node }
     }
 
@@ -48,28 +48,28 @@ public struct SharePlan: Hashable, Sendable {
     public static let slotCount = 1024
     /// The TTL (or hop limit) of a packet that has found its owner. A client's packet has a higher one when it arrives: systems
     /// begin with 64 at least, and few ways are longer than thirty hops.
-    public static let ownerHops: UInt8 = 32
+    public static let ownerTTL: UInt8 = 32
     /// So many hops fit below that, and leave out the lowest two, which have another meaning.
-    static let mostMembers = 29
+    static let maxMembers = 29
 
     /// The place of this node among the members.
-    public var ownIndex: Int? { members.firstIndex { $0.node == node } }
+    public var localIndex: Int? { members.firstIndex { $0.node == node } }
 
     /// The TTL at which a packet has been everywhere.
-    public var lastHops: UInt8 { Self.ownerHops - UInt8(ring.count) }
+    public var finalTTL: UInt8 { Self.ownerTTL - UInt8(ring.count) }
 
     /// The place among the members of each slot's owner.
     ///
     /// For each slot the members stand in another order, which depends on nothing but their IDs, and the first one that takes
     /// connections owns it (rendezvous hashing; Thaler and Ravishankar, 1998). So when one goes, only its own slots get
     /// another owner. Where nobody takes connections, this node does.
-    public func owners() -> [Int] { owners(by: members.map(\.weight), fallback: ownIndex ?? 0) }
+    public func slotOwners() -> [Int] { slotOwners(by: members.map(\.weight), fallback: localIndex ?? 0) }
 
     /// The same for a service: the nodes that have it take equal parts. None if nobody has it.
-    public func owners(of service: UInt16) -> [Int] {
-        let places = ring(of: service)
-        if places.count < 2 { return places }
-        return owners(by: members.indices.map { places.contains($0) ? 1 : 0 }, fallback: places[0])
+    public func slotOwners(of service: UInt16) -> [Int] {
+        let providers = ring(of: service)
+        if providers.count < 2 { return providers }
+        return slotOwners(by: members.indices.map { providers.contains($0) ? 1 : 0 }, fallback: providers[0])
     }
 
     /// The places of the nodes that have a service.
@@ -77,7 +77,7 @@ public struct SharePlan: Hashable, Sendable {
         members.indices.filter { members[$0].services.contains(service) }
     }
 
-    private func owners(by weights: [UInt8], fallback: Int) -> [Int] {
+    private func slotOwners(by weights: [UInt8], fallback: Int) -> [Int] {
         var best = [(score: UInt64, index: Int)](repeating: (0, fallback), count: Self.slotCount)
         for (index, member) in members.enumerated() {
             // One of double weight has two chances to be the first.
@@ -116,42 +116,42 @@ extension SharePlan {
         /// The slot that the client's address and port fall into.
         public let slot: Int
         /// Its TTL.
-        public var hops: UInt8
+        public var ttl: UInt8
         /// Whether it begins a connection.
-        public let begins: Bool
+        public let opensConnection: Bool
 
         /// A packet as it comes from a client.
-        public init(slot: Int, hops: UInt8 = 64, begins: Bool) {
-            (self.slot, self.hops, self.begins) = (slot, hops, begins)
+        public init(slot: Int, ttl: UInt8 = 64, opensConnection: Bool) {
+            (self.slot, self.ttl, self.opensConnection) = (slot, ttl, opensConnection)
         }
     }
 
     /// What a node knows that a packet has reached.
-    public enum Standing: Sendable {
+    public enum SocketState: Sendable {
         /// It has this connection.
-        case knows
+        case established
         /// It answers at this port, and has no such connection.
-        case listens
+        case listening
         /// Nothing answers at this port.
-        case absent
+        case closed
     }
 
     /// Where a packet goes that has reached this node: to another one, or nil if it stays. The kernel does the same by the rules that
     /// are made of this plan.
-    public func next(_ packet: inout Packet, owners: [Int], standing: Standing) -> Member? {
-        guard let own = ownIndex else { return nil }
-        if packet.hops > Self.ownerHops {
-            packet.hops = Self.ownerHops
+    public func nextHop(_ packet: inout Packet, owners: [Int], socketState: SocketState) -> Member? {
+        guard let own = localIndex else { return nil }
+        if packet.ttl > Self.ownerTTL {
+            packet.ttl = Self.ownerTTL
             if owners[packet.slot] != own { return members[owners[packet.slot]] }
         }
-        switch standing {
-        case .knows: return nil
-        case .listens where packet.begins: return nil
-        case .listens, .absent: break
+        switch socketState {
+        case .established: return nil
+        case .listening where packet.opensConnection: return nil
+        case .listening, .closed: break
         }
         let ring = ring
-        guard packet.hops > lastHops, ring.count > 1, let place = ring.firstIndex(of: own) else { return nil }
-        packet.hops -= 1
-        return members[ring[(place + 1) % ring.count]]
+        guard packet.ttl > finalTTL, ring.count > 1, let position = ring.firstIndex(of: own) else { return nil }
+        packet.ttl -= 1
+        return members[ring[(position + 1) % ring.count]]
     }
 }

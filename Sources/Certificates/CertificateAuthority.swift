@@ -7,7 +7,7 @@ internal import X509
 /// A certificate authority that a cluster makes for itself, so that browsers which know it trust every node.
 ///
 /// It can vouch for `.local` names and private addresses alone: whoever steals a card can't pretend to be any other website.
-public struct Authority: Sendable {
+public struct CertificateAuthority: Sendable {
     /// Why no certificate could be made.
     public struct Failure: Error, Hashable, Sendable, CustomStringConvertible {
         /// What the library says.
@@ -15,31 +15,32 @@ public struct Authority: Sendable {
     }
 
     /// From when to when something holds, in seconds since 1970.
-    public typealias Period = Range<Int64>
+    public typealias ValidityPeriod = Range<Int64>
 
     private let certificate: Certificate
     private let key: P256.Signing.PrivateKey
 
-    private static let beginning: UInt8 = 1
-    private static let keyBytes = 32
-    private static let year: Int64 = 365 * 86400
+    private static let formatVersion: UInt8 = 1
+    private static let keyLength = 32
+    private static let secondsPerYear: Int64 = 365 * 86400
 
     /// Makes a new one, with a key that nothing else has. `start`: since when it holds; a Pi may not know the time, so this is a date that is
     /// certainly past.
     public init(from start: Int64) throws(Failure) {
         let key = P256.Signing.PrivateKey()
-        let mark = key.publicKey.rawRepresentation.prefix(2).map { String($0, radix: 16) }.joined()
+        let fingerprint = key.publicKey.rawRepresentation.prefix(2).map { String($0, radix: 16) }.joined()
         do {
-            let name = try DistinguishedName { CommonName("Bramble cluster \(mark)") }
+            let name = try DistinguishedName { CommonName("Bramble cluster \(fingerprint)") }
             certificate = try Certificate(
                 version: .v3, serialNumber: Certificate.SerialNumber(), publicKey: .init(key.publicKey),
                 notValidBefore: Date(timeIntervalSince1970: Double(start)),
-                notValidAfter: Date(timeIntervalSince1970: Double(start + 25 * Self.year)), issuer: name, subject: name,
+                notValidAfter: Date(timeIntervalSince1970: Double(start + 25 * Self.secondsPerYear)), issuer: name,
+                subject: name,
                 signatureAlgorithm: .ecdsaWithSHA256,
                 extensions: try Certificate.Extensions {
                     Critical(BasicConstraints.isCertificateAuthority(maxPathLength: 0))
                     Critical(KeyUsage(keyCertSign: true))
-                    Critical(Self.constraints)
+                    Critical(Self.nameConstraints)
                     try ExtendedKeyUsage([.serverAuth])
                     SubjectKeyIdentifier(hash: .init(key.publicKey))
                 }, issuerPrivateKey: .init(key))
@@ -50,39 +51,39 @@ public struct Authority: Sendable {
     }
 
     /// Addresses that no website on the Internet has.
-    private static let networks = [
+    private static let permittedNetworks = [
         "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "169.254.0.0/16", "127.0.0.0/8", "fc00::/7", "fe80::/10",
         "::1/128",
     ].compactMap(IPNetwork.init)
 
-    private static var constraints: NameConstraints {
+    private static var nameConstraints: NameConstraints {
         NameConstraints(
             permittedDNSDomains: ["local", "localhost"],
-            permittedIPRanges: networks.map { network in
-                let mask = network.first.bytes.indices.map { index in
+            permittedIPRanges: permittedNetworks.map { network in
+                let mask = network.networkAddress.bytes.indices.map { index in
                     UInt8(truncatingIfNeeded: 0xFF00 >> max(0, min(8, network.prefix - index * 8)))
                 }
-                return ASN1OctetString(contentBytes: (network.first.bytes + mask)[...])
+                return ASN1OctetString(contentBytes: (network.networkAddress.bytes + mask)[...])
             })
     }
 
     // MARK: - Keeping it
 
     /// What the nodes of a cluster share: with it, anybody can vouch in its name.
-    public var secret: [UInt8] { [Self.beginning] + Array(key.rawRepresentation) + encoded }
+    public var secret: [UInt8] { [Self.formatVersion] + Array(key.rawRepresentation) + certificateDER }
 
     /// Reads what ``secret`` gives; nil for anything else.
     public init?(secret: [UInt8]) {
-        guard secret.first == Self.beginning, secret.count > Self.keyBytes + 1,
-            let key = try? P256.Signing.PrivateKey(rawRepresentation: secret[1...Self.keyBytes]),
-            let certificate = try? Certificate(derEncoded: Array(secret[(Self.keyBytes + 1)...])),
+        guard secret.first == Self.formatVersion, secret.count > Self.keyLength + 1,
+            let key = try? P256.Signing.PrivateKey(rawRepresentation: secret[1...Self.keyLength]),
+            let certificate = try? Certificate(derEncoded: Array(secret[(Self.keyLength + 1)...])),
             certificate.publicKey == .init(key.publicKey)
         else { return nil }
         (self.key, self.certificate) = (key, certificate)
     }
 
     /// The certificate as a file for browsers and phones.
-    public var encoded: [UInt8] {
+    public var certificateDER: [UInt8] {
         var serializer = DER.Serializer()
         do { try serializer.serialize(certificate) } catch { return [] }
         return serializer.serializedBytes
@@ -92,16 +93,16 @@ public struct Authority: Sendable {
 
     /// A certificate with its key, as PEM, for a server with these names and addresses. Those that the authority can't vouch for are left out.
     public func issue(
-        for names: [String], _ addresses: [IPAddress], during period: Period
+        for names: [String], _ addresses: [IPAddress], during period: ValidityPeriod
     ) throws(Failure) -> (chain: [UInt8], key: [UInt8]) {
-        let own = P256.Signing.PrivateKey()
-        let known = addresses.filter { address in Self.networks.contains { $0.contains(address) } }
-        let alternatives =
+        let leafKey = P256.Signing.PrivateKey()
+        let permitted = addresses.filter { address in Self.permittedNetworks.contains { $0.contains(address) } }
+        let alternativeNames =
             names.map { GeneralName.dnsName($0) }
-            + known.map { .ipAddress(ASN1OctetString(contentBytes: $0.bytes[...])) }
+            + permitted.map { .ipAddress(ASN1OctetString(contentBytes: $0.bytes[...])) }
         do {
             let issued = try Certificate(
-                version: .v3, serialNumber: Certificate.SerialNumber(), publicKey: .init(own.publicKey),
+                version: .v3, serialNumber: Certificate.SerialNumber(), publicKey: .init(leafKey.publicKey),
                 notValidBefore: Date(timeIntervalSince1970: Double(period.lowerBound)),
                 notValidAfter: min(Date(timeIntervalSince1970: Double(period.upperBound)), certificate.notValidAfter),
                 issuer: certificate.subject,
@@ -111,12 +112,12 @@ public struct Authority: Sendable {
                     Critical(BasicConstraints.notCertificateAuthority)
                     Critical(KeyUsage(digitalSignature: true))
                     try ExtendedKeyUsage([.serverAuth])
-                    SubjectAlternativeNames(alternatives)
+                    SubjectAlternativeNames(alternativeNames)
                     AuthorityKeyIdentifier(
                         keyIdentifier: SubjectKeyIdentifier(hash: certificate.publicKey).keyIdentifier)
-                    SubjectKeyIdentifier(hash: .init(own.publicKey))
+                    SubjectKeyIdentifier(hash: .init(leafKey.publicKey))
                 }, issuerPrivateKey: .init(key))
-            return (Array(try issued.serializeAsPEM().pemString.utf8), Array(own.pemRepresentation.utf8))
+            return (Array(try issued.serializeAsPEM().pemString.utf8), Array(leafKey.pemRepresentation.utf8))
         } catch {
             throw Failure(description: "\(error)")
         }

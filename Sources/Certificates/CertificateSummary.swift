@@ -9,12 +9,12 @@ public struct CertificateSummary: Hashable, Sendable {
     /// Who has signed it.
     public let issuer: String
     /// When it expires, in seconds since 1970.
-    public let end: Int64
+    public let notAfter: Int64
 
     /// Nil for what can't be read.
     public init?(der: [UInt8]) {
         guard let certificate = try? Certificate(derEncoded: der) else { return nil }
-        names = ((try? IssuedChain.names(of: certificate)) ?? []).sorted()
-        (issuer, end) = ("\(certificate.issuer)", Int64(certificate.notValidAfter.timeIntervalSince1970))
+        names = ((try? ACMECertificateCodec.dnsNames(of: certificate)) ?? []).sorted()
+        (issuer, notAfter) = ("\(certificate.issuer)", Int64(certificate.notValidAfter.timeIntervalSince1970))
     }
 }

@@ -13,7 +13,7 @@ public enum ControlRequest: Hashable, Sendable {
     /// as is usual, 0 to end it.
     case identify(node: String, seconds: UInt16? = nil)
     /// Say what came of that, by the number that the reply named.
-    case identified(number: UInt32)
+    case identifyResult(number: UInt32)
     /// Take a node out of service without failing a request: its ID, the first digits of it, or its name; nil for the
     /// one that is asked.
     case drain(node: String?)
@@ -34,7 +34,7 @@ public enum ControlRequest: Hashable, Sendable {
     /// Let in the node that asks with this fingerprint.
     case admit(fingerprint: String)
     /// Gather nodes without a key, gather no more, or ask to be let into another cluster.
-    case pair(PairingWish)
+    case pair(PairingAction)
     /// Go back to an earlier release on all nodes: its number, or the first digits of its ID; nil for the one before.
     /// `site` is the host whose own site is meant; nil for the main site.
     case rollBack(release: String?, site: HostName? = nil)
@@ -56,7 +56,7 @@ public enum ControlRequest: Hashable, Sendable {
     case reload
 
     /// What a person wants of pairing.
-    public enum PairingWish: Hashable, Sendable {
+    public enum PairingAction: Hashable, Sendable {
         /// Gather nodes that have no key, for a while.
         case open
         /// Gather no more.
@@ -74,70 +74,76 @@ public enum ControlRequest: Hashable, Sendable {
     }
 
     /// The longest line that is read (bytes): LinuxPlatform's limit for what a client may send.
-    public static let longestLine = 4096
+    public static let maxLineLength = 4096
     /// The longest name of a node that is taken (bytes).
-    static let longestNode = 64
+    static let maxArgumentLength = 64
 
     /// Why a line is no request; goes back to whoever sent it.
-    public struct Refusal: Error, Hashable, Sendable, CustomStringConvertible {
+    public struct ParseError: Error, Hashable, Sendable, CustomStringConvertible {
         /// What is wrong.
         public let description: String
     }
 
     /// Reads a line. Whatever is in it, this returns or throws, and a message repeats nothing that a terminal obeys.
-    public init(line: String) throws(Refusal) {
-        guard line.utf8.count <= Self.longestLine else {
-            throw Refusal(description: "the request is longer than \(Self.longestLine) bytes")
+    public init(line: String) throws(ParseError) {
+        guard line.utf8.count <= Self.maxLineLength else {
+            throw ParseError(description: "the request is longer than \(Self.maxLineLength) bytes")
         }
-        guard let form = try? JSONText.decode(Form.self, from: line.utf8) else {
-            throw Refusal(description: "the request isn't a JSON object with a \"command\"")
+        guard let payload = try? JSONCoding.decode(Payload.self, from: line.utf8) else {
+            throw ParseError(description: "the request isn't a JSON object with a \"command\"")
         }
-        switch form.command {
+        switch payload.command {
         case "status": self = .status
         case "visits": self = .visits
-        case "drain": self = .drain(node: try form.node.map(Self.node))
-        case "resume": self = .resume(node: try form.node.map(Self.node))
+        case "drain": self = .drain(node: try payload.node.map(Self.validateNode))
+        case "resume": self = .resume(node: try payload.node.map(Self.validateNode))
         // With names of their own: an earlier daemon would take the whole node out of service.
-        case "drain_app": self = .drainApp(try Self.app(form.app), node: try form.node.map(Self.node))
-        case "resume_app": self = .resumeApp(try Self.app(form.app), node: try form.node.map(Self.node))
+        case "drain_app":
+            self = .drainApp(try Self.validateApp(payload.app), node: try payload.node.map(Self.validateNode))
+        case "resume_app":
+            self = .resumeApp(try Self.validateApp(payload.app), node: try payload.node.map(Self.validateNode))
         case "resign":
-            if let address = form.address, address.utf8.count > Self.longestNode {
-                throw Refusal(description: "the \"address\" is too long")
+            if let address = payload.address, address.utf8.count > Self.maxArgumentLength {
+                throw ParseError(description: "the \"address\" is too long")
             }
-            self = .resign(address: form.address)
+            self = .resign(address: payload.address)
         case "reload": self = .reload
-        case "forget": self = .forget(node: try Self.node(form.node))
-        case "roll_back": self = .rollBack(release: try form.release.map(Self.release))
-        case "remove_release": self = .removeRelease(release: try Self.release(form.release))
+        case "forget": self = .forget(node: try Self.validateNode(payload.node))
+        case "roll_back": self = .rollBack(release: try payload.release.map(Self.validateRelease))
+        case "remove_release": self = .removeRelease(release: try Self.validateRelease(payload.release))
         // With names of their own: an earlier daemon would do it to the main site.
         case "roll_back_site":
-            self = .rollBack(release: try form.release.map(Self.release), site: try Self.host(form.site ?? ""))
+            self = .rollBack(
+                release: try payload.release.map(Self.validateRelease), site: try Self.validateHost(payload.site ?? ""))
         case "remove_site_release":
-            self = .removeRelease(release: try Self.release(form.release), site: try Self.host(form.site ?? ""))
-        case "remove_site": self = .removeSite(site: try Self.host(form.site ?? ""))
+            self = .removeRelease(
+                release: try Self.validateRelease(payload.release), site: try Self.validateHost(payload.site ?? ""))
+        case "remove_site": self = .removeSite(site: try Self.validateHost(payload.site ?? ""))
         case "new_token":
-            self = .newToken(name: try TokenName.check(form.name), digest: try TokenName.digest(form.digest))
+            self = .newToken(
+                name: try TokenValidator.validateName(payload.name),
+                digest: try TokenValidator.validateDigest(payload.digest))
         case "tokens": self = .tokens
         case "certificate": self = .certificate
         case "renew_certificate": self = .renewCertificate
-        case "revoke_token": self = .revokeToken(name: try TokenName.check(form.name))
+        case "revoke_token": self = .revokeToken(name: try TokenValidator.validateName(payload.name))
         case "rotate_key": self = .rotateKey
-        case "drop_key": self = .dropKey(force: form.force ?? false)
-        case "admit": self = .admit(fingerprint: try Self.fingerprint(form.fingerprint))
+        case "drop_key": self = .dropKey(force: payload.force ?? false)
+        case "admit": self = .admit(fingerprint: try Self.validateFingerprint(payload.fingerprint))
         case "pair":
-            switch form.wish {
+            switch payload.wish {
             case "open": self = .pair(.open)
             case "close": self = .pair(.close)
-            case "join": self = .pair(.join(fingerprint: try Self.fingerprint(form.fingerprint)))
-            default: throw Refusal(description: "the \"wish\" must be open, close or join")
+            case "join": self = .pair(.join(fingerprint: try Self.validateFingerprint(payload.fingerprint)))
+            default: throw ParseError(description: "the \"wish\" must be open, close or join")
             }
-        case "identify": self = .identify(node: try Self.node(form.node), seconds: form.seconds)
+        case "identify": self = .identify(node: try Self.validateNode(payload.node), seconds: payload.seconds)
         case "identified":
-            guard let number = form.number else { throw Refusal(description: "the \"number\" is missing") }
-            self = .identified(number: number)
+            guard let number = payload.number else { throw ParseError(description: "the \"number\" is missing") }
+            self = .identifyResult(number: number)
         default:
-            let command = TOMLNode.quoted(form.command, limit: 32)
-            throw Refusal(
+            let command = TOMLNode.quoted(payload.command, limit: 32)
+            throw ParseError(
                 description:
                     "unknown command \(command). The commands are status, visits, identify, identified, drain, resume, drain_app, resume_app, resign, "
                     + "forget, roll_back, remove_release, roll_back_site, remove_site_release, remove_site, new_token, tokens, revoke_token, "
@@ -148,8 +154,8 @@ public enum ControlRequest: Hashable, Sendable {
 
     /// How long a person wants a node's lights to blink, in seconds: "60s", "5min"; nil if that is no time of a second to an
     /// hour.
-    public static func identifySeconds(_ text: String) -> UInt16? {
-        guard let duration = DurationText.read(text), duration.components.attoseconds == 0,
+    public static func parseIdentifySeconds(_ text: String) -> UInt16? {
+        guard let duration = DurationFormat.parse(text), duration.components.attoseconds == 0,
             (1...3600).contains(duration.components.seconds)
         else { return nil }
         return UInt16(duration.components.seconds)
@@ -157,51 +163,52 @@ public enum ControlRequest: Hashable, Sendable {
 
     /// The request as a line, without its end.
     public var line: String {
-        get throws { try JSONText.text(form) }
+        get throws { try JSONCoding.string(payload) }
     }
 
-    private static func node(_ name: String?) throws(Refusal) -> String {
-        guard let name, (1...longestNode).contains(name.utf8.count) else {
-            throw Refusal(
+    private static func validateNode(_ name: String?) throws(ParseError) -> String {
+        guard let name, (1...maxArgumentLength).contains(name.utf8.count) else {
+            throw ParseError(
                 description: "write the node's name, its ID, or the first digits of its ID; `bramble status` lists them"
             )
         }
         return name
     }
 
-    private static func app(_ name: String?) throws(Refusal) -> String {
-        guard let name, (1...longestNode).contains(name.utf8.count) else {
-            throw Refusal(description: "write the app's name; `bramble status` lists them")
+    private static func validateApp(_ name: String?) throws(ParseError) -> String {
+        guard let name, (1...maxArgumentLength).contains(name.utf8.count) else {
+            throw ParseError(description: "write the app's name; `bramble status` lists them")
         }
         return name
     }
 
-    private static func release(_ name: String?) throws(Refusal) -> String {
+    private static func validateRelease(_ name: String?) throws(ParseError) -> String {
         guard let name, (1...64).contains(name.utf8.count) else {
-            throw Refusal(
+            throw ParseError(
                 description: "write the release's number or the first digits of its ID; `bramble releases` lists them")
         }
         return name
     }
 
-    private static func host(_ name: String) throws(Refusal) -> HostName {
+    private static func validateHost(_ name: String) throws(ParseError) -> HostName {
         guard let host = HostName(name) else {
-            throw Refusal(description: "the \"site\" must be the name of a host, such as blog.example.org")
+            throw ParseError(description: "the \"site\" must be the name of a host, such as blog.example.org")
         }
         return host
     }
 
-    private static func fingerprint(_ text: String?) throws(Refusal) -> String {
-        guard let text, text.utf8.count == PairingKey.fingerprintLength, text.allSatisfy({ $0.isHexDigit || $0 == "-" })
+    private static func validateFingerprint(_ text: String?) throws(ParseError) -> String {
+        guard let text, text.utf8.count == PairingPublicKey.fingerprintLength,
+            text.allSatisfy({ $0.isHexDigit || $0 == "-" })
         else {
-            throw Refusal(
+            throw ParseError(
                 description:
                     "the \"fingerprint\" must be complete: five groups of four hexadecimal digits")
         }
         return text.lowercased()
     }
 
-    private struct Form: Codable {
+    private struct Payload: Codable {
         var command: String
         var node: String?
         var app: String?
@@ -217,37 +224,37 @@ public enum ControlRequest: Hashable, Sendable {
         var digest: String?
     }
 
-    private var form: Form {
+    private var payload: Payload {
         switch self {
-        case .status: Form(command: "status")
-        case .visits: Form(command: "visits")
-        case .identify(let node, let seconds): Form(command: "identify", node: node, seconds: seconds)
-        case .identified(let number): Form(command: "identified", number: number)
-        case .drain(let node): Form(command: "drain", node: node)
-        case .resume(let node): Form(command: "resume", node: node)
-        case .drainApp(let app, let node): Form(command: "drain_app", node: node, app: app)
-        case .resumeApp(let app, let node): Form(command: "resume_app", node: node, app: app)
-        case .resign(let address): Form(command: "resign", address: address)
-        case .forget(let node): Form(command: "forget", node: node)
-        case .rotateKey: Form(command: "rotate_key")
-        case .dropKey(let force): Form(command: "drop_key", force: force)
-        case .admit(let fingerprint): Form(command: "admit", fingerprint: fingerprint)
-        case .pair(.join(let fingerprint)): Form(command: "pair", fingerprint: fingerprint, wish: "join")
-        case .pair(let wish): Form(command: "pair", wish: wish.name)
+        case .status: Payload(command: "status")
+        case .visits: Payload(command: "visits")
+        case .identify(let node, let seconds): Payload(command: "identify", node: node, seconds: seconds)
+        case .identifyResult(let number): Payload(command: "identified", number: number)
+        case .drain(let node): Payload(command: "drain", node: node)
+        case .resume(let node): Payload(command: "resume", node: node)
+        case .drainApp(let app, let node): Payload(command: "drain_app", node: node, app: app)
+        case .resumeApp(let app, let node): Payload(command: "resume_app", node: node, app: app)
+        case .resign(let address): Payload(command: "resign", address: address)
+        case .forget(let node): Payload(command: "forget", node: node)
+        case .rotateKey: Payload(command: "rotate_key")
+        case .dropKey(let force): Payload(command: "drop_key", force: force)
+        case .admit(let fingerprint): Payload(command: "admit", fingerprint: fingerprint)
+        case .pair(.join(let fingerprint)): Payload(command: "pair", fingerprint: fingerprint, wish: "join")
+        case .pair(let action): Payload(command: "pair", wish: action.name)
         case .rollBack(let release, let site):
-            Form(
+            Payload(
                 command: site == nil ? "roll_back" : "roll_back_site", release: release, site: site?.description)
         case .removeRelease(let release, let site):
-            Form(
+            Payload(
                 command: site == nil ? "remove_release" : "remove_site_release", release: release,
                 site: site?.description)
-        case .removeSite(let site): Form(command: "remove_site", site: site.description)
-        case .newToken(let name, let digest): Form(command: "new_token", name: name, digest: digest)
-        case .tokens: Form(command: "tokens")
-        case .revokeToken(let name): Form(command: "revoke_token", name: name)
-        case .certificate: Form(command: "certificate")
-        case .renewCertificate: Form(command: "renew_certificate")
-        case .reload: Form(command: "reload")
+        case .removeSite(let site): Payload(command: "remove_site", site: site.description)
+        case .newToken(let name, let digest): Payload(command: "new_token", name: name, digest: digest)
+        case .tokens: Payload(command: "tokens")
+        case .revokeToken(let name): Payload(command: "revoke_token", name: name)
+        case .certificate: Payload(command: "certificate")
+        case .renewCertificate: Payload(command: "renew_certificate")
+        case .reload: Payload(command: "reload")
         }
     }
 }
@@ -278,7 +285,7 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var pending: UInt32?
 
     /// It was done.
-    public static func done(_ message: String? = nil) -> ControlReply { ControlReply(ok: true, message: message) }
+    public static func success(_ message: String? = nil) -> ControlReply { ControlReply(ok: true, message: message) }
 
     /// The report that was asked for.
     public static func report(_ status: StatusReport) -> ControlReply { ControlReply(ok: true, status: status) }
@@ -287,10 +294,10 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public static func visits(_ visits: VisitReport) -> ControlReply { ControlReply(ok: true, visits: visits) }
 
     /// It was not done, because of this.
-    public static func failed(_ error: String) -> ControlReply { ControlReply(ok: false, error: error) }
+    public static func failure(_ error: String) -> ControlReply { ControlReply(ok: false, error: error) }
 
     /// The reply as a line, without its end.
     public var line: String {
-        get throws { try JSONText.text(self) }
+        get throws { try JSONCoding.string(self) }
     }
 }

@@ -34,16 +34,16 @@ public enum NodeLookup {
         public var description: String {
             switch self {
             case .unknown(let text, let known):
-                let names = known.map { VisibleText.of($0.title(among: known)) }
+                let names = known.map { TerminalText.escape($0.displayName(among: known)) }
                 return "no node is called \(TOMLNode.quoted(text)). "
-                    + (names.count == 1 ? "The only node is " : "The nodes are ") + PlainNumbers.list(names)
+                    + (names.count == 1 ? "The only node is " : "The nodes are ") + HumanFormat.list(names)
             case .ambiguous(let text, let matches):
-                let places = matches.map { match in
+                let labels = matches.map { match in
                     match.shortID(among: matches) + (match.address.isEmpty ? "" : " at \(match.address)")
                 }
                 let example = matches.first?.shortID(among: matches) ?? ""
                 return
-                    "\(matches.count) nodes match \(TOMLNode.quoted(text)): \(PlainNumbers.list(places)). Use the "
+                    "\(matches.count) nodes match \(TOMLNode.quoted(text)): \(HumanFormat.list(labels)). Use the "
                     + "node's ID instead, such as \(example)"
             }
         }
@@ -77,11 +77,11 @@ extension NodeLookup.Candidate {
 
     /// What to type for it: its name, or if another has the same name, its ID.
     public func argument(among others: [Self]) -> String {
-        others.contains { $0.id != id && $0.name == name } ? shortID(among: others) : VisibleText.of(name)
+        others.contains { $0.id != id && $0.name == name } ? shortID(among: others) : TerminalText.escape(name)
     }
 
     /// The name, and the ID behind it if another has the same name.
-    public func title(among others: [Self]) -> String {
+    public func displayName(among others: [Self]) -> String {
         others.contains { $0.id != id && $0.name == name } ? "\(name) \(shortID(among: others))" : name
     }
 }

@@ -6,15 +6,16 @@ public struct TokenSecret: Sendable {
     /// What goes into the header of a request: `bramble_` and 40 hexadecimal digits, 160 random bits.
     public let text: String
 
-    private static let beginning = "bramble_"
-    private static let count = 20
+    private static let tokenPrefix = "bramble_"
+    private static let randomByteCount = 20
 
     /// Makes one.
     public init() {
         var random = SystemRandomNumberGenerator()
         text =
-            Self.beginning
-            + (0..<Self.count).map { _ in UInt8.random(in: .min ... .max, using: &random).hexadecimal }.joined()
+            Self.tokenPrefix
+            + (0..<Self.randomByteCount).map { _ in UInt8.random(in: .min ... .max, using: &random).hexadecimal }
+            .joined()
     }
 
     /// The SHA-256 of the text, in hexadecimal digits: what the cluster is told.
@@ -24,8 +25,8 @@ public struct TokenSecret: Sendable {
     public static func digest(of text: String) -> [UInt8] { Array(SHA256.hash(data: Array(text.utf8))) }
 
     /// Whether two digests are the same. How long that takes says nothing of where they differ.
-    public static func areEqual(_ one: [UInt8], _ other: [UInt8]) -> Bool {
-        guard one.count == other.count else { return false }
-        return zip(one, other).reduce(0) { $0 | ($1.0 ^ $1.1) } == 0
+    public static func constantTimeEquals(_ lhs: [UInt8], _ rhs: [UInt8]) -> Bool {
+        guard lhs.count == rhs.count else { return false }
+        return zip(lhs, rhs).reduce(0) { $0 | ($1.0 ^ $1.1) } == 0
     }
 }

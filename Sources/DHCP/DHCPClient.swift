@@ -57,25 +57,25 @@ public struct DHCPClient: Sendable {
     }
 
     /// What addresses make sense where the client asks.
-    public struct Place: Hashable, Sendable {
+    public struct AddressConstraints: Hashable, Sendable {
         /// The networks of the link; an address outside all of them is not taken.
         public var networks: [Network]
         /// The addresses that the cluster's machines have for themselves; none of them is taken.
-        public var taken: Set<UInt32>
+        public var nodeAddresses: Set<UInt32>
 
         /// A place with these networks.
-        public init(networks: [Network], taken: Set<UInt32>) {
+        public init(networks: [Network], nodeAddresses: Set<UInt32>) {
             self.networks = networks
-            self.taken = taken
+            self.nodeAddresses = nodeAddresses
         }
     }
 
     /// Where a message goes.
     public enum Destination: Hashable, Sendable {
         /// To every server of the link, from no address.
-        case everyone
+        case broadcast
         /// To the server with this address, from the address that is renewed; the frame to this Ethernet address.
-        case server(UInt32, hardware: [UInt8], from: UInt32)
+        case server(UInt32, hardwareAddress: [UInt8], from: UInt32)
     }
 
     /// What the client wants.
@@ -85,22 +85,22 @@ public struct DHCPClient: Sendable {
         /// The address is the client's from now on, or for longer than before.
         case bound(DHCPLease)
         /// The address is the client's no more. It asks anew by itself.
-        case lost(Loss)
+        case lost(LossReason)
         /// So many questions of one search were not answered.
         case unanswered(Int)
         /// An offer came that cannot be taken, or that the server takes back again and again.
-        case unusable(DHCPLease.Flaw)
+        case unusable(DHCPLease.OfferError)
         /// The server does not give the address that the client had before; in these words if it gave any. It asks for
         /// another by itself.
-        case refused(UInt32, String)
+        case rebootRejected(UInt32, String)
         /// A message changed nothing.
         case ignored(IgnoreReason)
     }
 
     /// Why an address was lost.
-    public enum Loss: Hashable, Sendable, CustomStringConvertible {
+    public enum LossReason: Hashable, Sendable, CustomStringConvertible {
         /// The server said so, in these words if it gave any.
-        case refused(String)
+        case revoked(String)
         /// No server renewed the lease before its end.
         case expired
         /// Somebody else answers for it.
@@ -109,7 +109,7 @@ public struct DHCPClient: Sendable {
         /// The reason in words for people.
         public var description: String {
             switch self {
-            case .refused(let text): "the DHCP server took it back\(text.isEmpty ? "" : " (\(text))")"
+            case .revoked(let text): "the DHCP server took it back\(text.isEmpty ? "" : " (\(text))")"
             case .expired: "no DHCP server renewed the lease"
             case .declined: "another device is using it"
             }
@@ -124,46 +124,46 @@ public struct DHCPClient: Sendable {
     /// Who asks.
     public let identity: Identity
     /// What addresses make sense.
-    public var place: Place
+    public var constraints: AddressConstraints
     /// Where the client stands.
     public internal(set) var state = State.idle
     /// What the client has.
     public internal(set) var lease: DHCPLease?
     /// How many questions of the search that goes on were not answered.
-    public internal(set) var unanswered = 0
+    public internal(set) var unansweredCount = 0
     /// When the state's next step is due, unless something is heard.
-    var stepAt: Instant?
-    var transaction: UInt32 = 0
+    var timerDeadline: Instant?
+    var transactionID: UInt32 = 0
     /// When the exchange that goes on began, and when its last message was sent.
-    var beganAt = Instant.zero
-    var sentAt = Instant.zero
-    /// What the last DISCOVER said of the time since `beganAt`.
-    var searchSeconds: UInt16 = 0
+    var transactionStartedAt = Instant.zero
+    var lastSentAt = Instant.zero
+    /// What the last DISCOVER said of the time since `transactionStartedAt`.
+    var discoverSeconds: UInt16 = 0
     /// How many messages of this state have been sent.
-    var sent = 0
+    var transmissionCount = 0
     /// How many refusals came one after the other.
-    var refusals = 0
+    var rejectionCount = 0
     /// The address that the client had before, or would like.
-    var wish: UInt32?
+    var preferredAddress: UInt32?
     /// What a server has offered and the client has asked for.
     public internal(set) var offer: DHCPLease?
     var random: SeededGenerator
 
     /// A client that does nothing yet; `random` drives its transaction numbers and the spread of its repetitions.
-    public init(_ identity: Identity, place: Place, random: SeededGenerator) {
+    public init(_ identity: Identity, constraints: AddressConstraints, random: SeededGenerator) {
         self.identity = identity
-        self.place = place
+        self.constraints = constraints
         self.random = random
     }
 
     /// When to call `deadlineReached(at:)`; nil while idle.
     public var nextDeadline: Instant? {
-        guard let lease, state == .bound || state == .renewing || state == .rebinding else { return stepAt }
-        return min(stepAt ?? lease.expiresAt, lease.expiresAt)
+        guard let lease, state == .bound || state == .renewing || state == .rebinding else { return timerDeadline }
+        return min(timerDeadline ?? lease.expiresAt, lease.expiresAt)
     }
 
     /// Whether an answer may come.
-    public var isAsking: Bool {
+    public var isAwaitingReply: Bool {
         switch state {
         case .idle, .bound, .pausing: false
         case .selecting, .requesting, .rebooting, .renewing, .rebinding: true
@@ -174,69 +174,69 @@ public struct DHCPClient: Sendable {
 
     /// Asks for an address: for `remembered`, if there is one, as a client does that was away (RFC 2131 §3.2).
     public mutating func start(remembered: UInt32?, at now: Instant) -> [Action] {
-        wish = remembered
-        unanswered = 0
+        preferredAddress = remembered
+        unansweredCount = 0
         guard remembered != nil else { return discover(at: now) }
-        return begin(.rebooting, at: now)
+        return startTransaction(.rebooting, at: now)
     }
 
     /// Goes on with a lease that another machine obtained under the same identity.
     public mutating func resume(_ lease: DHCPLease, at now: Instant) {
         self.lease = lease
-        wish = lease.address
-        rest(until: lease.renewAt)
+        preferredAddress = lease.address
+        enterBound(until: lease.renewAt)
     }
 
     /// Tells the server that somebody else uses the address, and asks for another after ten seconds (RFC 2131 §3.1).
     public mutating func decline(at now: Instant) -> [Action] {
         guard let lease else { return [] }
-        transaction = random.next()
-        var message = message(.decline)
+        transactionID = random.next()
+        var message = makeMessage(.decline)
         message.options.requestedAddress = lease.address
-        message.options.server = lease.server
-        message.options.text = Array("another machine uses the address".utf8)
-        let loss = lose(.declined)
-        pause(for: .seconds(10), at: now)
-        return [.send(message.encoded, to: .everyone), loss]
+        message.options.serverIdentifier = lease.server
+        message.options.errorMessage = Array("another machine uses the address".utf8)
+        let loss = dropLease(.declined)
+        backOff(for: .seconds(10), at: now)
+        return [.send(message.encoded, to: .broadcast), loss]
     }
 
     // MARK: Steps
 
     /// Starts an exchange in this state.
-    mutating func begin(_ state: State, at now: Instant) -> [Action] {
-        transaction = random.next()
-        beganAt = now
+    mutating func startTransaction(_ state: State, at now: Instant) -> [Action] {
+        transactionID = random.next()
+        transactionStartedAt = now
         return enter(state, at: now)
     }
 
     mutating func enter(_ state: State, at now: Instant) -> [Action] {
         self.state = state
-        sent = 0
+        transmissionCount = 0
         return [transmit(at: now)]
     }
 
     mutating func discover(at now: Instant) -> [Action] {
         offer = nil
-        return begin(.selecting, at: now)
+        return startTransaction(.selecting, at: now)
     }
 
     /// Bound, with nothing to do until then.
-    mutating func rest(until instant: Instant) {
+    mutating func enterBound(until instant: Instant) {
         state = .bound
-        stepAt = instant
+        timerDeadline = instant
         offer = nil
-        unanswered = 0
+        unansweredCount = 0
     }
 
-    mutating func pause(for duration: Duration, at now: Instant) {
+    mutating func backOff(for duration: Duration, at now: Instant) {
         state = .pausing
-        stepAt = now.advanced(by: duration)
+        timerDeadline = now.advanced(by: duration)
     }
 
     /// Lets go of the lease.
-    mutating func lose(_ loss: Loss) -> Action {
+    mutating func dropLease(_ reason: LossReason) -> Action {
         lease = nil
-        if loss != .expired { wish = nil }
-        return .lost(loss)
+        if reason != .expired { preferredAddress = nil }
+        return .lost(reason)
     }
 }

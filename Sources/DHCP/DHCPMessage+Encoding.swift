@@ -6,50 +6,50 @@ extension DHCPMessage {
     /// An option of more than 255 bytes is cut: none that is made here has as many.
     public var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 300)
-        writer.integer(operation.rawValue)
-        writer.integer(UInt8(1))  // Ethernet
-        writer.integer(UInt8(6))
-        writer.integer(UInt8(0))  // hops
-        writer.integer(transaction)
-        writer.integer(seconds)
-        writer.integer(UInt16(wantsBroadcast ? 0x8000 : 0))
-        writer.integer(clientAddress)
-        writer.integer(yourAddress)
-        writer.integer(UInt64(0))  // next server and relay
-        writer.append((hardwareAddress + [UInt8](repeating: 0, count: 16)).prefix(16))
-        writer.append([UInt8](repeating: 0, count: 64 + 128))  // names of servers and files to boot from
-        writer.integer(Self.cookie)
+        writer.writeInteger(operation.rawValue)
+        writer.writeInteger(UInt8(1))  // Ethernet
+        writer.writeInteger(UInt8(6))
+        writer.writeInteger(UInt8(0))  // hops
+        writer.writeInteger(transactionID)
+        writer.writeInteger(seconds)
+        writer.writeInteger(UInt16(wantsBroadcast ? 0x8000 : 0))
+        writer.writeInteger(clientAddress)
+        writer.writeInteger(yourAddress)
+        writer.writeInteger(UInt64(0))  // next server and relay
+        writer.writeBytes((hardwareAddress + [UInt8](repeating: 0, count: 16)).prefix(16))
+        writer.writeBytes([UInt8](repeating: 0, count: 64 + 128))  // names of servers and files to boot from
+        writer.writeInteger(Self.magicCookie)
         write(options, with: &writer)
-        writer.integer(OptionCode.end)
-        let missing = 300 - writer.bytes.count
-        return writer.bytes + [UInt8](repeating: 0, count: max(0, missing))
+        writer.writeInteger(OptionCode.end)
+        let paddingCount = 300 - writer.bytes.count
+        return writer.bytes + [UInt8](repeating: 0, count: max(0, paddingCount))
     }
 
     private func write(_ options: Options, with writer: inout ByteWriter) {
-        func option(_ code: UInt8, _ value: [UInt8]?) {
+        func writeOption(_ code: UInt8, _ value: [UInt8]?) {
             guard let value, !value.isEmpty else { return }
-            writer.integer(code)
-            writer.integer(UInt8(min(value.count, 255)))
-            writer.append(value.prefix(255))
+            writer.writeInteger(code)
+            writer.writeInteger(UInt8(min(value.count, 255)))
+            writer.writeBytes(value.prefix(255))
         }
-        func number(_ code: UInt8, _ value: (some FixedWidthInteger & UnsignedInteger)?) {
+        func writeIntegerOption(_ code: UInt8, _ value: (some FixedWidthInteger & UnsignedInteger)?) {
             guard let value else { return }
-            var number = ByteWriter(capacity: 4)
-            number.integer(value)
-            option(code, number.bytes)
+            var valueWriter = ByteWriter(capacity: 4)
+            valueWriter.writeInteger(value)
+            writeOption(code, valueWriter.bytes)
         }
-        option(OptionCode.kind, [kind.rawValue])
-        option(OptionCode.clientIdentifier, options.clientIdentifier)
-        number(OptionCode.requestedAddress, options.requestedAddress)
-        number(OptionCode.server, options.server)
-        number(OptionCode.leaseTime, options.leaseSeconds)
-        number(OptionCode.renewalTime, options.renewalSeconds)
-        number(OptionCode.rebindingTime, options.rebindingSeconds)
-        number(OptionCode.subnetMask, options.subnetMask)
-        number(OptionCode.router, options.router)
-        number(OptionCode.maximumSize, options.maximumSize)
-        option(OptionCode.hostName, options.hostName)
-        option(OptionCode.text, options.text)
-        option(OptionCode.parameterList, options.parameterList)
+        writeOption(OptionCode.messageType, [messageType.rawValue])
+        writeOption(OptionCode.clientIdentifier, options.clientIdentifier)
+        writeIntegerOption(OptionCode.requestedAddress, options.requestedAddress)
+        writeIntegerOption(OptionCode.serverIdentifier, options.serverIdentifier)
+        writeIntegerOption(OptionCode.leaseTime, options.leaseSeconds)
+        writeIntegerOption(OptionCode.renewalTime, options.renewalSeconds)
+        writeIntegerOption(OptionCode.rebindingTime, options.rebindingSeconds)
+        writeIntegerOption(OptionCode.subnetMask, options.subnetMask)
+        writeIntegerOption(OptionCode.router, options.router)
+        writeIntegerOption(OptionCode.maxMessageSize, options.maxMessageSize)
+        writeOption(OptionCode.hostName, options.hostName)
+        writeOption(OptionCode.errorMessage, options.errorMessage)
+        writeOption(OptionCode.parameterRequestList, options.parameterRequestList)
     }
 }

@@ -11,7 +11,7 @@ public struct DHCPMessage: Hashable, Sendable {
     }
 
     /// What the message is for (RFC 2132 §9.6).
-    public enum Kind: UInt8, Sendable {
+    public enum MessageType: UInt8, Sendable {
         /// Who has an address for me?
         case discover = 1
         /// This one may be yours.
@@ -21,9 +21,9 @@ public struct DHCPMessage: Hashable, Sendable {
         /// Somebody else uses it.
         case decline
         /// It is yours.
-        case acknowledge
+        case ack
         /// It is not yours.
-        case refuse
+        case nak
         /// I do not need it any more.
         case release
         /// I have an address; tell me the rest.
@@ -33,9 +33,9 @@ public struct DHCPMessage: Hashable, Sendable {
     /// Who speaks.
     public var operation: Operation
     /// What for.
-    public var kind: Kind
+    public var messageType: MessageType
     /// The number that ties answers to a question (`xid`).
-    public var transaction: UInt32
+    public var transactionID: UInt32
     /// Seconds since the client began to ask (`secs`).
     public var seconds: UInt16 = 0
     /// Whether answers must come by broadcast, because the client cannot hear others yet.
@@ -50,10 +50,10 @@ public struct DHCPMessage: Hashable, Sendable {
     public var options = Options()
 
     /// A message with these fields and no options.
-    public init(_ operation: Operation, _ kind: Kind, transaction: UInt32, hardwareAddress: [UInt8]) {
+    public init(_ operation: Operation, _ messageType: MessageType, transactionID: UInt32, hardwareAddress: [UInt8]) {
         self.operation = operation
-        self.kind = kind
-        self.transaction = transaction
+        self.messageType = messageType
+        self.transactionID = transactionID
         self.hardwareAddress = hardwareAddress
     }
 
@@ -70,13 +70,13 @@ public struct DHCPMessage: Hashable, Sendable {
         /// 51: how long the address is given for, in seconds.
         public var leaseSeconds: UInt32?
         /// 54: which server speaks, or is spoken to.
-        public var server: UInt32?
+        public var serverIdentifier: UInt32?
         /// 55: what the client wants to be told.
-        public var parameterList: [UInt8]?
+        public var parameterRequestList: [UInt8]?
         /// 56: why not, in the server's words.
-        public var text: [UInt8]?
+        public var errorMessage: [UInt8]?
         /// 57: the longest message that the sender takes, in bytes with the IP header.
-        public var maximumSize: UInt16?
+        public var maxMessageSize: UInt16?
         /// 58: T1, in seconds from now.
         public var renewalSeconds: UInt32?
         /// 59: T2, in seconds from now.
@@ -93,7 +93,7 @@ public struct DHCPMessage: Hashable, Sendable {
     /// The UDP port of clients.
     public static let clientPort: UInt16 = 68
     /// What stands between the fixed fields and the options (RFC 2132 §2).
-    static let cookie: UInt32 = 0x6382_5363
+    static let magicCookie: UInt32 = 0x6382_5363
 }
 
 /// The numbers of the options that are used here (RFC 2132).
@@ -105,11 +105,11 @@ enum OptionCode {
     static let requestedAddress: UInt8 = 50
     static let leaseTime: UInt8 = 51
     static let overload: UInt8 = 52
-    static let kind: UInt8 = 53
-    static let server: UInt8 = 54
-    static let parameterList: UInt8 = 55
-    static let text: UInt8 = 56
-    static let maximumSize: UInt8 = 57
+    static let messageType: UInt8 = 53
+    static let serverIdentifier: UInt8 = 54
+    static let parameterRequestList: UInt8 = 55
+    static let errorMessage: UInt8 = 56
+    static let maxMessageSize: UInt8 = 57
     static let renewalTime: UInt8 = 58
     static let rebindingTime: UInt8 = 59
     static let clientIdentifier: UInt8 = 61

@@ -13,23 +13,23 @@ public final class Exchange: Sendable {
     struct Settings: Sendable {
         /// Where to listen; nil: everywhere.
         var address: IPAddress?
-        var door = Door.Limits()
+        var connectionLimits = PeerAuthenticator.Limits()
         var fetching = FetchSettings()
     }
 
     private let port: UInt16
-    private let own: @Sendable () -> NodeID
+    private let localNode: @Sendable () -> NodeID
     private let settings: Settings
     let keys: @Sendable () -> SealingKeys
     private let store: ObjectStore
     private let logger: Logger
-    private let visits: @Sendable () -> [UInt8]
-    private let apps: @Sendable (String) -> UInt16?
-    private let bell = ArrivalBell()
-    private let sent = SentBytes()
-    private let tunnels = OpenTunnels()
-    private let connections: Connections
-    private let listening = Mutex<UInt16?>(nil)
+    private let visitStatistics: @Sendable () -> [UInt8]
+    private let appPort: @Sendable (String) -> UInt16?
+    private let arrivals = ArrivalNotifier()
+    private let sentCounter = SentByteCounter()
+    private let tunnels = TunnelCounter()
+    private let pool: ExchangeConnectionPool
+    private let boundPort = Mutex<UInt16?>(nil)
 
     /// An exchange of this store on a TCP port; 0 lets the system choose one.
     ///
@@ -37,60 +37,64 @@ public final class Exchange: Sendable {
     /// from the store must do it with this very value of it, or with a copy: it knows what is being fetched. `visits` is what it
     /// tells other nodes of its visitors. `apps` gives the port of an app on this node, to which other nodes may lead theirs.
     public convenience init(
-        port: UInt16, own: @escaping @Sendable () -> NodeID, keys: @escaping @Sendable () -> SealingKeys,
-        store: ObjectStore, logger: Logger, visits: @escaping @Sendable () -> [UInt8] = { [] },
-        apps: @escaping @Sendable (String) -> UInt16? = { _ in nil }
+        port: UInt16, localNode: @escaping @Sendable () -> NodeID, keys: @escaping @Sendable () -> SealingKeys,
+        store: ObjectStore, logger: Logger, visitStatistics: @escaping @Sendable () -> [UInt8] = { [] },
+        appPort: @escaping @Sendable (String) -> UInt16? = { _ in nil }
     ) {
         self.init(
-            port: port, own: own, keys: keys, store: store, logger: logger, settings: Settings(), visits: visits,
-            apps: apps)
+            port: port, localNode: localNode, keys: keys, store: store, logger: logger, settings: Settings(),
+            visitStatistics: visitStatistics,
+            appPort: appPort)
     }
 
     init(
-        port: UInt16, own: @escaping @Sendable () -> NodeID, keys: @escaping @Sendable () -> SealingKeys,
-        store: ObjectStore, logger: Logger, settings: Settings, visits: @escaping @Sendable () -> [UInt8] = { [] },
-        apps: @escaping @Sendable (String) -> UInt16? = { _ in nil }
+        port: UInt16, localNode: @escaping @Sendable () -> NodeID, keys: @escaping @Sendable () -> SealingKeys,
+        store: ObjectStore, logger: Logger, settings: Settings,
+        visitStatistics: @escaping @Sendable () -> [UInt8] = { [] },
+        appPort: @escaping @Sendable (String) -> UInt16? = { _ in nil }
     ) {
         self.port = port
-        self.own = own
+        self.localNode = localNode
         self.keys = keys
         self.store = store
         self.logger = logger
-        (self.settings, self.visits, self.apps) = (settings, visits, apps)
-        connections = Connections(keys: keys)
+        (self.settings, self.visitStatistics, self.appPort) = (settings, visitStatistics, appPort)
+        pool = ExchangeConnectionPool(keys: keys)
     }
 
     /// The port that it listens on; nil while it does not.
-    public var listeningPort: UInt16? { listening.withLock { $0 } }
+    public var listeningPort: UInt16? { boundPort.withLock { $0 } }
 
     /// How many bytes of files it has sent to other nodes.
-    public var sentBytes: UInt64 { sent.value }
+    public var sentBytes: UInt64 { sentCounter.value }
 
     /// How many connections other nodes have to an app on this one, or to any. To a copy that rests, they keep none that is idle.
-    public func openTunnels(to app: String? = nil) -> Int { tunnels.count(to: app) }
+    public func tunnelCount(to app: String? = nil) -> Int { tunnels.count(to: app) }
 
     /// Listens and answers other nodes until the task is cancelled. Throws a ``ListenError`` when the port can't be had.
     public func run() async throws {
-        let (guests, entrance) = AsyncStream.makeStream(of: Guest.self)
-        let door = Door(settings.door, keys: keys, guests: entrance, apps: apps, tunnels: tunnels)
-        let socket = try await Reception.open(settings.address, port: port, to: door)
-        listening.withLock { $0 = socket.localAddress?.port.flatMap(UInt16.init(exactly:)) }
-        let host = Host(store: store, keys: keys, bell: bell, sent: sent, visits: visits)
+        let (accepted, continuation) = AsyncStream.makeStream(of: PeerConnection.self)
+        let authenticator = PeerAuthenticator(
+            settings.connectionLimits, keys: keys, accepted: continuation, appPort: appPort, tunnels: tunnels)
+        let socket = try await ExchangeListener.open(settings.address, port: port, to: authenticator)
+        boundPort.withLock { $0 = socket.localAddress?.port.flatMap(UInt16.init(exactly:)) }
+        let server = ExchangeServer(
+            store: store, keys: keys, arrivals: arrivals, sentCounter: sentCounter, visitStatistics: visitStatistics)
         await withDiscardingTaskGroup { group in
-            for await guest in guests { group.addTask { await host.serve(guest) } }
+            for await connection in accepted { group.addTask { await server.serve(connection) } }
             group.cancelAll()
         }
-        listening.withLock { $0 = nil }
+        boundPort.withLock { $0 = nil }
         try? await socket.close()
-        door.clear()
+        authenticator.closeAll()
     }
 
     /// What another node tells of its visitors; nil if it can't be reached, or is of a version that tells nothing.
-    public func visits(at peer: Peer) async -> [UInt8]? {
-        guard var connection = try? await connections.take(to: peer.address) else { return nil }
+    public func fetchVisitStatistics(from peer: Peer) async -> [UInt8]? {
+        guard var connection = try? await pool.checkOut(to: peer.address) else { return nil }
         do {
-            let visits = try await connection.visits()
-            connections.giveBack(connection)
+            let visits = try await connection.fetchVisitStatistics()
+            pool.checkIn(connection)
             return visits
         } catch {
             connection.stream.close()
@@ -109,9 +113,10 @@ public final class Exchange: Sendable {
         _ release: ReleaseID, from sources: [Peer], with receivers: [Peer], known: [ReleaseID],
         atMost limit: UInt64 = .max, progress: @escaping @Sendable (FetchProgress) -> Void
     ) async throws(FetchError) -> Manifest {
-        let courier = Courier(
-            connections: connections, store: store, bell: bell, logger: logger, settings: settings.fetching)
-        return try await courier.fetch(
-            release, own: own(), from: sources, with: receivers, known: known, atMost: limit, progress: progress)
+        let downloader = ReleaseDownloader(
+            pool: pool, store: store, arrivals: arrivals, logger: logger, settings: settings.fetching)
+        return try await downloader.fetch(
+            release, localNode: localNode(), from: sources, with: receivers, known: known, atMost: limit,
+            progress: progress)
     }
 }

@@ -2,7 +2,7 @@ internal import NIOCore
 internal import NIOPosix
 
 /// The threads of all exchanges of the process, which are there as long as it is. Few: a Pi has other things to do.
-enum Threads {
+enum ExchangeThreads {
     /// One event loop is enough for what a Pi's network gives.
     static let network = MultiThreadedEventLoopGroup(numberOfThreads: 1)
 
@@ -14,7 +14,7 @@ enum Threads {
 
     /// Works on the disk, which may block for long, apart from the event loop. It runs to its end also when the task is
     /// cancelled meanwhile.
-    static func onDisk<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
+    static func runBlocking<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
         try await disk.runIfActive(eventLoop: network.next(), work).get()
     }
 }

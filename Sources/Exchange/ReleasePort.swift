@@ -6,9 +6,9 @@ public enum ReleasePort {
     public static func after(_ gossip: UInt16) -> UInt16 { gossip == .max ? 1 : gossip + 1 }
 
     /// The way to a node's releases, from where its gossip comes from.
-    public static func of(_ gossip: SocketAddress) -> SocketAddress {
-        var door = gossip
-        door.port = after(gossip.port)
-        return door
+    public static func address(_ gossip: SocketAddress) -> SocketAddress {
+        var endpoint = gossip
+        endpoint.port = after(gossip.port)
+        return endpoint
     }
 }

@@ -25,37 +25,37 @@ public struct SWIM: Sendable {
     public let configuration: Configuration
 
     /// A later run of this node's ID that a member knows of: this run will be listened to by nobody who does.
-    public internal(set) var laterRun: Session?
+    public internal(set) var newerSession: Session?
 
     /// The proven senders whose messages are of a version of the protocol that is not spoken here: each node once, at most
     /// eight, the one heard last at the end.
-    public internal(set) var otherVersions: [OtherVersion] = []
+    public internal(set) var versionMismatches: [VersionMismatch] = []
 
-    var own: Record
-    var ownSince: Instant
+    var localRecord: MemberRecord
+    var localStateSince: Instant
     /// Where others see us; `own.address` stays nil.
-    var ownAddress: SocketAddress?
-    var roster = Roster()
+    var observedAddress: SocketAddress?
+    var peerTable = PeerTable()
     var random: SeededGenerator
-    var awareness: Awareness
-    var memory: PeerMemory
-    var calls = Calls()
+    var healthMultiplier: LocalHealthMultiplier
+    var knownPeerCache: KnownPeerCache
+    var helloSchedule = HelloSchedule()
 
     var probeList = ProbeList()
     var probes: [Probe] = []
-    var relays: [Relay] = []
-    var sequence: UInt32 = 0
+    var relays: [RelayedProbe] = []
+    var lastSequence: UInt32 = 0
     var nextProbe: Instant
-    var ways = Ways()
-    var stretch: Stretch?
-    var nextStretch: Instant
+    var pathMonitor = PathMonitor()
+    var mtuProbe: MTUProbe?
+    var nextMTUProbe: Instant
 
-    var news = Dissemination()
+    var gossipQueue = GossipQueue()
     var nextGossip: Instant
     var nextSync: Instant
-    var meetings = Meetings()
+    var syncRateLimiter = SyncRateLimiter()
 
-    var lastInput: Instant
+    var lastInputAt: Instant
 
     /// A node that has just started.
     ///
@@ -74,44 +74,46 @@ public struct SWIM: Sendable {
         self.session = session
         self.configuration = configuration
         self.random = random
-        own = Record(session: session, counter: 0, state: .alive, info: info)
-        own.info.versions = configuration.versions
-        ownSince = now
-        awareness = Awareness(worst: configuration.worstHealth)
-        memory = PeerMemory(known, except: session.node, limit: configuration.memberLimit)
+        localRecord = MemberRecord(session: session, counter: 0, state: .alive, info: info)
+        localRecord.info.versions = configuration.versions
+        localStateSince = now
+        healthMultiplier = LocalHealthMultiplier(maxScore: configuration.maxLocalHealthScore)
+        knownPeerCache = KnownPeerCache(known, except: session.node, limit: configuration.maxMembers)
         let offset = Duration.nanoseconds(
             Int64.random(in: 0...configuration.probeInterval.wholeNanoseconds, using: &self.random))
         nextProbe = now.advanced(by: offset)
         nextGossip = now
         nextSync = now.advanced(by: configuration.syncInterval)
-        nextStretch = now.advanced(by: configuration.stretchInterval)
-        lastInput = now
-        recallForgotten(known, at: now)
-        beginCalls(seeds: seeds, at: now)
+        nextMTUProbe = now.advanced(by: configuration.mtuProbeInterval)
+        lastInputAt = now
+        restoreTombstones(known, at: now)
+        startDiscovery(seeds: seeds, at: now)
     }
 
     /// Everybody who is or was a member, ourselves included, but for those who are forgotten; ordered by node ID.
     public var members: [Member] {
-        var members = roster.peers.compactMap { $0.isForgotten ? nil : $0.member }
-        members.insert(ownMember, at: members.firstIndex { session.node < $0.id } ?? members.count)
+        var members = peerTable.peers.compactMap { $0.isForgotten ? nil : $0.member }
+        members.insert(localMember, at: members.firstIndex { session.node < $0.id } ?? members.count)
         return members
     }
 
     /// The peers of earlier runs that have not been heard of in this one, ordered by node ID.
-    public var unseenPeers: [KnownPeer] { memory.known.filter { roster[$0.id] == nil && $0.forgotten == nil } }
+    public var unseenPeers: [KnownPeer] {
+        knownPeerCache.known.filter { peerTable[$0.id] == nil && $0.forgottenIncarnation == nil }
+    }
 
-    /// How far the node has to doubt itself: 0 is healthy, `Configuration.worstHealth` the worst.
-    public var localHealth: Int { awareness.health }
+    /// How far the node has to doubt itself: 0 is healthy, `Configuration.maxLocalHealthScore` the worst.
+    public var localHealthScore: Int { healthMultiplier.score }
 
     /// Changes what the node tells about itself, and spreads it.
     public mutating func update(_ info: MemberInfo, at now: Instant) -> [Action] {
         var actions: [Action] = []
-        noticePause(at: now, into: &actions)
+        compensateForStall(at: now, into: &actions)
         var info = info
         info.versions = configuration.versions
-        guard !isLeaving, info != own.info else { return actions }
-        own.info = info
-        restate(at: now, into: &actions)
+        guard !isLeaving, info != localRecord.info else { return actions }
+        localRecord.info = info
+        incrementIncarnation(at: now, into: &actions)
         return actions
     }
 
@@ -121,31 +123,32 @@ public struct SWIM: Sendable {
     public mutating func leave(at now: Instant) -> [Action] {
         guard !isLeaving else { return [] }
         var actions: [Action] = []
-        own.state = .left
-        ownSince = now
+        localRecord.state = .left
+        localStateSince = now
         probes = []
         relays = []
-        restate(at: now, into: &actions)
-        for peer in roster.peers where peer.state.isPresent {
+        incrementIncarnation(at: now, into: &actions)
+        for peer in peerTable.peers where peer.state.isPresent {
             send(.gossip, to: peer, into: &actions)
         }
         storePeers(at: now, into: &actions)
         return actions
     }
 
-    var isLeaving: Bool { own.state == .left }
+    var isLeaving: Bool { localRecord.state == .left }
 
-    var ownMember: Member {
+    var localMember: Member {
         Member(
-            session: session, address: ownAddress, state: own.state, incarnation: own.incarnation, info: own.info,
-            since: ownSince)
+            session: session, address: observedAddress, state: localRecord.state, incarnation: localRecord.incarnation,
+            info: localRecord.info,
+            since: localStateSince)
     }
 
     /// Makes a new statement about ourselves and lets it be known.
-    mutating func restate(above counter: UInt32? = nil, at now: Instant, into actions: inout [Action]) {
-        own.counter = max(own.counter, counter ?? 0)
-        if own.counter < .max { own.counter += 1 }
-        spread(session.node, at: now)
-        actions.append(.changed(ownMember, before: isLeaving ? .alive : own.state))
+    mutating func incrementIncarnation(above counter: UInt32? = nil, at now: Instant, into actions: inout [Action]) {
+        localRecord.counter = max(localRecord.counter, counter ?? 0)
+        if localRecord.counter < .max { localRecord.counter += 1 }
+        enqueueGossip(session.node, at: now)
+        actions.append(.changed(localMember, before: isLeaving ? .alive : localRecord.state))
     }
 }

@@ -1,17 +1,17 @@
 internal import Wire
 
 /// Another running node has this node's ID.
-struct DoubleIdentity: Sendable {
+struct DuplicateIdentity: Sendable {
     /// How long that is shown, unless it is heard again.
-    let until: Instant
+    let expiresAt: Instant
     /// Where it was heard, as far as that is known.
     let source: IPAddress?
 
-    private static let memory = Duration.seconds(10)
+    private static let timeout = Duration.seconds(10)
 
     /// It was heard, perhaps from this address, and before as in `last`.
-    init(from source: IPAddress?, after last: DoubleIdentity?, at now: Instant) {
-        until = now.advanced(by: Self.memory)
+    init(from source: IPAddress?, after last: DuplicateIdentity?, at now: Instant) {
+        expiresAt = now.advanced(by: Self.timeout)
         self.source = source ?? last?.source
     }
 }

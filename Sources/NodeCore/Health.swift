@@ -51,15 +51,15 @@ public struct Health: Hashable, Sendable {
     public var reasons: [Reason]
 
     /// Whether something of this node's own that does not stand against serving needs a person.
-    public var wantsAttention: Bool
+    public var needsAttention: Bool
 
     /// Whether this node has lost its data, and with them the site that the others have: it leads only while none of them can.
     public var lacksData: Bool
 
     /// Health with these reasons against it.
-    public init(_ reasons: [Reason], wantsAttention: Bool = false, lacksData: Bool = false) {
+    public init(_ reasons: [Reason], needsAttention: Bool = false, lacksData: Bool = false) {
         self.reasons = reasons
-        self.wantsAttention = wantsAttention
+        self.needsAttention = needsAttention
         self.lacksData = lacksData
     }
 

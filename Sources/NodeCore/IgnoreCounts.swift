@@ -7,5 +7,5 @@ public struct IgnoreCounts: Sendable, Equatable {
         counts.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
-    mutating func count(_ reason: String) { counts[reason, default: 0] += 1 }
+    mutating func increment(_ reason: String) { counts[reason, default: 0] += 1 }
 }

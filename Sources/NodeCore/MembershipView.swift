@@ -3,9 +3,9 @@ internal import Wire
 
 /// What the election and the lights have to know of the other members. Made anew when a member has changed, for they
 /// ask at every event, fifty advertisements a second among them.
-struct Company: Sendable {
+struct MembershipView: Sendable {
     /// Another member.
-    struct Other: Hashable, Sendable {
+    struct Peer: Hashable, Sendable {
         let node: NodeID
         let address: SocketAddress?
         /// Its VRRP priority.
@@ -17,38 +17,38 @@ struct Company: Sendable {
     }
 
     /// The members that are alive, serve, and are not drained, sorted by node ID.
-    let candidates: [Other]
+    let candidates: [Peer]
     /// The members that are alive or suspect, sorted by node ID.
-    let present: [Other]
+    let presentPeers: [Peer]
     /// Whether another member is alive, or at least suspect.
-    let isPresent: Bool
+    let hasPresentPeers: Bool
     /// How many others there are, the dead included.
-    let count: Int
+    let peerCount: Int
     /// Whether another member died.
-    let isLost: Bool
+    let hasDeadPeers: Bool
     /// They, as membership knows them.
     let presentMembers: [Member]
     /// Where the members are that are alive or suspect.
     let presentAddresses: [SocketAddress]
     /// Where the dead were.
-    let dead: [SocketAddress]
+    let deadAddresses: [SocketAddress]
     /// Who is at an address, the dead included: one may have been called dead too early, and still lead.
-    let nodes: [IPAddress: NodeID]
+    let nodesByIP: [IPAddress: NodeID]
 
     /// What follows from these members for `node`.
     init(of node: NodeID, among members: [Member]) {
         let others = members.filter { $0.id != node }
-        count = others.count
-        candidates = others.filter { $0.state == .alive && $0.info.serving && !$0.info.draining }
-            .map { Other($0) }
+        peerCount = others.count
+        candidates = others.filter { $0.state == .alive && $0.info.isServing && !$0.info.isDraining }
+            .map { Peer($0) }
         presentMembers = others.filter(\.state.isPresent)
-        present = presentMembers.map { Other($0) }
-        isPresent = others.contains { $0.state.isPresent }
-        isLost = others.contains { $0.state == .dead }
-        presentAddresses = present.compactMap(\.address)
-        nodes = Dictionary(
+        presentPeers = presentMembers.map { Peer($0) }
+        hasPresentPeers = others.contains { $0.state.isPresent }
+        hasDeadPeers = others.contains { $0.state == .dead }
+        presentAddresses = presentPeers.compactMap(\.address)
+        nodesByIP = Dictionary(
             others.compactMap { member in member.address.map { ($0.ip, member.id) } },
             uniquingKeysWith: { first, _ in first })
-        dead = others.filter { $0.state == .dead }.compactMap(\.address)
+        deadAddresses = others.filter { $0.state == .dead }.compactMap(\.address)
     }
 }

@@ -7,20 +7,20 @@ extension Node {
     ///
     /// `obstacles` stand against single floating addresses: the node serves, and runs for every other address.
     public mutating func update(
-        health: Health, obstacles: [IPAddress: Health.Reason] = [:], release: UInt64, at now: Instant
+        health: Health, faults: [IPAddress: Health.Reason] = [:], release: UInt64, at now: Instant
     ) -> [Action] {
         guard !isStopped else { return [] }
         var actions: [Action] = []
-        let isNew = note(obstacles, into: &actions)
-        guard isNew || health != self.health || release != self.release else { return [] }
+        let isNew = updateFaults(faults, into: &actions)
+        guard isNew || health != self.health || release != self.servedReleasePrefix else { return [] }
         if health.reasons != self.health.reasons, !health.reasons.contains(.starting) {
-            actions.append(.tell(.health(health)))
+            actions.append(.log(.healthChanged(health)))
         }
         self.health = health
-        self.release = release
-        adoptPriority(at: now, into: &actions)
-        informMembers(at: now, into: &actions)
-        settle(at: now, into: &actions)
+        self.servedReleasePrefix = release
+        applyPriority(at: now, into: &actions)
+        updateMemberInfo(at: now, into: &actions)
+        reconcile(at: now, into: &actions)
         return actions
     }
 

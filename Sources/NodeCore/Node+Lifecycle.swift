@@ -4,13 +4,13 @@ internal import VRRP
 public import Wire
 
 /// Whether a node does its work, and how far it is on its way out.
-struct ServiceState: Sendable {
+struct NodeLifecycleState: Sendable {
     /// Whether it is out of service, or is on its way there.
     var isDraining = false
     /// Whether a person has put it back into service, and it has not begun to run for leader since.
-    var isResumed = false
+    var wasJustResumed = false
     /// Whether it has listened long enough to run for Active, and knows what the others have on record.
-    var isInformed = false
+    var hasSynced = false
     /// Whether it is on its way out: it hands its addresses over first.
     var isStopping = false
     /// Whether it does nothing any more.
@@ -21,14 +21,14 @@ struct ServiceState: Sendable {
 /// earlier versions did.
 extension Node {
     /// Whether it is out of service, or is on its way there.
-    public var isDraining: Bool { service.isDraining }
+    public var isDraining: Bool { lifecycle.isDraining }
     /// Whether it is on its way out: it hands its addresses over first.
-    var isStopping: Bool { service.isStopping }
+    var isStopping: Bool { lifecycle.isStopping }
     /// Whether it does nothing any more.
-    public var isStopped: Bool { service.isStopped }
+    public var isStopped: Bool { lifecycle.isStopped }
 
     /// How long at most a node that has started waits for what the others have on record before it runs for Active.
-    private static let recordPatience = Duration.seconds(1)
+    private static let recordSyncTimeout = Duration.seconds(1)
 
     /// Takes the node out of service, or puts it back.
     public mutating func setDraining(_ draining: Bool, at now: Instant) -> [Action] {
@@ -36,9 +36,9 @@ extension Node {
         guard !isStopped, draining || isDraining || site.isDrained(session.node) != nil else { return [] }
         var actions: [Action] = []
         // What the shell then keeps of this is on the disk before the record is: see `restoreDraining`.
-        change(to: draining, at: now, into: &actions)
+        changeDraining(to: draining, at: now, into: &actions)
         perform(site.setDrained(draining, session.node, at: now), into: &actions)
-        settle(at: now, into: &actions)
+        reconcile(at: now, into: &actions)
         return actions
     }
 
@@ -48,32 +48,32 @@ extension Node {
         guard site.isDrained(session.node) == nil else { return setDraining(draining, at: now) }
         guard !isStopped, draining != isDraining else { return [] }
         var actions: [Action] = []
-        change(to: draining, at: now, into: &actions)
-        settle(at: now, into: &actions)
+        changeDraining(to: draining, at: now, into: &actions)
+        reconcile(at: now, into: &actions)
         return actions
     }
 
     /// Does what the shared records say, if that is news.
-    mutating func followRecord(at now: Instant, into actions: inout [Action]) {
+    mutating func applyDrainRecord(at now: Instant, into actions: inout [Action]) {
         guard let draining = site.isDrained(session.node) else { return }
-        change(to: draining, at: now, into: &actions)
+        changeDraining(to: draining, at: now, into: &actions)
     }
 
-    private mutating func change(to draining: Bool, at now: Instant, into actions: inout [Action]) {
+    private mutating func changeDraining(to draining: Bool, at now: Instant, into actions: inout [Action]) {
         guard draining != isDraining else { return }
-        (service.isDraining, service.isResumed) = (draining, !draining)
-        actions.append(.tell(.draining(draining)))
-        informMembers(at: now, into: &actions)
+        (lifecycle.isDraining, lifecycle.wasJustResumed) = (draining, !draining)
+        actions.append(.log(.draining(draining)))
+        updateMemberInfo(at: now, into: &actions)
     }
 
     /// What becomes of a person's word on a node's service.
-    public enum Hearing: Hashable, Sendable {
+    public enum DrainDelivery: Hashable, Sendable {
         /// The node follows it now.
-        case now
+        case immediate
         /// The node is off, or can't be reached: it follows when it is back.
-        case later
+        case deferred
         /// The node is off, and of a version that has to be told itself.
-        case never
+        case undeliverable
     }
 
     /// Takes a node out of service, or puts it back; this one, or any member, whether it is there or not.
@@ -82,25 +82,25 @@ extension Node {
     /// What came of it shows in what the member says of itself.
     public mutating func setDraining(
         _ draining: Bool, of node: NodeID, at now: Instant
-    ) -> (hearing: Hearing, actions: [Action]) {
-        guard node != session.node else { return (.now, setDraining(draining, at: now)) }
-        guard let member = membership.members.first(where: { $0.id == node }) else { return (.never, []) }
-        guard member.info.sharesSite else {
-            return command(.setDraining(node, draining), to: node).map { (.now, $0) } ?? (.never, [])
+    ) -> (hearing: DrainDelivery, actions: [Action]) {
+        guard node != session.node else { return (.immediate, setDraining(draining, at: now)) }
+        guard let member = membership.members.first(where: { $0.id == node }) else { return (.undeliverable, []) }
+        guard member.info.replicatesSite else {
+            return sendCommand(.setDraining(node, draining), to: node).map { (.immediate, $0) } ?? (.undeliverable, [])
         }
-        let actions = changeSite(at: now) { $0.setDrained(draining, node, at: now) }
-        return (member.state.isPresent ? .now : .later, actions)
+        let actions = updateSite(at: now) { $0.setDrained(draining, node, at: now) }
+        return (member.state.isPresent ? .immediate : .deferred, actions)
     }
 
     // MARK: - Before it leads
 
     /// When it runs for Active at the latest, whatever the others have on record.
-    var informedAt: Instant { max(settledAt, heardAt).advanced(by: Self.recordPatience) }
+    var syncDeadline: Instant { max(startupDelayEndsAt, peerStatusDeadline).advanced(by: Self.recordSyncTimeout) }
 
     /// One that was off may have been taken out of service meanwhile.
-    mutating func noteRecords(at now: Instant) {
-        guard !service.isInformed, now >= settledAt else { return }
-        service.isInformed = !isUnsure(at: now) && !site.lacksRecords || now >= informedAt
+    mutating func updateSyncState(at now: Instant) {
+        guard !lifecycle.hasSynced, now >= startupDelayEndsAt else { return }
+        lifecycle.hasSynced = !isAwaitingPeerStatus(at: now) && !site.hasUnsyncedPeers || now >= syncDeadline
     }
 
     // MARK: - The end
@@ -109,11 +109,11 @@ extension Node {
     public mutating func stopNow(at now: Instant) -> [Action] {
         guard !isStopped else { return [] }
         var actions: [Action] = []
-        (service.isStopping, sharing.isFinishing) = (true, false)
+        (lifecycle.isStopping, sharing.hasOpenConnections) = (true, false)
         for index in routers.indices {
-            perform(routers[index].router.shutdown(reason: .stopping, at: now), of: index, at: now, into: &actions)
+            perform(routers[index].vrrp.shutdown(reason: .stopping, at: now), of: index, at: now, into: &actions)
         }
-        settle(at: now, into: &actions)
+        reconcile(at: now, into: &actions)
         return actions
     }
 
@@ -122,8 +122,8 @@ extension Node {
     public mutating func stop(at now: Instant) -> [Action] {
         guard !isStopped, !isStopping else { return [] }
         var actions: [Action] = []
-        service.isStopping = true
-        settle(at: now, into: &actions)
+        lifecycle.isStopping = true
+        reconcile(at: now, into: &actions)
         return actions
     }
 }

@@ -3,11 +3,11 @@ internal import Publishing
 public import Wire
 
 /// What a node knows from its start on.
-struct Start: Sendable {
+struct StartupInfo: Sendable {
     /// When it started.
-    let at: Instant
+    let time: Instant
     /// Whether it looks for others without a key before it does anything else.
-    let gathers: Bool
+    let isPairing: Bool
     /// The names of the peers that an earlier run has known.
     let formerPeers: [NodeID: String]
 }
@@ -25,43 +25,44 @@ extension Node {
     ) {
         self.configuration = configuration
         self.session = session
-        latest = now
+        lastTickAt = now
         diagnosis = Diagnosis(at: now)
         keys = KeyRotation(configuration.keyRing ?? KeyRing(configuration.sealingKeys))
-        keyNews = KeyNews(keys)
+        keyNotifications = KeyNotificationState(keys)
         pairing = configuration.pairing.map {
             Pairing(
-                identity: $0.identity, record: $0.record, name: configuration.name, isFixed: $0.isKeyConfigured,
+                identity: $0.identity, record: $0.record, name: configuration.name, isKeyConfigured: $0.isKeyConfigured,
                 configuration: $0.configuration,
-                random: SeededGenerator(seed: session.salt), nonces: $0.nonces, at: now)
+                random: SeededGenerator(seed: session.salt), makeNonce: $0.makeNonce, at: now)
         }
-        pairing?.follow(keys.ring)
+        pairing?.updateKeyHistory(keys.ring)
         // The keys may have got to the disk, and the record that names the newest not.
         for case .store(let record) in pairing?.keyChanged(to: keys.ring.newest.key) ?? [] {
-            pairingStorage.begin(record)
+            pairingStorage.stage(record)
         }
-        start = Start(
-            at: now, gathers: pairing?.closesAt != nil,
+        startup = StartupInfo(
+            time: now, isPairing: pairing?.closesAt != nil,
             formerPeers: Dictionary(known.map { ($0.id, $0.name) }, uniquingKeysWith: { first, _ in first }))
         link = SealedLink(session: session, sealingKeys: keys.sealingKeys, secret: linkSecret)
         var info = MemberInfo(
-            name: configuration.name, httpPort: configuration.httpPort, serving: false, draining: false, release: 0)
-        info.keys = keys.held
-        info.answersKnocks = true
-        info.sharesSite = true
-        privacy = configuration.privacy
-        info.privacy = privacy
-        site = SiteAgreement(
-            session, keyMarks: keys.ring.marks, kept: configuration.keptSite,
+            name: configuration.name, httpPort: configuration.httpPort, isServing: false, isDraining: false, release: 0)
+        info.keys = keys.summary
+        info.answersTCPProbes = true
+        info.replicatesSite = true
+        privatePagesFingerprint = configuration.privatePagesFingerprint
+        info.protectedPathsHash = privatePagesFingerprint
+        site = SiteReplication(
+            session, keyFingerprints: keys.ring.fingerprintValues, persisted: configuration.storedSiteState,
             active: configuration.activeRelease)
         membership = SWIM(
             session: session, info: info, configuration: configuration.membership, known: known,
             seeds: configuration.seeds, random: random, at: now)
-        company = Company(of: session.node, among: membership.members)
-        routers = FloatingRouter.routers(of: configuration.floating, configuration: configuration, node: session.node)
-        leasing = configuration.leasedRouterID.map {
-            LeaseKeeper(
-                virtualRouterID: $0, remembered: configuration.rememberedLease, key: keys.ring.newest.key,
+        membershipView = MembershipView(of: session.node, among: membership.members)
+        routers = FloatingRouter.routers(
+            of: configuration.floatingAddresses, configuration: configuration, node: session.node)
+        leaseManager = configuration.leasedRouterID.map {
+            LeaseManager(
+                virtualRouterID: $0, stored: configuration.storedLease, key: keys.ring.newest.key,
                 random: random)
         }
     }

@@ -34,9 +34,9 @@ public struct NodeSnapshot: Sendable {
     }
 
     /// A trouble that holds now.
-    public struct TroubleReport: Hashable, Sendable {
+    public struct ProblemReport: Hashable, Sendable {
         /// What it is.
-        public let trouble: Trouble
+        public let problem: ClusterProblem
         /// What happened, and what to do.
         public let text: String
         /// Since when it holds.
@@ -44,7 +44,7 @@ public struct NodeSnapshot: Sendable {
     }
 
     /// A floating address as seen from this node.
-    public struct Floating: Sendable {
+    public struct AddressStatus: Sendable {
         /// The address.
         public let address: FloatingAddress
         /// This node's state in its virtual router.
@@ -54,22 +54,22 @@ public struct NodeSnapshot: Sendable {
         /// The node that holds it, if one is heard.
         public let holder: NodeID?
         /// Where the machine is that holds it, if no member is known to have that address: in standard mode.
-        public let outsider: IPAddress?
+        public let externalHolder: IPAddress?
         /// What stands against holding this address here, if anything.
-        public let obstacle: Health.Reason?
+        public let fault: Health.Reason?
         /// The MAC address of the stranger who has it, if one does.
-        public let stranger: String?
+        public let conflictingMAC: String?
         /// The most that the leader's advertisements were late in the last while.
         public let lateness: Duration
         /// How many transitions there have been.
-        public let transitions: UInt64
+        public let transitionCount: UInt64
         /// How many for each reason, in a fixed order.
-        public let reasons: [TransitionCount]
+        public let transitionCountsByKind: [TransitionCount]
         /// The last 64 of them, the newest last.
         public let history: [Transition]
 
         /// Whether somebody of the group is heard to hold it, or this node does.
-        public var isHeld: Bool { holder != nil || outsider != nil }
+        public var isHeld: Bool { holder != nil || externalHolder != nil }
     }
 
     /// This run of this node.
@@ -77,13 +77,13 @@ public struct NodeSnapshot: Sendable {
     /// The cluster's keys as this node has them.
     public let keyRing: KeyRing
     /// The key that seals what this node says to all.
-    let key: ClusterKey
+    let groupKey: ClusterKey
     /// Whether all that are present have the newest key and seal with it.
-    public let keysAreSettled: Bool
+    public let keysAreConverged: Bool
     /// Whether newer keys are on their way to the disk, or cannot get there.
     public let keysArePending: Bool
     /// The members that lack the newest key, as far as this node knows, whether they are up or not.
-    public let keyless: [KeyRefusal.Absentee]
+    public let membersLackingKey: [KeyRotationError.OutdatedMember]
     /// When it started.
     public let startedAt: Instant
     /// What stands against its serving.
@@ -93,19 +93,19 @@ public struct NodeSnapshot: Sendable {
     /// Whether it has been taken out of service.
     public let isDraining: Bool
     /// The members that will be out of service when they come back.
-    public let drainedAbsentees: Set<NodeID>
+    public let drainedAbsentMembers: Set<NodeID>
     /// What its lights show.
     public let signal: Signal
     /// All members, this one included, sorted by node ID.
     public let members: [Member]
     /// The floating addresses, in the order of the configuration.
-    public let floating: [Floating]
+    public let floatingAddresses: [AddressStatus]
     /// How it stands with answering for them together; nil if this node can't.
     public let sharing: ShareStatus?
     /// How it stands with the address that a DHCP server gives; nil if it is not asked.
     public let lease: LeaseStatus?
     /// What is wrong between this node and others, what harms most first.
-    public let troubles: [TroubleReport]
+    public let problems: [ProblemReport]
     /// How it stands with nodes that have no key; nil where nobody is let in.
     public let pairing: PairingStatus?
     /// How it stands with the site on this node and the others.
@@ -121,37 +121,40 @@ public struct NodeSnapshot: Sendable {
     public var isServing: Bool { health.isServing && siteAccess == .open }
 
     /// The fingerprint of the key that seals. Derived when it is asked for: snapshots are made many times a second.
-    public var keyFingerprint: String { key.fingerprint }
+    public var keyFingerprint: String { groupKey.fingerprint }
 }
 
 extension Node {
     /// What the node knows now.
     public var snapshot: NodeSnapshot {
         NodeSnapshot(
-            session: session, keyRing: keys.ring, key: keys.groupKey, keysAreSettled: keys.isSettled,
-            keysArePending: keys.pending != nil, keyless: keyless, startedAt: start.at, health: health,
-            siteAccess: siteAccess ?? .unsure, isDraining: isDraining,
-            drainedAbsentees: Set(
+            session: session, keyRing: keys.ring, groupKey: keys.groupKey, keysAreConverged: keys.isConverged,
+            keysArePending: keys.pending != nil, membersLackingKey: membersLackingKey, startedAt: startup.time,
+            health: health,
+            siteAccess: siteAccess ?? .awaitingPeers, isDraining: isDraining,
+            drainedAbsentMembers: Set(
                 membership.members.lazy.filter { !$0.state.isPresent && site.isDrained($0.id) == true }.map(\.id)),
-            signal: shown ?? .starting,
+            signal: currentSignal ?? .starting,
             members: membership.members,
-            floating: routers.flatMap { router in
+            floatingAddresses: routers.flatMap { router in
                 router.addresses.map {
                     .init(
-                        address: $0, state: router.router.state, priority: router.router.priority,
-                        holder: router.holder, outsider: router.outsider, obstacle: router.obstacle,
-                        stranger: strangers[$0.ip], lateness: router.router.lateness,
-                        transitions: router.transitions,
-                        reasons: router.reasons.map { NodeSnapshot.TransitionCount(kind: $0.key, count: $0.value) }
-                            .sorted {
-                                ($0.kind.to.rawValue, $0.kind.reason) < ($1.kind.to.rawValue, $1.kind.reason)
-                            },
+                        address: $0, state: router.vrrp.state, priority: router.vrrp.priority,
+                        holder: router.holder, externalHolder: router.externalHolder, fault: router.fault,
+                        conflictingMAC: conflicts[$0.ip], lateness: router.vrrp.peakJitter,
+                        transitionCount: router.transitionCount,
+                        transitionCountsByKind: router.transitionCountsByKind.map {
+                            NodeSnapshot.TransitionCount(kind: $0.key, count: $0.value)
+                        }
+                        .sorted {
+                            ($0.kind.to.rawValue, $0.kind.reason) < ($1.kind.to.rawValue, $1.kind.reason)
+                        },
                         history: router.history)
                 }
             },
-            sharing: shareStatus, lease: leaseStatus, troubles: troubleReports, pairing: pairingStatus,
+            sharing: shareStatus, lease: leaseStatus, problems: problemReports, pairing: pairingStatus,
             site: site.report, drops: link.drops,
             ignored: ignored,
-            localHealth: membership.localHealth)
+            localHealth: membership.localHealthScore)
     }
 }

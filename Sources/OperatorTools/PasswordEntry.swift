@@ -2,16 +2,16 @@ public import Settings
 internal import WebServer
 
 /// What `bramble password` says.
-public struct PasswordAdvice: Sendable {
+public struct PasswordEntry: Sendable {
     /// The password's hash. It is no secret among friends, but whoever has it can try passwords at home.
     public let hash: String
     private let name: String
 
     /// Hashes a password for somebody with this name; it takes a moment.
-    public init(_ password: String, for name: String) throws(FileRefusal) {
-        guard !password.isEmpty else { throw FileRefusal("the password is empty.") }
+    public init(_ password: String, for name: String) throws(FileEditError) {
+        guard !password.isEmpty else { throw FileEditError("the password is empty.") }
         guard !name.isEmpty, !name.contains(":"), name.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
-            throw FileRefusal("a name can't be empty, and can't have a colon or control characters.")
+            throw FileEditError("a name can't be empty, and can't have a colon or control characters.")
         }
         self.name = name
         do throws(PasswordHash.Failure) {
@@ -19,16 +19,18 @@ public struct PasswordAdvice: Sendable {
         } catch {
             switch error {
             case .tooLong:
-                throw FileRefusal("the password is too long: only \(PasswordHash.longest) bytes would count.")
-            case .zeroByte: throw FileRefusal("the password has a zero byte, which nobody can type.")
-            case .unsupported: throw FileRefusal("this system's libcrypt can't make bcrypt hashes. Install libcrypt1.")
+                throw FileEditError(
+                    "the password is too long: only \(PasswordHash.maxPasswordLength) bytes would count.")
+            case .zeroByte: throw FileEditError("the password has a zero byte, which nobody can type.")
+            case .unsupported:
+                throw FileEditError("this system's libcrypt can't make bcrypt hashes. Install libcrypt1.")
             }
         }
     }
 
     /// The lines for bramble.toml.
-    public var lines: String {
-        let isPlain = name.utf8.allSatisfy { byte in
+    public var tomlSnippet: String {
+        let isBareKey = name.utf8.allSatisfy { byte in
             switch byte {
             case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
                 UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"):
@@ -36,7 +38,7 @@ public struct PasswordAdvice: Sendable {
             default: false
             }
         }
-        let key = isPlain ? name : TOMLNode.quoted(name, limit: .max)
+        let key = isBareKey ? name : TOMLNode.quoted(name, limit: .max)
         return "[[protect]]\npath = \"/private\"\nusers = { \(key) = \"\(hash)\" }\n"
     }
 }

@@ -3,19 +3,19 @@ internal import LinuxPlatform
 internal import Synchronization
 
 /// A folder of a command's own, for files that it needs for a moment. It goes with this object.
-final class PassingFolder: Sendable {
+final class ScratchDirectory: Sendable {
     /// Its path.
     let path: String
     private let isRemoved = Mutex(false)
 
     /// Makes it where people want such files (`TMPDIR`), or in `/tmp`.
     init() throws(SystemError) {
-        let wanted = TerminalShape.variable("TMPDIR") ?? ""
-        let parent = wanted.hasPrefix("/") ? wanted : "/tmp"
+        let configured = TerminalInfo.environmentVariable("TMPDIR") ?? ""
+        let parent = configured.hasPrefix("/") ? configured : "/tmp"
         var template = Array("\(parent)/bramble-XXXXXX".utf8CString)
         guard mkdtemp(&template) != nil else {
             let code = errno
-            throw SystemError(call: "make a folder in \(parent)", code: code)
+            throw SystemError(operation: "make a folder in \(parent)", code: code)
         }
         path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }
@@ -23,7 +23,7 @@ final class PassingFolder: Sendable {
     deinit { remove() }
 
     /// The path of a file in it.
-    func file(_ name: String) -> String { "\(path)/\(name)" }
+    func filePath(_ name: String) -> String { "\(path)/\(name)" }
 
     /// Removes it with its files, for a program that ends before this object does.
     func remove() {
@@ -31,8 +31,8 @@ final class PassingFolder: Sendable {
             guard !isRemoved else { return }
             isRemoved = true
             // Another thread may still be writing into it.
-            let aside = path + ".removed"
-            try? ChildProcess.run(["/usr/bin/rm", "-rf", "--", rename(path, aside) == 0 ? aside : path])
+            let renamed = path + ".removed"
+            try? ChildProcess.run(["/usr/bin/rm", "-rf", "--", rename(path, renamed) == 0 ? renamed : path])
         }
     }
 }

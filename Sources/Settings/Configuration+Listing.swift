@@ -16,96 +16,98 @@ extension Configuration {
     public var settings: [ConfigurationSetting] {
         let keys = cluster.sealingKeys?.keys.map(\.fingerprint) ?? []
         let cluster = [
-            Self.running("cluster.keys", Self.list(keys)),
-            Self.fixed("cluster.pairing", "\(cluster.pairing)"),
-            Self.fixed("cluster.port", "\(cluster.port)"),
-            Self.fixed("cluster.peers", Self.list(cluster.peers)),
-            Self.fixed("cluster.interfaces", Self.list(cluster.interfaces)),
-            Self.fixed("cluster.unicast_only", "\(cluster.unicastOnly)"),
-            Self.fixed("node.name", Self.text(node.name)),
-            Self.fixed("node.data", Self.text(node.data)),
-            Self.fixed("node.control", Self.text(node.control)),
+            Self.reloadable("cluster.keys", Self.quotedList(keys)),
+            Self.restartOnly("cluster.pairing", "\(cluster.allowsPairing)"),
+            Self.restartOnly("cluster.port", "\(cluster.port)"),
+            Self.restartOnly("cluster.peers", Self.quotedList(cluster.peers)),
+            Self.restartOnly("cluster.interfaces", Self.quotedList(cluster.interfaces)),
+            Self.restartOnly("cluster.unicast_only", "\(cluster.unicastOnly)"),
+            Self.restartOnly("node.name", Self.quoted(node.name)),
+            Self.restartOnly("node.data", Self.quoted(node.dataDirectory)),
+            Self.restartOnly("node.control", Self.quoted(node.controlSocket)),
         ]
-        let first =
+        let leading =
             cluster + floatingSettings + [
-                Self.running("site.directory", Self.text(site.directory)),
-                Self.running("site.fallback", Self.text(site.fallback)),
-                Self.running("site.listings", "\(site.hasListings)"),
-                Self.running(
+                Self.reloadable("site.directory", Self.quoted(site.directory)),
+                Self.reloadable("site.fallback", Self.quoted(site.fallback)),
+                Self.reloadable("site.listings", "\(site.hasListings)"),
+                Self.reloadable(
                     "sites",
-                    Self.list(hosts.map { "\(([$0.host] + $0.names).map(\.description).joined(separator: ", "))" })),
-                Self.running("git.branch", Self.text(git.branch)),
-                Self.running("git.folder", Self.text(git.folder)),
-                Self.running("git.build", Self.text(git.build)),
-                Self.running("git.time_limit", Self.text(DurationText.write(git.timeLimit))),
-                Self.fixed("http.port", "\(http.port)"),
-                Self.fixed("http.addresses", Self.list(http.addresses)),
-                Self.fixed("http.drain_timeout", Self.text(DurationText.write(http.drainTimeout))),
-                Self.running("http.show_status_to", statusAudience),
-                Self.running("http.status_names", Self.list(http.statusNames)),
-                Self.fixed("http.trusted_proxies", Self.list(http.trustedProxies)),
-                Self.fixed("http.sign_in_proxies", Self.list(http.signInProxies)),
-                Self.fixed("http.access_log", Self.text(http.accessLog)),
-                Self.fixed("http.log_format", Self.text(http.logFormat.rawValue)),
-                Self.fixed("http.log_short_addresses", "\(http.shortensAddresses)"),
+                    Self.quotedList(
+                        hosts.map { "\(([$0.host] + $0.aliases).map(\.description).joined(separator: ", "))" })),
+                Self.reloadable("git.branch", Self.quoted(git.branch)),
+                Self.reloadable("git.folder", Self.quoted(git.folder)),
+                Self.reloadable("git.build", Self.quoted(git.buildCommand)),
+                Self.reloadable("git.time_limit", Self.quoted(DurationFormat.format(git.buildTimeout))),
+                Self.restartOnly("http.port", "\(http.port)"),
+                Self.restartOnly("http.addresses", Self.quotedList(http.addresses)),
+                Self.restartOnly("http.drain_timeout", Self.quoted(DurationFormat.format(http.drainTimeout))),
+                Self.reloadable("http.show_status_to", statusAudienceText),
+                Self.reloadable("http.status_names", Self.quotedList(http.statusNames)),
+                Self.restartOnly("http.trusted_proxies", Self.quotedList(http.trustedProxies)),
+                Self.restartOnly("http.sign_in_proxies", Self.quotedList(http.signInProxies)),
+                Self.restartOnly("http.access_log", Self.quoted(http.accessLog)),
+                Self.restartOnly("http.log_format", Self.quoted(http.logFormat.rawValue)),
+                Self.restartOnly("http.log_short_addresses", "\(http.truncatesLoggedAddresses)"),
             ]
-        let limits = http.limits.settings.map { Self.fixed("http.\($0.key)", $0.value) }
-        return first + limits + [
-            Self.fixed("https.enabled", "\(https.isOn)"),
-            Self.fixed("https.port", "\(https.port)"),
-            Self.fixed("https.certificate", Self.text(https.certificate)),
-            Self.fixed("https.key", Self.text(https.key)),
-            Self.fixed("https.names", Self.list(https.names)),
-            Self.fixed("https.issuer", Self.text(https.issuer)),
-            Self.fixed("https.email", Self.text(https.email)),
-            Self.fixed("https.eab_key_id", Self.text(https.externalKeyID)),
-            Self.fixed("https.eab_hmac_key", Self.text(https.externalKeyMark)),
-            Self.fixed("https.redirect", "\(https.redirects)"),
-            Self.fixed("https.strict", "\(https.isStrict)"),
+        let limits = http.limits.settings.map { Self.restartOnly("http.\($0.key)", $0.value) }
+        return leading + limits + [
+            Self.restartOnly("https.enabled", "\(https.isEnabled)"),
+            Self.restartOnly("https.port", "\(https.port)"),
+            Self.restartOnly("https.certificate", Self.quoted(https.certificateFile)),
+            Self.restartOnly("https.key", Self.quoted(https.keyFile)),
+            Self.restartOnly("https.names", Self.quotedList(https.names)),
+            Self.restartOnly("https.issuer", Self.quoted(https.acmeDirectoryURL)),
+            Self.restartOnly("https.email", Self.quoted(https.email)),
+            Self.restartOnly("https.eab_key_id", Self.quoted(https.eabKeyID)),
+            Self.restartOnly("https.eab_hmac_key", Self.quoted(https.eabKeyChecksum)),
+            Self.restartOnly("https.redirect", "\(https.redirectsHTTP)"),
+            Self.restartOnly("https.strict", "\(https.usesHSTS)"),
             // Without the hashes.
-            Self.running(
-                "protect", Self.list(protect.map { "\($0.path) for \($0.users.keys.sorted().joined(separator: ", "))" })
+            Self.reloadable(
+                "protect",
+                Self.quotedList(protect.map { "\($0.path) for \($0.users.keys.sorted().joined(separator: ", "))" })
             ),
-            Self.running("app", Self.list(apps)),
-            Self.running("service", Self.list(services)),
-            Self.fixed("lights.output", Self.text(lights.output.rawValue)),
-            Self.running("lights.quiet", Self.text(QuietText.write(lights.quiet))),
-            Self.running("lights.quiet_shows_trouble", "\(lights.quiet?.showsTrouble == true)"),
-            Self.running("log.level", Self.text(log.level.rawValue)),
+            Self.reloadable("app", Self.quotedList(apps)),
+            Self.reloadable("service", Self.quotedList(services)),
+            Self.restartOnly("lights.output", Self.quoted(lights.output.rawValue)),
+            Self.reloadable("lights.quiet", Self.quoted(QuietHoursFormat.format(lights.quietHours))),
+            Self.reloadable("lights.quiet_shows_trouble", "\(lights.quietHours?.showsFaults == true)"),
+            Self.reloadable("log.level", Self.quoted(log.level.rawValue)),
         ]
     }
 
-    private var statusAudience: String {
-        let texts = AudienceText.write(http.statusAudience)
-        return if case .local(let networks) = http.statusAudience, !networks.isEmpty { Self.list(texts) } else {
-            texts.map { Self.text($0) }.joined()
+    private var statusAudienceText: String {
+        let texts = AudienceFormat.format(http.statusAudience)
+        return if case .local(let networks) = http.statusAudience, !networks.isEmpty { Self.quotedList(texts) } else {
+            texts.map { Self.quoted($0) }.joined()
         }
     }
 
     private var floatingSettings: [ConfigurationSetting] {
-        let addresses = (floating.isAutomatic ? ["auto"] : []) + floating.addresses.map(\.description)
-        let interface = floating.interface.map { [Self.fixed("floating.interface", Self.text($0))] } ?? []
+        let addresses = (floating.usesDHCP ? ["auto"] : []) + floating.addresses.map(\.description)
+        let interface = floating.interface.map { [Self.restartOnly("floating.interface", Self.quoted($0))] } ?? []
         return interface + [
-            Self.fixed("floating.mode", Self.text(floating.mode.rawValue)),
-            Self.fixed("floating.addresses", Self.list(addresses)),
-            Self.fixed("floating.priority", "\(floating.priority)"),
-            Self.fixed("floating.interval", Self.text(DurationText.write(centiseconds: floating.interval))),
-            Self.fixed("floating.preempt", "\(floating.preempt)"),
-            Self.fixed("floating.preempt_delay", Self.text(DurationText.write(floating.preemptDelay))),
-            Self.fixed("floating.router_id", "\(floating.routerID)"),
-            Self.fixed("floating.checksum", Self.text(floating.checksum.rawValue)),
-            Self.fixed("floating.spread", "\(floating.spread)"),
-            Self.fixed("floating.share", "\(floating.share)"),
-            Self.fixed("floating.share_by", Self.text(floating.shareBy.rawValue)),
-            Self.fixed("floating.weight", "\(floating.weight)"),
-            Self.fixed("floating.virtual_mac", "\(floating.virtualMAC)"),
-            Self.fixed("floating.track_interfaces", Self.list(floating.trackInterfaces)),
-            Self.fixed("floating.track_weight", "\(floating.trackWeight)"),
-            Self.running("floating.mdns", Self.text(floating.mdns ?? "off")),
-            Self.fixed("hooks.on_leader", Self.list(hooks.onLeader)),
-            Self.fixed("hooks.on_backup", Self.list(hooks.onBackup)),
-            Self.fixed("hooks.on_fault", Self.list(hooks.onFault)),
-            Self.fixed("hooks.deadline", Self.text(DurationText.write(hooks.deadline))),
+            Self.restartOnly("floating.mode", Self.quoted(floating.mode.rawValue)),
+            Self.restartOnly("floating.addresses", Self.quotedList(addresses)),
+            Self.restartOnly("floating.priority", "\(floating.priority)"),
+            Self.restartOnly("floating.interval", Self.quoted(DurationFormat.format(centiseconds: floating.interval))),
+            Self.restartOnly("floating.preempt", "\(floating.preempt)"),
+            Self.restartOnly("floating.preempt_delay", Self.quoted(DurationFormat.format(floating.preemptDelay))),
+            Self.restartOnly("floating.router_id", "\(floating.routerID)"),
+            Self.restartOnly("floating.checksum", Self.quoted(floating.checksum.rawValue)),
+            Self.restartOnly("floating.spread", "\(floating.spreadsAddresses)"),
+            Self.restartOnly("floating.share", "\(floating.sharesLoad)"),
+            Self.restartOnly("floating.share_by", Self.quoted(floating.shareBy.rawValue)),
+            Self.restartOnly("floating.weight", "\(floating.weight)"),
+            Self.restartOnly("floating.virtual_mac", "\(floating.usesVirtualMAC)"),
+            Self.restartOnly("floating.track_interfaces", Self.quotedList(floating.trackInterfaces)),
+            Self.restartOnly("floating.track_weight", "\(floating.trackWeight)"),
+            Self.reloadable("floating.mdns", Self.quoted(floating.mdnsName ?? "off")),
+            Self.restartOnly("hooks.on_leader", Self.quotedList(hooks.onLeader)),
+            Self.restartOnly("hooks.on_backup", Self.quotedList(hooks.onBackup)),
+            Self.restartOnly("hooks.on_fault", Self.quotedList(hooks.onFault)),
+            Self.restartOnly("hooks.deadline", Self.quoted(DurationFormat.format(hooks.timeout))),
         ]
     }
 
@@ -126,18 +128,18 @@ extension Configuration {
     }
 
     /// A setting whose change comes into force at once.
-    private static func running(_ path: String, _ value: String) -> ConfigurationSetting {
+    private static func reloadable(_ path: String, _ value: String) -> ConfigurationSetting {
         ConfigurationSetting(path: path, value: value, needsRestart: false)
     }
 
     /// A setting whose change waits for the next start.
-    private static func fixed(_ path: String, _ value: String) -> ConfigurationSetting {
+    private static func restartOnly(_ path: String, _ value: String) -> ConfigurationSetting {
         ConfigurationSetting(path: path, value: value, needsRestart: true)
     }
 
-    private static func text(_ value: String) -> String { TOMLNode.quoted(value, limit: .max) }
+    private static func quoted(_ value: String) -> String { TOMLNode.quoted(value, limit: .max) }
 
-    private static func list(_ values: [some CustomStringConvertible]) -> String {
-        "[" + values.map { text($0.description) }.joined(separator: ", ") + "]"
+    private static func quotedList(_ values: [some CustomStringConvertible]) -> String {
+        "[" + values.map { quoted($0.description) }.joined(separator: ", ") + "]"
     }
 }

@@ -3,58 +3,60 @@ internal import Wire
 
 extension Configuration {
     /// What came of reading a file.
-    public struct Reading: Hashable, Sendable {
+    public struct LoadResult: Hashable, Sendable {
         /// The configuration; nil if something in the file is an error.
         public let configuration: Configuration?
         /// What could be read, with the defaults for the rest: for saying what is wrong where people look for it. Nil if
         /// nothing could.
-        public let readable: Configuration?
+        public let partial: Configuration?
         /// Everything that is wrong, in the order of the lines.
         public let problems: [ConfigurationProblem]
         /// The text; nil if it could not be read.
         public let text: String?
 
         /// Whether something in it is an error, so that it is not in force.
-        public var isRefused: Bool { configuration == nil }
+        public var isRejected: Bool { configuration == nil }
 
         /// Where the daemon is asked: where the file says, good or not, else at the usual place. A daemon keeps its last good
         /// configuration, so it can be asked although the file is no good now.
-        public var control: String { (configuration ?? readable ?? Configuration(nodeName: "")).node.control }
+        public var controlSocket: String {
+            (configuration ?? partial ?? Configuration(nodeName: "")).node.controlSocket
+        }
 
         /// Whether the file does not say where the daemon is asked, because nothing in it can be read.
-        public var hidesControl: Bool { configuration == nil && readable == nil }
+        public var isControlSocketUnknown: Bool { configuration == nil && partial == nil }
     }
 
     /// Reads the text of a `bramble.toml`. `file` is how messages name it; `hostName` becomes the node's name if the
     /// file gives none.
-    public static func read(_ text: String, file: String, hostName: String) -> Reading {
+    public static func parse(_ text: String, file: String, hostName: String) -> LoadResult {
         let document: TOMLDocument
         do {
             document = try TOMLDocument(text)
         } catch {
             let problem = ConfigurationProblem(
-                file: file, line: error.line, complaint: error.reason,
+                file: file, line: error.line, message: error.reason,
                 advice: error.advice
                     ?? "Write text in quotes, lists in brackets, and each setting on its own line.")
-            return Reading(configuration: nil, readable: readNode(in: text), problems: [problem], text: text)
+            return LoadResult(configuration: nil, partial: parseNodeSection(in: text), problems: [problem], text: text)
         }
         var reader = SettingReader(document, file: file)
         var configuration = Configuration(nodeName: NodeName.from(hostName: hostName))
-        configuration.readTables(&reader)
+        configuration.readSections(&reader)
         reader.reportUnknown()
-        configuration.reportContradictions(&reader)
+        configuration.validateCombinations(&reader)
         let problems = reader.problems.enumerated().sorted {
             ($0.element.line ?? 0, $0.offset) < ($1.element.line ?? 0, $1.offset)
         }.map(\.element)
-        let isUsable = problems.allSatisfy { $0.severity == .warning }
-        return Reading(
-            configuration: isUsable ? configuration : nil, readable: configuration, problems: problems,
+        let isValid = problems.allSatisfy { $0.severity == .warning }
+        return LoadResult(
+            configuration: isValid ? configuration : nil, partial: configuration, problems: problems,
             text: text)
     }
 
     /// What `[node]` says in a text that isn't TOML because of another line: where the node's data is, and with it the settings
     /// from before. Nil if there is no such section, or the mistake is in it.
-    private static func readNode(in text: String) -> Configuration? {
+    private static func parseNodeSection(in text: String) -> Configuration? {
         let lines = text.split(omittingEmptySubsequences: false) { $0.isNewline }
         let isHeader = { (line: Substring) in line.first { !$0.isWhitespace } == "[" }
         guard let start = lines.firstIndex(where: { isHeader($0) && $0.contains("[node]") }) else { return nil }
@@ -67,145 +69,147 @@ extension Configuration {
     }
 
     private mutating func readNode(_ reader: inout SettingReader) {
-        reader.read("node", "name", into: &node.name, SettingKinds.nodeName)
-        reader.read("node", "data", into: &node.data, SettingKinds.path)
-        reader.read("node", "control", into: &node.control, SettingKinds.socketPath)
+        reader.read("node", "name", into: &node.name, SettingParser.nodeName)
+        reader.read("node", "data", into: &node.dataDirectory, SettingParser.absolutePath)
+        reader.read("node", "control", into: &node.controlSocket, SettingParser.socketPath)
     }
 
-    private mutating func readTables(_ reader: inout SettingReader) {
+    private mutating func readSections(_ reader: inout SettingReader) {
         readCluster(&reader)
         readNode(&reader)
         readFloating(&reader)
         readHooks(&reader)
-        reader.read("site", "directory", into: &site.directory, SettingKinds.path)
-        reader.read("site", "fallback", into: &site.fallback, SettingKinds.sitePath)
-        reader.read("site", "listings", into: &site.hasListings, SettingKinds.flag)
+        reader.read("site", "directory", into: &site.directory, SettingParser.absolutePath)
+        reader.read("site", "fallback", into: &site.fallback, SettingParser.sitePath)
+        reader.read("site", "listings", into: &site.hasListings, SettingParser.boolean)
         readHosts(&reader)
         git.read(&reader)
-        reader.read("http", "port", into: &http.port, Self.port)
-        reader.readList("http", "addresses", into: &http.addresses, AddressKinds.listening)
-        reader.read("http", "drain_timeout", into: &http.drainTimeout) { node throws(Complaint) in
-            try SettingKinds.duration(node, in: .zero ... .seconds(600))
+        reader.read("http", "port", into: &http.port, Self.parsePort)
+        reader.readList("http", "addresses", into: &http.addresses, AddressParser.listenAddress)
+        reader.read("http", "drain_timeout", into: &http.drainTimeout) { node throws(SettingProblem) in
+            try SettingParser.duration(node, in: .zero ... .seconds(600))
         }
-        reader.readList("http", "trusted_proxies", into: &http.trustedProxies, AddressKinds.proxy)
-        reader.readList("http", "sign_in_proxies", into: &http.signInProxies, AddressKinds.proxy)
-        reader.read("http", "access_log", into: &http.accessLog) { node throws(Complaint) in
-            guard case .string(let place) = node, ["off", "journal"].contains(place) || place.hasPrefix("/") else {
-                throw Complaint("must be \"off\", \"journal\", or the full path of a file")
+        reader.readList("http", "trusted_proxies", into: &http.trustedProxies, AddressParser.proxy)
+        reader.readList("http", "sign_in_proxies", into: &http.signInProxies, AddressParser.proxy)
+        reader.read("http", "access_log", into: &http.accessLog) { node throws(SettingProblem) in
+            guard case .string(let destination) = node,
+                ["off", "journal"].contains(destination) || destination.hasPrefix("/")
+            else {
+                throw SettingProblem("must be \"off\", \"journal\", or the full path of a file")
             }
-            return ["off", "journal"].contains(place) ? place : try SettingKinds.path(node)
+            return ["off", "journal"].contains(destination) ? destination : try SettingParser.absolutePath(node)
         }
-        reader.read("http", "log_format", into: &http.logFormat) { node throws(Complaint) in
-            try SettingKinds.choice(node, HTTP.LogFormat.self)
+        reader.read("http", "log_format", into: &http.logFormat) { node throws(SettingProblem) in
+            try SettingParser.enumCase(node, HTTP.LogFormat.self)
         }
-        reader.read("http", "log_short_addresses", into: &http.shortensAddresses, SettingKinds.flag)
-        reader.read("http", "show_status_to", into: &http.statusAudience, AudienceText.read)
-        reader.readList("http", "status_names", into: &http.statusNames, SettingKinds.hostName)
+        reader.read("http", "log_short_addresses", into: &http.truncatesLoggedAddresses, SettingParser.boolean)
+        reader.read("http", "show_status_to", into: &http.statusAudience, AudienceFormat.parse)
+        reader.readList("http", "status_names", into: &http.statusNames, SettingParser.hostName)
         http.limits.read(&reader)
         https.read(&reader)
-        readProtect(&reader)
+        readProtectedAreas(&reader)
         readApps(&reader)
         readServices(&reader)
-        reader.read("lights", "output", into: &lights.output) { node throws(Complaint) in
-            try SettingKinds.choice(node, Lights.Output.self)
+        reader.read("lights", "output", into: &lights.output) { node throws(SettingProblem) in
+            try SettingParser.enumCase(node, Lights.Output.self)
         }
-        reader.read("lights", "quiet", into: &lights.quiet, QuietText.read)
-        readTroubleByNight(&reader)
-        reader.read("log", "level", into: &log.level) { node throws(Complaint) in
-            try SettingKinds.choice(node, Log.Level.self)
+        reader.read("lights", "quiet", into: &lights.quietHours, QuietHoursFormat.parse)
+        readQuietShowsFaults(&reader)
+        reader.read("log", "level", into: &log.level) { node throws(SettingProblem) in
+            try SettingParser.enumCase(node, Log.Level.self)
         }
     }
 
-    private mutating func readTroubleByNight(_ reader: inout SettingReader) {
-        var showsTrouble = false
-        reader.read("lights", "quiet_shows_trouble", into: &showsTrouble, SettingKinds.flag)
-        lights.quiet?.showsTrouble = showsTrouble
-        guard showsTrouble, lights.quiet == nil, !reader.hasErrors(in: "lights.quiet") else { return }
-        let complaint = Complaint(
+    private mutating func readQuietShowsFaults(_ reader: inout SettingReader) {
+        var showsFaults = false
+        reader.read("lights", "quiet_shows_trouble", into: &showsFaults, SettingParser.boolean)
+        lights.quietHours?.showsFaults = showsFaults
+        guard showsFaults, lights.quietHours == nil, !reader.hasErrors(in: "lights.quiet") else { return }
+        let problem = SettingProblem(
             "does nothing without quiet", advice: "Set the hours, such as quiet = \"22:00-07:00\".")
-        reader.report("lights.quiet_shows_trouble", nil, complaint, severity: .warning)
+        reader.report("lights.quiet_shows_trouble", nil, problem, severity: .warning)
     }
 
     private mutating func readCluster(_ reader: inout SettingReader) {
         var key: ClusterKey?
-        reader.read("cluster", "key", into: &key, isSecret: true) { node throws(Complaint) in
-            try SettingKinds.key(node)
+        reader.read("cluster", "key", into: &key, isSecret: true) { node throws(SettingProblem) in
+            try SettingParser.clusterKey(node)
         }
         var keys: [ClusterKey] = []
-        reader.readList("cluster", "keys", into: &keys, isSecret: true, SettingKinds.key)
+        reader.readList("cluster", "keys", into: &keys, isSecret: true, SettingParser.clusterKey)
         cluster.sealingKeys = try? SealingKeys(newestFirst: key.map { [$0] } ?? keys)
-        reader.read("cluster", "pairing", into: &cluster.pairing, SettingKinds.flag)
-        reader.read("cluster", "port", into: &cluster.port, Self.port)
+        reader.read("cluster", "pairing", into: &cluster.allowsPairing, SettingParser.boolean)
+        reader.read("cluster", "port", into: &cluster.port, Self.parsePort)
         let port = cluster.port
-        reader.readList("cluster", "peers", into: &cluster.peers) { node throws(Complaint) in
-            try AddressKinds.peer(node, defaultPort: port)
+        reader.readList("cluster", "peers", into: &cluster.peers) { node throws(SettingProblem) in
+            try AddressParser.peer(node, defaultPort: port)
         }
-        reader.readList("cluster", "interfaces", into: &cluster.interfaces, SettingKinds.interface)
-        reader.read("cluster", "unicast_only", into: &cluster.unicastOnly, SettingKinds.flag)
+        reader.readList("cluster", "interfaces", into: &cluster.interfaces, SettingParser.interfaceName)
+        reader.read("cluster", "unicast_only", into: &cluster.unicastOnly, SettingParser.boolean)
     }
 
     private mutating func readFloating(_ reader: inout SettingReader) {
-        reader.read("floating", "mode", into: &floating.mode) { node throws(Complaint) in
-            try SettingKinds.choice(node, Floating.Mode.self)
+        reader.read("floating", "mode", into: &floating.mode) { node throws(SettingProblem) in
+            try SettingParser.enumCase(node, Floating.Mode.self)
         }
         readFloatingAddresses(&reader)
-        reader.read("floating", "interface", into: &floating.interface) { node throws(Complaint) in
-            try SettingKinds.interface(node)
+        reader.read("floating", "interface", into: &floating.interface) { node throws(SettingProblem) in
+            try SettingParser.interfaceName(node)
         }
-        reader.read("floating", "priority", into: &floating.priority) { node throws(Complaint) in
-            try SettingKinds.integer(node, in: 1...254)
+        reader.read("floating", "priority", into: &floating.priority) { node throws(SettingProblem) in
+            try SettingParser.integer(node, in: 1...254)
         }
-        reader.read("floating", "interval", into: &floating.interval, SettingKinds.interval)
-        reader.read("floating", "preempt", into: &floating.preempt, SettingKinds.flag)
-        reader.read("floating", "preempt_delay", into: &floating.preemptDelay) { node throws(Complaint) in
-            try SettingKinds.duration(node, in: .zero ... .seconds(1000))
+        reader.read("floating", "interval", into: &floating.interval, SettingParser.advertisementInterval)
+        reader.read("floating", "preempt", into: &floating.preempt, SettingParser.boolean)
+        reader.read("floating", "preempt_delay", into: &floating.preemptDelay) { node throws(SettingProblem) in
+            try SettingParser.duration(node, in: .zero ... .seconds(1000))
         }
-        reader.read("floating", "router_id", into: &floating.routerID) { node throws(Complaint) in
-            try SettingKinds.integer(node, in: 1...255)
+        reader.read("floating", "router_id", into: &floating.routerID) { node throws(SettingProblem) in
+            try SettingParser.integer(node, in: 1...255)
         }
-        reader.read("floating", "checksum", into: &floating.checksum) { node throws(Complaint) in
-            try SettingKinds.choice(node, Floating.Checksum.self)
+        reader.read("floating", "checksum", into: &floating.checksum) { node throws(SettingProblem) in
+            try SettingParser.enumCase(node, Floating.Checksum.self)
         }
-        reader.read("floating", "spread", into: &floating.spread, SettingKinds.flag)
-        reader.read("floating", "share", into: &floating.share, SettingKinds.flag)
-        reader.read("floating", "share_by", into: &floating.shareBy) { node throws(Complaint) in
-            try SettingKinds.choice(node, Floating.ShareBy.self)
+        reader.read("floating", "spread", into: &floating.spreadsAddresses, SettingParser.boolean)
+        reader.read("floating", "share", into: &floating.sharesLoad, SettingParser.boolean)
+        reader.read("floating", "share_by", into: &floating.shareBy) { node throws(SettingProblem) in
+            try SettingParser.enumCase(node, Floating.ShareBy.self)
         }
-        reader.read("floating", "weight", into: &floating.weight) { node throws(Complaint) in
-            try SettingKinds.integer(node, in: 1...100)
+        reader.read("floating", "weight", into: &floating.weight) { node throws(SettingProblem) in
+            try SettingParser.integer(node, in: 1...100)
         }
-        reader.read("floating", "virtual_mac", into: &floating.virtualMAC, SettingKinds.flag)
-        reader.readList("floating", "track_interfaces", into: &floating.trackInterfaces, SettingKinds.interface)
-        reader.read("floating", "track_weight", into: &floating.trackWeight) { node throws(Complaint) in
-            try SettingKinds.integer(node, in: 0...253)
+        reader.read("floating", "virtual_mac", into: &floating.usesVirtualMAC, SettingParser.boolean)
+        reader.readList("floating", "track_interfaces", into: &floating.trackInterfaces, SettingParser.interfaceName)
+        reader.read("floating", "track_weight", into: &floating.trackWeight) { node throws(SettingProblem) in
+            try SettingParser.integer(node, in: 0...253)
         }
-        reader.read("floating", "mdns", into: &floating.mdns, SettingKinds.multicastName)
+        reader.read("floating", "mdns", into: &floating.mdnsName, SettingParser.mdnsLabel)
     }
 
     /// `address` for one, `addresses` for any number; without either the LAN's DHCP server is asked for one.
     private mutating func readFloatingAddresses(_ reader: inout SettingReader) {
         let mode = floating.mode
-        var choices: [AddressKinds.FloatingChoice] = [.automatic]
-        reader.read("floating", "address", into: &choices) { node throws(Complaint) in
-            [try AddressKinds.floating(node, mode)]
+        var choices: [AddressParser.FloatingAddressSource] = [.dhcp]
+        reader.read("floating", "address", into: &choices) { node throws(SettingProblem) in
+            [try AddressParser.floating(node, mode)]
         }
-        reader.readList("floating", "addresses", into: &choices) { node throws(Complaint) in
-            try AddressKinds.floating(node, mode)
+        reader.readList("floating", "addresses", into: &choices) { node throws(SettingProblem) in
+            try AddressParser.floating(node, mode)
         }
-        floating.isAutomatic = choices.contains(.automatic)
+        floating.usesDHCP = choices.contains(.dhcp)
         floating.addresses = choices.compactMap { if case .fixed(let ip) = $0 { ip } else { nil } }
     }
 
     private mutating func readHooks(_ reader: inout SettingReader) {
-        reader.read("hooks", "on_leader", into: &hooks.onLeader, SettingKinds.command)
-        reader.read("hooks", "on_backup", into: &hooks.onBackup, SettingKinds.command)
-        reader.read("hooks", "on_fault", into: &hooks.onFault, SettingKinds.command)
-        reader.read("hooks", "deadline", into: &hooks.deadline) { node throws(Complaint) in
-            try SettingKinds.duration(node, in: .milliseconds(100) ... .seconds(600))
+        reader.read("hooks", "on_leader", into: &hooks.onLeader, SettingParser.command)
+        reader.read("hooks", "on_backup", into: &hooks.onBackup, SettingParser.command)
+        reader.read("hooks", "on_fault", into: &hooks.onFault, SettingParser.command)
+        reader.read("hooks", "deadline", into: &hooks.timeout) { node throws(SettingProblem) in
+            try SettingParser.duration(node, in: .milliseconds(100) ... .seconds(600))
         }
     }
 
-    static func port(_ node: TOMLNode) throws(Complaint) -> UInt16 {
-        try SettingKinds.integer(node, in: 1...65535)
+    static func parsePort(_ node: TOMLNode) throws(SettingProblem) -> UInt16 {
+        try SettingParser.integer(node, in: 1...65535)
     }
 }

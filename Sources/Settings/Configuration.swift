@@ -8,7 +8,7 @@ public struct Configuration: Hashable, Sendable {
         /// The cluster's keys; nil if the file names none, and then the node pairs.
         public var sealingKeys: SealingKeys?
         /// Whether nodes without a key are let in: while they are gathered, and later by a person's word.
-        public var pairing = true
+        public var allowsPairing = true
         /// The UDP port of gossip and election.
         public var port: UInt16 = 7373
         /// Addresses of nodes elsewhere, to be called beside those that discovery finds.
@@ -20,13 +20,13 @@ public struct Configuration: Hashable, Sendable {
     }
 
     /// The node itself.
-    public struct Local: Hashable, Sendable {
+    public struct NodeSettings: Hashable, Sendable {
         /// The name that people read.
         public var name: String
         /// The directory of its identity, its boot counter, its peers and its store.
-        public var data = "/var/lib/bramble"
+        public var dataDirectory = "/var/lib/bramble"
         /// The path of its control socket.
-        public var control = "/run/bramble/control.sock"
+        public var controlSocket = "/run/bramble/control.sock"
     }
 
     /// The floating addresses and how they are fought for.
@@ -57,10 +57,10 @@ public struct Configuration: Hashable, Sendable {
 
         /// How advertisements travel.
         public var mode = Mode.sealed
-        /// The addresses; none if the nodes only find each other and serve, or if `isAutomatic`.
+        /// The addresses; none if the nodes only find each other and serve, or if `usesDHCP`.
         public var addresses: [IPAddress] = []
         /// Whether the cluster asks the LAN's DHCP server for an address in its own name.
-        public var isAutomatic = true
+        public var usesDHCP = true
         /// The interface that the addresses belong on; nil for the one whose network they lie in.
         public var interface: String?
         /// The VRRP priority, 1 to 254 (RFC 9568 §5.2.4).
@@ -77,24 +77,24 @@ public struct Configuration: Hashable, Sendable {
         /// The form of the checksum that is sent in standard mode; both are accepted.
         public var checksum = Checksum.pseudoHeader
         /// Whether several addresses are spread over the healthy nodes.
-        public var spread = true
+        public var spreadsAddresses = true
         /// Whether all nodes answer for an address that one of them holds.
-        public var share = true
+        public var sharesLoad = true
         /// What finds its node by itself.
         public var shareBy = ShareBy.visitor
         /// How many new connections this node then takes beside the others: 1 to 100.
         public var weight: UInt8 = 1
         /// Whether the holder answers for the address with the virtual router's MAC address (RFC 9568 §7.3).
-        public var virtualMAC = false
+        public var usesVirtualMAC = false
         /// Interfaces beside the address's own whose links the node must have, too.
         public var trackInterfaces: [String] = []
         /// What a lost link of a tracked interface takes from the priority; 0 if it rules the node out.
         public var trackWeight: UInt8 = 0
         /// The first label of the name that leads to the addresses by multicast DNS; nil for none.
-        public var mdns: String? = "bramble"
+        public var mdnsName: String? = "bramble"
 
         /// That label, where there are addresses that a name could lead to.
-        public var publishedName: String? { isAutomatic || !addresses.isEmpty ? mdns : nil }
+        public var publishedName: String? { usesDHCP || !addresses.isEmpty ? mdnsName : nil }
 
         /// Each address with the VRID of its virtual router.
         public var routers: [(address: IPAddress, routerID: UInt8)] {
@@ -105,7 +105,7 @@ public struct Configuration: Hashable, Sendable {
 
         /// The VRID of the address that a DHCP server gives: the one after those that are named; nil if none is asked.
         public var leasedRouterID: UInt8? {
-            isAutomatic ? UInt8(clamping: Int(routerID) + addresses.count) : nil
+            usesDHCP ? UInt8(clamping: Int(routerID) + addresses.count) : nil
         }
     }
 
@@ -119,7 +119,7 @@ public struct Configuration: Hashable, Sendable {
         /// Run when it can hold the address no more.
         public var onFault: [String] = []
         /// How long one may take before it is killed.
-        public var deadline = Duration.seconds(10)
+        public var timeout = Duration.seconds(10)
     }
 
     /// The site.
@@ -133,7 +133,7 @@ public struct Configuration: Hashable, Sendable {
     }
 
     /// A part of the site that needs a name and a password.
-    public struct PrivateArea: Hashable, Sendable {
+    public struct ProtectedArea: Hashable, Sendable {
         /// Where it begins; `/` is the whole site.
         public var path = ""
         /// The bcrypt hash of each user's password, by name. Never shown.
@@ -144,11 +144,11 @@ public struct Configuration: Hashable, Sendable {
     }
 
     /// The site of one host, beside the main one.
-    public struct Host: Hashable, Sendable {
+    public struct VirtualHost: Hashable, Sendable {
         /// The host.
         public var host: HostName
         /// Other names for it.
-        public var names: [HostName] = []
+        public var aliases: [HostName] = []
         /// How the site is served; it has no directory.
         public var site = Site()
 
@@ -163,9 +163,9 @@ public struct Configuration: Hashable, Sendable {
         /// The folder that is published, as a path in the repository; empty for all of it.
         public var folder = ""
         /// The command that makes that folder, for a shell; empty for none.
-        public var build = ""
+        public var buildCommand = ""
         /// How long that may take.
-        public var timeLimit = Duration.seconds(600)
+        public var buildTimeout = Duration.seconds(600)
     }
 
     /// The web server.
@@ -185,11 +185,11 @@ public struct Configuration: Hashable, Sendable {
         /// How a line of that log looks.
         public var logFormat = LogFormat.combined
         /// Whether the log has only a part of each visitor's address.
-        public var shortensAddresses = false
+        public var truncatesLoggedAddresses = false
         /// How much visitors may ask of the node.
         public var limits = Limits()
         /// Who sees the pages below `/.bramble/` that tell of the node and its cluster, and why a site is not served.
-        public var statusAudience = Audience.local(and: [])
+        public var statusAudience = Audience.local(extraNetworks: [])
         /// Public names under which they may see them, besides those of the other settings.
         public var statusNames: [HostName] = []
 
@@ -204,7 +204,7 @@ public struct Configuration: Hashable, Sendable {
         /// Some of those who can open the site.
         public enum Audience: Hashable, Sendable {
             /// The node's own network, and these networks. Nobody who comes through a proxy.
-            case local(and: [IPNetwork])
+            case local(extraNetworks: [IPNetwork])
             /// Whoever can open the site.
             case everyone
             /// No one, not even on the node itself.
@@ -231,7 +231,7 @@ public struct Configuration: Hashable, Sendable {
         /// What shows the signals.
         public var output = Output.auto
         /// The hours in which they stay dark, and whether trouble is shown all the same; nil for none.
-        public var quiet: QuietHours?
+        public var quietHours: QuietHours?
     }
 
     /// The log.
@@ -248,7 +248,7 @@ public struct Configuration: Hashable, Sendable {
     /// `[cluster]`
     public var cluster = Cluster()
     /// `[node]`
-    public var node: Local
+    public var node: NodeSettings
     /// `[floating]`
     public var floating = Floating()
     /// `[hooks]`
@@ -256,9 +256,9 @@ public struct Configuration: Hashable, Sendable {
     /// `[site]`
     public var site = Site()
     /// Each `[[protect]]`
-    public var protect: [PrivateArea] = []
+    public var protect: [ProtectedArea] = []
     /// `[sites."blog.example.org"]`
-    public var hosts: [Host] = []
+    public var hosts: [VirtualHost] = []
     /// Each `[[app]]`
     public var apps: [App] = []
     /// Each `[[service]]`
@@ -275,5 +275,5 @@ public struct Configuration: Hashable, Sendable {
     public var log = Log()
 
     /// The defaults, for a node of this name.
-    public init(nodeName: String) { node = Local(name: nodeName) }
+    public init(nodeName: String) { node = NodeSettings(name: nodeName) }
 }

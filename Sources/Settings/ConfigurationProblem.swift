@@ -19,21 +19,21 @@ public struct ConfigurationProblem: Error, Hashable, Sendable, CustomStringConve
     /// The value as it stands in the file, for people; nil for a key that is missing, and always for secrets.
     public let value: String?
     /// What is wrong and what is allowed: a sentence without its full stop.
-    public let complaint: String
+    public let message: String
     /// What to do about it: whole sentences; nil if that is plain from the complaint.
     public let advice: String?
 
     /// A problem at a place.
     public init(
         _ severity: Severity = .error, file: String, line: Int? = nil, path: String? = nil, value: String? = nil,
-        complaint: String, advice: String? = nil
+        message: String, advice: String? = nil
     ) {
         self.severity = severity
         self.file = file
         self.line = line
         self.path = path
         self.value = value
-        self.complaint = complaint
+        self.message = message
         self.advice = advice
     }
 
@@ -43,9 +43,9 @@ public struct ConfigurationProblem: Error, Hashable, Sendable, CustomStringConve
         var text = line.map { "\(file):\($0): " } ?? "\(file): "
         if severity == .warning { text += "warning: " }
         if let setting { text += setting + ": " }
-        text += complaint
+        text += message
         if let advice { text += ". " + advice }
-        return VisibleText.of(text)
+        return TerminalText.escape(text)
     }
 
     /// The setting as it is written in the file: `[floating] interval = "5ms"`.

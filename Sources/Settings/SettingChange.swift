@@ -3,15 +3,15 @@ public struct SettingChange: Hashable, Sendable, CustomStringConvertible {
     /// The key, such as `floating.interval`.
     public let path: String
     /// The value that was in force.
-    public let before: String
+    public let oldValue: String
     /// The value in the file.
-    public let after: String
+    public let newValue: String
     /// Whether it comes into force only when the daemon starts again.
     public let needsRestart: Bool
 
     /// `http.port: 80 -> 8080 (needs a restart)`.
     public var description: String {
-        "\(path): \(before) -> \(after)" + (needsRestart ? " (needs a restart)" : "")
+        "\(path): \(oldValue) -> \(newValue)" + (needsRestart ? " (needs a restart)" : "")
     }
 }
 
@@ -25,14 +25,15 @@ extension Configuration {
         return all.compactMap { setting in
             if setting.path == "protect", protect != newer.protect, before["protect"] == after["protect"] {
                 return SettingChange(
-                    path: "protect", before: "old passwords", after: "new passwords", needsRestart: false)
+                    path: "protect", oldValue: "old passwords", newValue: "new passwords", needsRestart: false)
             }
             if setting.path == "sites", hosts != newer.hosts, before["sites"] == after["sites"] {
-                return SettingChange(path: "sites", before: "old settings", after: "new settings", needsRestart: false)
+                return SettingChange(
+                    path: "sites", oldValue: "old settings", newValue: "new settings", needsRestart: false)
             }
             guard before[setting.path] != after[setting.path] else { return nil }
             return SettingChange(
-                path: setting.path, before: before[setting.path] ?? "none", after: after[setting.path] ?? "none",
+                path: setting.path, oldValue: before[setting.path] ?? "none", newValue: after[setting.path] ?? "none",
                 needsRestart: setting.needsRestart)
         }
     }

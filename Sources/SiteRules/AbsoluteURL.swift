@@ -1,24 +1,24 @@
 /// The beginning of an address with a host in it: `https://example.org`.
-struct WebAddress: Hashable, Sendable {
+struct AbsoluteURL: Hashable, Sendable {
     let isSecure: Bool
     /// In lower case, without the port.
     let host: String
     /// Scheme, host and port as they are written.
-    let text: String
+    let origin: String
     /// What comes after it: empty, or it begins with `/`, `?` or `#`.
-    let rest: String
+    let remainder: String
 
     /// Nil if this is no `http://` or `https://` address.
-    init?(_ text: some StringProtocol) {
-        let lowered = text.lowercased()
+    init?(_ url: some StringProtocol) {
+        let lowered = url.lowercased()
         guard let scheme = ["http://", "https://"].first(where: lowered.hasPrefix) else { return nil }
-        let afterScheme = text.dropFirst(scheme.count)
+        let afterScheme = url.dropFirst(scheme.count)
         let authority = afterScheme.prefix { !"/?#".contains($0) }
         guard !authority.isEmpty, !authority.contains("@") else { return nil }
         isSecure = scheme == "https://"
         host = Self.host(of: authority)
-        self.text = String(text.prefix(scheme.count)) + authority
-        rest = String(afterScheme.dropFirst(authority.count))
+        self.origin = String(url.prefix(scheme.count)) + authority
+        remainder = String(afterScheme.dropFirst(authority.count))
     }
 
     /// The host of `host:port` in lower case.

@@ -4,13 +4,15 @@ public struct Credentials: Hashable, Sendable {
     let pairs: [String]
 
     /// Whether these bytes are a name and a password that belong together. It takes as long for wrong ones.
-    public func accept(_ pair: [UInt8]) -> Bool {
+    public func accepts(_ pair: [UInt8]) -> Bool {
         var isKnown = false
-        for known in pairs where !known.isEmpty { if Self.equal(Array(known.utf8), pair) { isKnown = true } }
+        for known in pairs where !known.isEmpty {
+            if Self.constantTimeEquals(Array(known.utf8), pair) { isKnown = true }
+        }
         return isKnown
     }
 
-    private static func equal(_ known: [UInt8], _ given: [UInt8]) -> Bool {
+    private static func constantTimeEquals(_ known: [UInt8], _ given: [UInt8]) -> Bool {
         var difference = known.count ^ given.count
         for index in given.indices { difference |= Int(given[index] ^ known[index % known.count]) }
         return difference == 0

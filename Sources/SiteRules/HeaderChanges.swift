@@ -20,16 +20,16 @@ public struct HeaderChanges: Hashable, Sendable {
     public var isEmpty: Bool { fields.isEmpty && removed.isEmpty }
 
     /// Whether the server's own value for a field counts. `name` is in lower case.
-    public func leaves(_ name: String) -> Bool {
+    public func keepsDefault(_ name: String) -> Bool {
         !removed.contains(name) && !fields.contains { $0.name.lowercased() == name }
     }
 
     /// The fields for an answer that isn't the file at this address. At a private address, the visitor may not have given a password.
-    public func fieldsWithoutFile(isPrivate: Bool) -> [Field] {
+    public func fieldsForNonFileResponse(isPrivate: Bool) -> [Field] {
         fields.filter { field in
             let name = field.name.lowercased()
             return isPrivate
-                ? HeaderField.isPolicy(name) : !HeaderField.describesContent(name) && !HeaderField.concernsCaches(name)
+                ? HeaderField.isPolicy(name) : !HeaderField.describesContent(name) && !HeaderField.controlsCaching(name)
         }
     }
 
@@ -41,15 +41,15 @@ public struct HeaderChanges: Hashable, Sendable {
     }
 
     /// Leaves it to the server how long a response may be kept, and by whom.
-    public mutating func keepOwnCaching() {
-        fields.removeAll { HeaderField.concernsCaches($0.name) }
-        removed = removed.filter { !HeaderField.concernsCaches($0) }
+    public mutating func removeCachingChanges() {
+        fields.removeAll { HeaderField.controlsCaching($0.name) }
+        removed = removed.filter { !HeaderField.controlsCaching($0) }
     }
 
     /// Whether it lets caches keep a response for a day or longer.
-    public var isLongLived: Bool {
+    public var allowsLongCaching: Bool {
         fields.contains { field in
-            guard HeaderField.concernsCaches(field.name) else { return false }
+            guard HeaderField.controlsCaching(field.name) else { return false }
             return field.value.lowercased().split(separator: ",").contains { directive in
                 let parts = directive.split(separator: "=").map { $0.filter { $0 != " " } }
                 return parts.first == "immutable"
@@ -65,7 +65,7 @@ public struct HeaderChanges: Hashable, Sendable {
         guard name != "set-cookie", let index = fields.firstIndex(where: { $0.name.lowercased() == name }) else {
             return fields.append(field)
         }
-        if HeaderField.hasOneValue(name), !isSameBlock {
+        if HeaderField.isSingleValued(name), !isSameBlock {
             fields[index].value = field.value
         } else {
             fields[index].value += ", " + field.value

@@ -8,7 +8,7 @@ public enum HeaderField {
     ]
 
     /// Fields that have one value: of two blocks, the later one counts. Other values are joined.
-    private static let single: Set<String> = [
+    private static let singleValued: Set<String> = [
         "access-control-allow-credentials", "access-control-allow-origin", "access-control-max-age", "cache-control",
         "cdn-cache-control", "content-disposition", "content-encoding", "content-type", "cross-origin-embedder-policy",
         "cross-origin-opener-policy", "cross-origin-resource-policy", "expires", "origin-agent-cluster", "pragma",
@@ -18,7 +18,7 @@ public enum HeaderField {
 
     static func isReserved(_ name: String) -> Bool { reserved.contains(name.lowercased()) }
     /// `Cache-Control` and its kin for content networks.
-    public static func concernsCaches(_ name: String) -> Bool {
+    public static func controlsCaching(_ name: String) -> Bool {
         let name = name.lowercased()
         return name.hasSuffix("cache-control") || name == "surrogate-control" || name == "expires" || name == "pragma"
     }
@@ -36,10 +36,10 @@ public enum HeaderField {
         ].contains(where: name.hasPrefix)
     }
 
-    static func hasOneValue(_ name: String) -> Bool { single.contains(name.lowercased()) }
+    static func isSingleValued(_ name: String) -> Bool { singleValued.contains(name.lowercased()) }
 
     /// A token (RFC 9110 §5.1).
-    static func isName(_ text: some StringProtocol) -> Bool {
+    static func isValidName(_ text: some StringProtocol) -> Bool {
         !text.isEmpty
             && text.utf8.allSatisfy { byte in
                 switch byte {

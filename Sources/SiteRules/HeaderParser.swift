@@ -11,99 +11,99 @@ struct HeaderParser {
         let host: PathPattern?
         let path: PathPattern
         /// The same as people read it, for whom é and e with an accent are one letter.
-        let readPath: GapPattern<Character>
+        let decodedPath: WildcardPattern<Character>
         /// What all its paths begin with.
-        var beginning: String {
-            guard case .text(let text) = readPath.parts.first else { return "" }
+        var literalPrefix: String {
+            guard case .literal(let text) = decodedPath.parts.first else { return "" }
             return String(text.last == "/" ? text.dropLast() : text[...])
         }
         var changes: [Change] = []
         /// Who is let in; nil if everybody is.
-        var passwords: [String]?
+        var credentials: [String]?
     }
 
-    private var lines: RuleLines
+    private var file: RuleFile
     private(set) var blocks: [Block] = []
-    var problems: [RuleProblem] { lines.problems }
-    var lostPassword: RuleProblem? { lines.lostPassword }
+    var problems: [RuleProblem] { file.problems }
+    var brokenPasswordRule: RuleProblem? { file.brokenPasswordRule }
 
     init(_ content: [UInt8]) {
-        lines = RuleLines(content, of: "_headers")
+        file = RuleFile(content, of: "_headers")
         // Fields below a path that is refused must not go to the one before it.
         var (isInBlock, cause): (Bool, RuleProblem?) = (false, nil)
-        for line in lines.lines {
-            if line.text.first == "/" || WebAddress(line.text) != nil {
-                cause = begin(line)
+        for line in file.lines {
+            if line.text.first == "/" || AbsoluteURL(line.text) != nil {
+                cause = startBlock(line)
                 isInBlock = cause == nil
             } else if !line.text.contains(":"), line.text.first != "!", line.text.contains(where: { "/*".contains($0) })
             {
-                cause = refuse(line, "A path must start with /. What follows below it doesn't count.")
+                cause = reject(line, "A path must start with /. What follows below it doesn't count.")
                 isInBlock = false
             } else if isInBlock {
-                read(line)
+                parseField(line)
             } else {
-                lines.refuse(
+                file.reject(
                     line.number, "There is no valid path above this line, so it isn't clear where it belongs.",
-                    losing: line.text.utf8, because: cause)
+                    discarding: line.text.utf8, because: cause)
             }
         }
-        blocks.removeAll { $0.changes.isEmpty && $0.passwords == nil }
+        blocks.removeAll { $0.changes.isEmpty && $0.credentials == nil }
     }
 
     @discardableResult
-    private mutating func refuse(_ line: RuleLines.Line, _ reason: String) -> RuleProblem {
-        lines.refuse(line.number, reason, losing: line.text.utf8)
+    private mutating func reject(_ line: RuleFile.Line, _ reason: String) -> RuleProblem {
+        file.reject(line.number, reason, discarding: line.text.utf8)
     }
 
     /// Says what is wrong with the path.
-    private mutating func begin(_ line: RuleLines.Line) -> RuleProblem? {
-        let site = WebAddress(line.text)
-        let path = PathPattern(RulePath.canonical((site?.rest ?? line.text).utf8))
-        if let reason = Self.problem(with: line.text, site, path) { return refuse(line, reason) }
+    private mutating func startBlock(_ line: RuleFile.Line) -> RuleProblem? {
+        let url = AbsoluteURL(line.text)
+        let path = PathPattern(RulePath.canonical((url?.remainder ?? line.text).utf8))
+        if let reason = Self.validationError(for: line.text, url, path) { return reject(line, reason) }
         blocks.append(
-            Block(line: line.number, host: site.map { PathPattern($0.host) }, path: path, readPath: path.readable))
+            Block(line: line.number, host: url.map { PathPattern($0.host) }, path: path, decodedPath: path.decoded))
         return nil
     }
 
-    private static func problem(with text: String, _ site: WebAddress?, _ path: PathPattern) -> String? {
-        if let character = RuleLines.invisibleCharacter(in: text) {
+    private static func validationError(for text: String, _ url: AbsoluteURL?, _ path: PathPattern) -> String? {
+        if let character = RuleFile.invisibleCharacter(in: text) {
             return "There is an invisible character (\(character)) in the path. Delete the line and type it again."
         }
         if text.contains(where: { $0 == " " || $0 == "\t" }) { return "A path can't have spaces: write %20." }
-        if site?.isSecure == false {
+        if url?.isSecure == false {
             return "A path with a host must start with https://. It also counts for http://."
         }
         // To look for both at each place of a long address takes too long.
-        if path.hasNameAfterStar { return "There can't be a :name after a *." }
-        return text.utf8.count > longestPath ? "The path is longer than \(longestPath) bytes." : nil
+        if path.hasPlaceholderAfterWildcard { return "There can't be a :name after a *." }
+        return text.utf8.count > maxPathLength ? "The path is longer than \(maxPathLength) bytes." : nil
     }
 
-    private static let longestPath = 2000
+    private static let maxPathLength = 2000
 
-    private mutating func read(_ line: RuleLines.Line) {
+    private mutating func parseField(_ line: RuleFile.Line) {
         let index = blocks.count - 1
         if line.text.first == "!" {
             let name = String(line.text.dropFirst().drop { $0 == " " || $0 == "\t" })
-            guard HeaderField.isName(name) else {
-                refuse(line, "After the ! there must be the name of a header, and nothing else.")
+            guard HeaderField.isValidName(name) else {
+                reject(line, "After the ! there must be the name of a header, and nothing else.")
                 return
             }
             blocks[index].changes.append(.remove(name))
             return
         }
         guard let colon = line.text.firstIndex(of: ":") else {
-            refuse(line, "This is neither a path nor a header. A header looks like this: Name: value")
+            reject(line, "This is neither a path nor a header. A header looks like this: Name: value")
             return
         }
         let name = Self.trimmed(line.text[..<colon])
         let value = Self.trimmed(line.text[line.text.index(after: colon)...])
-        guard HeaderField.isName(name) else {
-            refuse(line, name.isEmpty ? "The header has no name." : "\(name) can't be the name of a header.")
+        guard HeaderField.isValidName(name) else {
+            reject(line, name.isEmpty ? "The header has no name." : "\(name) can't be the name of a header.")
             return
         }
-        if name.lowercased() == "basic-auth" { return readPasswords(value, line) }
+        if name.lowercased() == "basic-auth" { return parseCredentials(value, line) }
         let reason: String? =
-            if RuleLines.asksForPassword(name.utf8) {
+            if RuleFile.mentionsBasicAuth(name.utf8) {
                 "The header \(name) has no meaning. To ask for a password, write Basic-Auth: name:password"
             } else if value.isEmpty {
                 "The header \(name) has no value."
@@ -115,14 +115,14 @@ struct HeaderParser {
                 nil
             }
         if let reason {
-            refuse(line, reason)
+            reject(line, reason)
             return
         }
-        let names = blocks[index].path.names.union(blocks[index].host?.names ?? [])
-        blocks[index].changes.append(.set(name: name, value: Template(value, names: names)))
+        let names = blocks[index].path.captureNames.union(blocks[index].host?.captureNames ?? [])
+        blocks[index].changes.append(.set(name: name, value: Template(value, placeholderNames: names)))
     }
 
-    private mutating func readPasswords(_ value: String, _ line: RuleLines.Line) {
+    private mutating func parseCredentials(_ value: String, _ line: RuleFile.Line) {
         let pairs = value.split { $0 == " " || $0 == "\t" }.map(String.init)
         let valid = pairs.filter { pair in
             let parts = pair.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
@@ -131,13 +131,13 @@ struct HeaderParser {
                 && pair.last != ","
         }
         if valid.isEmpty || valid.count < pairs.count {
-            refuse(
+            reject(
                 line,
                 "Basic-Auth needs a name and a password for each person, with only a space between two: Basic-Auth: name:password other:secret"
             )
         }
         // Whoever wrote it did not want the pages to be open: without a valid pair, nobody gets them.
-        blocks[blocks.count - 1].passwords = (blocks[blocks.count - 1].passwords ?? []) + valid
+        blocks[blocks.count - 1].credentials = (blocks[blocks.count - 1].credentials ?? []) + valid
     }
 
     private static func trimmed(_ text: Substring) -> String {

@@ -3,7 +3,7 @@ public struct HeaderRules: Sendable {
     /// The lines that are not followed.
     public let problems: [RuleProblem]
     /// The first line that asks for a password and is not followed: whoever publishes it would open pages that should be closed.
-    public let lostPassword: RuleProblem?
+    public let brokenPasswordRule: RuleProblem?
     private let blocks: [HeaderParser.Block]
     /// Whether any of them asks for a password.
     public let hasPasswords: Bool
@@ -14,17 +14,17 @@ public struct HeaderRules: Sendable {
     /// Reads the file.
     public init(_ content: [UInt8]) {
         let parser = HeaderParser(content)
-        (blocks, problems, lostPassword) = (parser.blocks, parser.problems, parser.lostPassword)
-        hasPasswords = blocks.contains { $0.passwords != nil }
+        (blocks, problems, brokenPasswordRule) = (parser.blocks, parser.problems, parser.brokenPasswordRule)
+        hasPasswords = blocks.contains { $0.credentials != nil }
     }
 
     /// Whether a text asks for passwords, however it is written.
-    public static func mentionPassword(_ text: [UInt8]) -> Bool { RuleLines.asksForPassword(text) }
+    public static func mentionsBasicAuth(_ text: [UInt8]) -> Bool { RuleFile.mentionsBasicAuth(text) }
 
     /// Whether there are none.
     public var isEmpty: Bool { blocks.isEmpty }
     /// Whether fields may depend on the address's host.
-    public var dependOnHost: Bool { blocks.contains { $0.host != nil } }
+    public var dependsOnHost: Bool { blocks.contains { $0.host != nil } }
 
     /// What changes in the response to a request for `path`, which is in the spelling of ``RulePath``.
     public func changes(for path: String, host: String?) -> HeaderChanges {
@@ -42,7 +42,7 @@ public struct HeaderRules: Sendable {
                 case .set(let name, let value):
                     let isSameBlock = !seen.insert(name.lowercased()).inserted
                     changes.set(
-                        HeaderChanges.Field(name: name, value: value.text(captures)), isSameBlock: isSameBlock)
+                        HeaderChanges.Field(name: name, value: value.render(captures)), isSameBlock: isSameBlock)
                 }
             }
         }
@@ -51,27 +51,27 @@ public struct HeaderRules: Sendable {
 
     /// What a visitor needs who asks for `address` and gets the file at `path`, both decoded; nil if it is open to all. Of several blocks,
     /// the narrowest counts. No other address, spelling or host opens what one of them protects.
-    public func credentials(for address: String, path: String?) -> Credentials? {
+    public func credentials(for requestPath: String, path: String?) -> Credentials? {
         guard hasPasswords else { return nil }
-        let addresses = ([address] + (path.map(Self.addresses) ?? [])).map { Array($0) }
-        let fitting = blocks.filter { block in
-            block.passwords != nil && addresses.contains { block.readPath.covers($0) }
+        let paths = ([requestPath] + (path.map(Self.aliases) ?? [])).map { Array($0) }
+        let matching = blocks.filter { block in
+            block.credentials != nil && paths.contains { block.decodedPath.covers($0) }
         }
-        return fitting.max { $0.path.weight < $1.path.weight }?.passwords.map(Credentials.init)
+        return matching.max { $0.path.specificity < $1.path.specificity }?.credentials.map(Credentials.init)
     }
 
     /// The passwords that protect none of these files, whose paths are decoded.
-    public func uselessPasswords(in files: some Sequence<String>) -> [RuleProblem] {
-        var open = blocks.filter { $0.passwords != nil }
-        for file in files where !open.isEmpty {
+    public func unusedPasswordRules(in files: some Sequence<String>) -> [RuleProblem] {
+        var unmatched = blocks.filter { $0.credentials != nil }
+        for file in files where !unmatched.isEmpty {
             // Most files can be told by the beginning of their path.
             let path = "/" + file
-            open.removeAll { block in
-                path.hasPrefix(block.beginning)
-                    && Self.addresses(of: path).contains { block.readPath.covers(Array($0)) }
+            unmatched.removeAll { block in
+                path.hasPrefix(block.literalPrefix)
+                    && Self.aliases(of: path).contains { block.decodedPath.covers(Array($0)) }
             }
         }
-        return open.map {
+        return unmatched.map {
             RuleProblem(
                 file: "_headers", line: $0.line,
                 reason: "No file has an address that this password is for. Check it: capital and small letters differ.")
@@ -80,12 +80,12 @@ public struct HeaderRules: Sendable {
 
     /// All addresses of the file with this path: `/a/index.html` is also `/a/` and `/a/index`. A compressed file beside it has the same
     /// content.
-    private static func addresses(of path: String) -> [String] {
-        if let ending = [".gz", ".br", ".zst"].first(where: path.hasSuffix) {
-            return [path] + addresses(of: String(path.dropLast(ending.count)))
+    private static func aliases(of path: String) -> [String] {
+        if let suffix = [".gz", ".br", ".zst"].first(where: path.hasSuffix) {
+            return [path] + aliases(of: String(path.dropLast(suffix.count)))
         }
-        guard let ending = [".html", ".htm"].first(where: path.hasSuffix) else { return [path] }
-        let name = String(path.dropLast(ending.count))
+        guard let suffix = [".html", ".htm"].first(where: path.hasSuffix) else { return [path] }
+        let name = String(path.dropLast(suffix.count))
         return [path, name] + (name.hasSuffix("/index") ? [String(name.dropLast(5))] : [])
     }
 
@@ -95,8 +95,8 @@ public struct HeaderRules: Sendable {
             guard let found = pattern.match(Array((host ?? "").utf8), separator: UInt8(ascii: ".")) else { return nil }
             captures = found
         }
-        if let plain = block.path.plainText {
-            let isSame = RulePath.withoutLastSlash(plain.utf8) == RulePath.withoutLastSlash(path)
+        if let plain = block.path.literalText {
+            let isSame = RulePath.withoutTrailingSlash(plain.utf8) == RulePath.withoutTrailingSlash(path)
             return isSame ? captures : nil
         }
         return block.path.match(path).map { captures.merging($0) { $1 } }

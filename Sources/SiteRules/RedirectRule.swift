@@ -5,9 +5,9 @@ struct RedirectRule: Hashable, Sendable {
     /// A part of the request's query that must be there.
     struct Parameter: Hashable, Sendable {
         enum Value: Hashable, Sendable {
-            case text(String)
+            case literal(String)
             /// Any value; it goes into the target by this name.
-            case name(String)
+            case placeholder(String)
         }
 
         let name: String
@@ -17,7 +17,7 @@ struct RedirectRule: Hashable, Sendable {
     /// Where a rule leads.
     struct Target: Hashable, Sendable {
         /// Scheme, host and port of another site; nil for this one.
-        var site: Template?
+        var origin: Template?
         var path: Template
         var query: Template?
         /// With its `#`.
@@ -26,26 +26,28 @@ struct RedirectRule: Hashable, Sendable {
 
     let line: Int
     /// The only address that it is for; nil for all.
-    var site: WebAddress?
+    var sourceOrigin: AbsoluteURL?
     var source: PathPattern
     var parameters: [Parameter] = []
     var target: Target
     /// The web server whose answer is shown, if it is not this site's; the target's path and query are what it is asked for.
-    var origin: WebOrigin?
+    var proxyOrigin: WebOrigin?
     var status: UInt16 = 301
     /// Whether it goes before a file at the same path.
     var isForced = false
     /// The only languages that it is for; empty for all.
     var languages: [String] = []
 
-    static let redirections: Set<UInt16> = [301, 302, 303, 307, 308]
-    static let pages: Set<UInt16> = [200, 404, 410, 451]
+    static let redirectStatuses: Set<UInt16> = [301, 302, 303, 307, 308]
+    static let rewriteStatuses: Set<UInt16> = [200, 404, 410, 451]
 
     /// What the rule's names stand for, if it is for this request. `path` is the request's as bytes.
     func match(_ request: RuleRequest, path: [UInt8]) -> PathPattern.Captures? {
-        if let site, site.host != request.host || site.isSecure != request.isSecure { return nil }
+        if let sourceOrigin, sourceOrigin.host != request.host || sourceOrigin.isSecure != request.isSecure {
+            return nil
+        }
         if !languages.isEmpty {
-            guard let wanted = request.firstLanguage,
+            guard let wanted = request.preferredLanguage,
                 languages.contains(where: { wanted == $0 || wanted.hasPrefix($0 + "-") })
             else { return nil }
         }
@@ -55,8 +57,8 @@ struct RedirectRule: Hashable, Sendable {
         for parameter in parameters {
             guard let value = query[parameter.name] else { return nil }
             switch parameter.value {
-            case .text(let text): if RulePath.segment(fromQueryValue: value) != text { return nil }
-            case .name(let name): captures[name] = RulePath.segment(fromQueryValue: value)
+            case .literal(let text): if RulePath.segment(fromQueryValue: value) != text { return nil }
+            case .placeholder(let name): captures[name] = RulePath.segment(fromQueryValue: value)
             }
         }
         return captures
@@ -64,12 +66,12 @@ struct RedirectRule: Hashable, Sendable {
 
     /// A slash at the end makes no difference, and `/a/*` is for `/a`, too.
     private func matchPath(_ path: [UInt8]) -> PathPattern.Captures? {
-        guard source.endsInStar else { return source.match(RulePath.withoutLastSlash(path)) }
+        guard source.endsInWildcard else { return source.match(RulePath.withoutTrailingSlash(path)) }
         return source.match(path) ?? (path.last == RulePath.slash ? nil : source.match(path + [RulePath.slash]))
     }
 
     /// The parts of the request's query that go along.
-    func queryLeft(of request: RuleRequest) -> String? {
+    func remainingQuery(of request: RuleRequest) -> String? {
         guard let query = request.query, !query.isEmpty else { return nil }
         guard !parameters.isEmpty else { return query }
         let used = Set(parameters.map(\.name))

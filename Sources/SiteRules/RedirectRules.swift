@@ -5,28 +5,28 @@ public import Wire
 /// The first rule that fits decides, and a file at the path goes before all rules that are not forced with `!`.
 public struct RedirectRules: Sendable {
     /// What a rule says.
-    public enum Answer: Hashable, Sendable {
+    public enum Decision: Hashable, Sendable {
         /// Another address, ready for `Location`, with this status.
         case redirect(to: String, status: UInt16)
         /// What another web server answers when it is asked for this path, with its query.
-        case fetch(WebOrigin, path: String)
+        case proxy(WebOrigin, path: String)
         /// What is at this path of the same site, with this status. The path is in the spelling of ``RulePath``.
-        case show(path: String, status: UInt16)
+        case rewrite(path: String, status: UInt16)
     }
 
     /// The lines that are not followed.
     public let problems: [RuleProblem]
     private let rules: [RedirectRule]
     /// The rules without gaps by their path, the others by its first part, and those that have a gap even there.
-    private var plain: [String: [Int]] = [:]
-    private var patterns: [String: [Int]] = [:]
-    private var others: [Int] = []
+    private var rulesByPath: [String: [Int]] = [:]
+    private var rulesByFirstSegment: [String: [Int]] = [:]
+    private var unindexedRules: [Int] = []
     /// Whether any rule goes before files.
-    public let hasForced: Bool
+    public let hasForcedRules: Bool
     /// Whether any rule shows what another web server answers.
-    public let haveFetches: Bool
+    public let hasProxyRules: Bool
     /// Whether any rule asks for more than the path: the host, a parameter or a language.
-    public let askForMore: Bool
+    public let dependsOnMoreThanPath: Bool
 
     /// No rules.
     public init() { self.init([]) }
@@ -35,34 +35,34 @@ public struct RedirectRules: Sendable {
     public init(_ content: [UInt8]) {
         let parser = RedirectParser(content)
         (rules, problems) = (parser.rules, parser.problems)
-        haveFetches = rules.contains { $0.origin != nil }
-        hasForced = rules.contains(where: \.isForced)
-        askForMore = rules.contains { rule in
+        hasProxyRules = rules.contains { $0.proxyOrigin != nil }
+        hasForcedRules = rules.contains(where: \.isForced)
+        dependsOnMoreThanPath = rules.contains { rule in
             // Such a target may lead back to itself for one host or query, and not for another.
-            let mayBeCircle = rule.isForced && (rule.target.site != nil || rule.target.query != nil)
-            return mayBeCircle || rule.site != nil || !rule.parameters.isEmpty || !rule.languages.isEmpty
+            let mayLoop = rule.isForced && (rule.target.origin != nil || rule.target.query != nil)
+            return mayLoop || rule.sourceOrigin != nil || !rule.parameters.isEmpty || !rule.languages.isEmpty
         }
         for (index, rule) in rules.enumerated() {
-            if let path = rule.source.plainText {
-                plain[path, default: []].append(index)
+            if let path = rule.source.literalText {
+                rulesByPath[path, default: []].append(index)
             } else if let first = Self.firstSegment(of: rule.source) {
-                patterns[first, default: []].append(index)
+                rulesByFirstSegment[first, default: []].append(index)
             } else {
-                others.append(index)
+                unindexedRules.append(index)
             }
         }
     }
 
     /// Whether any rule shows a page at another address.
-    public var haveRewrites: Bool { rules.contains { $0.status == 200 } }
+    public var hasRewrites: Bool { rules.contains { $0.status == 200 } }
 
-    /// The redirects that nobody ever sees, because there is something else at the old address. `isTaken` says so of a decoded path, and
+    /// The redirects that nobody ever sees, because there is something else at the old address. `isShadowed` says so of a decoded path, and
     /// is told where the rule leads.
-    public func shadowed(by isTaken: (_ path: String, _ target: String) -> Bool) -> [RuleProblem] {
+    public func shadowedRedirects(by isShadowed: (_ path: String, _ target: String) -> Bool) -> [RuleProblem] {
         rules.compactMap { rule in
-            guard !rule.isForced, RedirectRule.redirections.contains(rule.status), rule.site == nil,
-                let path = rule.source.plainText, let decoded = RulePath.decoded(path),
-                isTaken(decoded, rule.target.path.text([:]))
+            guard !rule.isForced, RedirectRule.redirectStatuses.contains(rule.status), rule.sourceOrigin == nil,
+                let path = rule.source.literalText, let decoded = RulePath.decoded(path),
+                isShadowed(decoded, rule.target.path.render([:]))
             else { return nil }
             return RuleProblem(
                 file: "_redirects", line: rule.line,
@@ -72,19 +72,19 @@ public struct RedirectRules: Sendable {
         }
     }
 
-    /// The rules that lead to nothing on this site. `isThere` says whether there is something at a decoded path.
-    public func leadingNowhere(_ isThere: (String) -> Bool) -> [RuleProblem] {
+    /// The rules that lead to nothing on this site. `exists` says whether there is something at a decoded path.
+    public func brokenTargets(_ exists: (String) -> Bool) -> [RuleProblem] {
         rules.compactMap { rule in
-            guard rule.target.site == nil else { return nil }
+            guard rule.target.origin == nil else { return nil }
             let target = rule.target.path
             let reason: String? =
-                if target.text([:]).hasPrefix("/.netlify/") {
+                if target.render([:]).hasPrefix("/.netlify/") {
                     "Netlify's own services aren't available here, so visitors find nothing at this address."
-                } else if let name = target.unknownName {
+                } else if let name = target.unboundPlaceholder {
                     "The path has nothing called \(name), so visitors are led to an address with \(name) in it."
-                } else if rule.status == 200, target.isPlain,
-                    let path = RulePath.decoded(RulePath.canonical(target.text([:]).utf8)),
-                    !isThere(path)
+                } else if rule.status == 200, target.isLiteral,
+                    let path = RulePath.decoded(RulePath.canonical(target.render([:]).utf8)),
+                    !exists(path)
                 {
                     "There is no page at \(path), so visitors find nothing at this address."
                 } else {
@@ -94,26 +94,28 @@ public struct RedirectRules: Sendable {
         }
     }
 
-    /// The redirects that lead to others without an end. `isThere` says whether there is something at a decoded path.
-    public func endless(_ isThere: (String) -> Bool) -> [RuleProblem] {
+    /// The redirects that lead to others without an end. `exists` says whether there is something at a decoded path.
+    public func redirectLoops(_ exists: (String) -> Bool) -> [RuleProblem] {
         rules.compactMap { rule in
-            guard RedirectRule.redirections.contains(rule.status), rule.site == nil, rule.parameters.isEmpty,
-                rule.languages.isEmpty, isEndless(from: rule.source.example, isThere)
+            guard RedirectRule.redirectStatuses.contains(rule.status), rule.sourceOrigin == nil,
+                rule.parameters.isEmpty,
+                rule.languages.isEmpty, isRedirectLoop(from: rule.source.examplePath, exists)
             else { return nil }
             return RuleProblem(
                 file: "_redirects", line: rule.line,
                 reason:
-                    "Visitors are sent on again and again from \(rule.source.example), until their browser gives up.")
+                    "Visitors are sent on again and again from \(rule.source.examplePath), until their browser gives up."
+            )
         }
     }
 
     /// Browsers follow twenty redirects.
-    private func isEndless(from start: String, _ isThere: (String) -> Bool) -> Bool {
+    private func isRedirectLoop(from start: String, _ exists: (String) -> Bool) -> Bool {
         var path = start
         for _ in 0..<20 {
             let request = RuleRequest(path: path)
-            let isTaken = RulePath.decoded(path).map(isThere) ?? false
-            let next = answer(to: request, onlyForced: true) ?? (isTaken ? nil : answer(to: request))
+            let pageExists = RulePath.decoded(path).map(exists) ?? false
+            let next = decision(for: request, onlyForced: true) ?? (pageExists ? nil : decision(for: request))
             guard case .redirect(let location, _)? = next, location.hasPrefix("/") else { return false }
             path = RulePath.canonical(location.utf8.prefix { $0 != UInt8(ascii: "?") && $0 != UInt8(ascii: "#") })
         }
@@ -125,67 +127,68 @@ public struct RedirectRules: Sendable {
     /// How many there are.
     public var count: Int { rules.count }
 
-    /// What the first rule says that fits. With `onlyForced`, the others don't count. A redirect for which `isCircle` is true of its path
+    /// What the first rule says that fits. With `onlyForced`, the others don't count. A redirect for which `isLoop` is true of its path
     /// leads back here: the next rule is asked.
-    public func answer(
-        to request: RuleRequest, onlyForced: Bool = false, isCircle: (String) -> Bool = { _ in false }
-    ) -> Answer? {
-        guard !rules.isEmpty, !onlyForced || hasForced else { return nil }
+    public func decision(
+        for request: RuleRequest, onlyForced: Bool = false, isLoop: (String) -> Bool = { _ in false }
+    ) -> Decision? {
+        guard !rules.isEmpty, !onlyForced || hasForcedRules else { return nil }
         let path = Array(request.path.utf8)
         for index in candidates(for: path) where rules[index].isForced || !onlyForced {
             guard let captures = rules[index].match(request, path: path),
-                let answer = Self.answer(of: rules[index], to: request, captures, isCircle)
+                let decision = Self.decision(of: rules[index], for: request, captures, isLoop)
             else { continue }
-            return answer
+            return decision
         }
         return nil
     }
 
     /// The rules that may fit, in their order.
     private func candidates(for path: [UInt8]) -> [Int] {
-        let plain = plain[String(decoding: RulePath.withoutLastSlash(path), as: UTF8.self)] ?? []
+        let exact = rulesByPath[String(decoding: RulePath.withoutTrailingSlash(path), as: UTF8.self)] ?? []
         let first = path.dropFirst().prefix { $0 != RulePath.slash }
-        let patterns = patterns[String(decoding: first, as: UTF8.self)] ?? []
-        if plain.isEmpty, patterns.isEmpty { return others }
-        return (plain + patterns + others).sorted()
+        let patterns = rulesByFirstSegment[String(decoding: first, as: UTF8.self)] ?? []
+        if exact.isEmpty, patterns.isEmpty { return unindexedRules }
+        return (exact + patterns + unindexedRules).sorted()
     }
 
     /// The first part of the path if that is given in full.
     private static func firstSegment(of source: PathPattern) -> String? {
-        guard case .text(let text) = source.parts.first else { return nil }
+        guard case .literal(let text) = source.parts.first else { return nil }
         let rest = text.dropFirst()
         guard let end = rest.firstIndex(of: RulePath.slash) else { return nil }
         return String(decoding: rest[..<end], as: UTF8.self)
     }
 
-    private static func answer(
-        of rule: RedirectRule, to request: RuleRequest, _ captures: PathPattern.Captures, _ isCircle: (String) -> Bool
-    ) -> Answer? {
+    private static func decision(
+        of rule: RedirectRule, for request: RuleRequest, _ captures: PathPattern.Captures, _ isLoop: (String) -> Bool
+    ) -> Decision? {
         let target = rule.target
-        var path = target.path.text(captures)
-        if target.site == nil || path.isEmpty || path.hasPrefix("/") {
+        var path = target.path.render(captures)
+        if target.origin == nil || path.isEmpty || path.hasPrefix("/") {
             // Two slashes in front would lead to another site.
             while path.hasPrefix("//") { path.removeFirst() }
             if path.isEmpty { path = "/" }
         }
         let query =
-            target.query.map { $0.text(captures, spelling: RulePath.asQueryValue) } ?? rule.queryLeft(of: request)
-        if let origin = rule.origin {
-            return .fetch(origin, path: (path.isEmpty ? "/" : path) + (query.map { "?" + $0 } ?? ""))
+            target.query.map { $0.render(captures, encoding: RulePath.asQueryValue) }
+            ?? rule.remainingQuery(of: request)
+        if let origin = rule.proxyOrigin {
+            return .proxy(origin, path: (path.isEmpty ? "/" : path) + (query.map { "?" + $0 } ?? ""))
         }
-        guard RedirectRule.redirections.contains(rule.status) else {
-            return .show(path: RulePath.canonical(path.utf8), status: rule.status)
+        guard RedirectRule.redirectStatuses.contains(rule.status) else {
+            return .rewrite(path: RulePath.canonical(path.utf8), status: rule.status)
         }
         var location = path + (query.map { "?" + $0 } ?? "") + target.fragment
-        var isHere = true
-        if let site = target.site {
-            let begin = site.text(captures)
-            guard let address = WebAddress(begin), address.rest.isEmpty else { return nil }
-            location = begin + location
-            isHere = address.host == request.host && address.isSecure == request.isSecure
+        var isSameOrigin = true
+        if let originTemplate = target.origin {
+            let origin = originTemplate.render(captures)
+            guard let address = AbsoluteURL(origin), address.remainder.isEmpty else { return nil }
+            location = origin + location
+            isSameOrigin = address.host == request.host && address.isSecure == request.isSecure
         }
         let canonical = RulePath.canonical(path.utf8)
-        if isHere, (canonical == request.path && query ?? "" == request.query ?? "") || isCircle(canonical) {
+        if isSameOrigin, (canonical == request.path && query ?? "" == request.query ?? "") || isLoop(canonical) {
             return nil
         }
         return .redirect(to: location, status: rule.status)

@@ -1,32 +1,32 @@
 /// The lines of a file of rules, as editors of all kinds save them.
-struct RuleLines {
+struct RuleFile {
     struct Line {
         let number: Int
         /// Without blanks at its ends.
         let text: String
     }
 
-    let file: String
+    let fileName: String
     private(set) var lines: [Line] = []
     private(set) var problems: [RuleProblem] = []
     /// The first line that asks for a password and is not followed: its pages would be open.
-    private(set) var lostPassword: RuleProblem?
+    private(set) var brokenPasswordRule: RuleProblem?
 
     /// More of a file is not read.
-    static let longest = 4 << 20
+    static let maxBytes = 4 << 20
     /// More lines are not read.
-    static let most = 20_000
+    static let maxLines = 20_000
 
     /// `file` is its name for people.
-    init(_ content: [UInt8], of file: String) {
-        self.file = file
+    init(_ content: [UInt8], of fileName: String) {
+        self.fileName = fileName
         if content.starts(with: [0xFF, 0xFE]) || content.starts(with: [0xFE, 0xFF]) {
-            refuse(1, "The file is in UTF-16, so none of it counts. Save it as UTF-8.", losing: content)
+            reject(1, "The file is in UTF-16, so none of it counts. Save it as UTF-8.", discarding: content)
             return
         }
         let text = content.starts(with: [0xEF, 0xBB, 0xBF]) ? content.dropFirst(3) : content[...]
-        guard text.count <= Self.longest else {
-            refuse(1, "The file has more than 4 MB, so none of it counts. Make it shorter.", losing: text)
+        guard text.count <= Self.maxBytes else {
+            reject(1, "The file has more than 4 MB, so none of it counts. Make it shorter.", discarding: text)
             return
         }
         // Old Macs and Windows have other line ends.
@@ -35,11 +35,12 @@ struct RuleLines {
         while !rest.isEmpty {
             let end = rest.firstIndex { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") } ?? rest.endIndex
             number += 1
-            guard number <= Self.most else {
-                refuse(number, "Lines from here on don't count: there are more than \(Self.most).", losing: rest)
+            guard number <= Self.maxLines else {
+                reject(
+                    number, "Lines from here on don't count: there are more than \(Self.maxLines).", discarding: rest)
                 return
             }
-            take(rest[..<end], number)
+            addLine(rest[..<end], number)
             let isWindows = rest[end...].starts(with: "\r\n".utf8)
             rest = rest[end...].dropFirst(isWindows ? 2 : 1)
         }
@@ -48,17 +49,17 @@ struct RuleLines {
     /// Notes that a line is not followed. `text` is what is lost with it.
     /// `cause`: an earlier problem that has led to this one.
     @discardableResult
-    mutating func refuse(
-        _ line: Int, _ reason: String, losing text: some Collection<UInt8>, because cause: RuleProblem? = nil
+    mutating func reject(
+        _ line: Int, _ reason: String, discarding text: some Collection<UInt8>, because cause: RuleProblem? = nil
     ) -> RuleProblem {
-        let problem = RuleProblem(file: file, line: line, reason: reason)
+        let problem = RuleProblem(file: fileName, line: line, reason: reason)
         problems.append(problem)
-        if lostPassword == nil, Self.asksForPassword(text) { lostPassword = cause ?? problem }
+        if brokenPasswordRule == nil, Self.mentionsBasicAuth(text) { brokenPasswordRule = cause ?? problem }
         return problem
     }
 
     /// Whatever the encoding, the dashes and the case: it is the letters that count.
-    static func asksForPassword(_ text: some Collection<UInt8>) -> Bool {
+    static func mentionsBasicAuth(_ text: some Collection<UInt8>) -> Bool {
         let name = Array("basicauth".utf8)
         var matched = 0
         for byte in text {
@@ -70,16 +71,16 @@ struct RuleLines {
         return false
     }
 
-    private mutating func take(_ bytes: ArraySlice<UInt8>, _ number: Int) {
+    private mutating func addLine(_ bytes: ArraySlice<UInt8>, _ number: Int) {
         let isBlank: (UInt8) -> Bool = { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") }
         let line = Array(bytes.drop(while: isBlank).reversed().drop(while: isBlank).reversed())
         guard let first = line.first, first != UInt8(ascii: "#") else { return }
         guard let text = String(validating: line, as: UTF8.self) else {
-            refuse(number, "The line isn't UTF-8. Save the file as UTF-8.", losing: line)
+            reject(number, "The line isn't UTF-8. Save the file as UTF-8.", discarding: line)
             return
         }
         if line.contains(where: { $0 < 0x20 && $0 != UInt8(ascii: "\t") || $0 == 0x7F }) {
-            refuse(number, "There is a control character in the line. Delete it.", losing: line)
+            reject(number, "There is a control character in the line. Delete it.", discarding: line)
             return
         }
         lines.append(Line(number: number, text: text))

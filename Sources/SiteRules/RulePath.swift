@@ -32,7 +32,7 @@ public enum RulePath {
     public static func canonical(decoded path: String) -> String {
         var text: [UInt8] = []
         text.reserveCapacity(path.utf8.count)
-        for byte in path.utf8 { if isPlain(byte) { text.append(byte) } else { text += escape(byte) } }
+        for byte in path.utf8 { if isAllowedInPath(byte) { text.append(byte) } else { text += escape(byte) } }
         return String(decoding: text, as: UTF8.self)
     }
 
@@ -46,7 +46,7 @@ public enum RulePath {
                 bytes.append(byte)
                 continue
             }
-            guard let value = value(of: rest.prefix(2)), value != slash, value != 0 else { return nil }
+            guard let value = hexValue(of: rest.prefix(2)), value != slash, value != 0 else { return nil }
             bytes.append(value)
             rest = rest.dropFirst(2)
         }
@@ -54,7 +54,7 @@ public enum RulePath {
     }
 
     /// Without the slash at the end, unless it is all there is.
-    static func withoutLastSlash(_ path: some Collection<UInt8>) -> [UInt8] {
+    static func withoutTrailingSlash(_ path: some Collection<UInt8>) -> [UInt8] {
         let bytes = Array(path)
         return bytes.count > 1 && bytes.last == slash ? Array(bytes.dropLast()) : bytes
     }
@@ -80,16 +80,20 @@ public enum RulePath {
         var rest = Array(raw)[...]
         while let byte = rest.popFirst() {
             var (value, isEncoded) = (byte, false)
-            if byte == percent, let decoded = self.value(of: rest.prefix(2)) {
+            if byte == percent, let decoded = self.hexValue(of: rest.prefix(2)) {
                 (value, isEncoded) = (decoded, true)
                 rest = rest.dropFirst(2)
             }
-            if isPlain(value), !isEncoded || value != slash { segment.append(value) } else { segment += escape(value) }
+            if isAllowedInPath(value), !isEncoded || value != slash {
+                segment.append(value)
+            } else {
+                segment += escape(value)
+            }
         }
         return segment
     }
 
-    private static func value(of digits: some Collection<UInt8>) -> UInt8? {
+    private static func hexValue(of digits: some Collection<UInt8>) -> UInt8? {
         guard digits.count == 2 else { return nil }
         return digits.reduce(UInt8?(0)) { number, digit in
             guard let number, let value = Character(UnicodeScalar(digit)).hexDigitValue else { return nil }
@@ -102,7 +106,7 @@ public enum RulePath {
     }
 
     /// What needs no encoding in a path (RFC 3986 §3.3).
-    private static func isPlain(_ byte: UInt8) -> Bool {
+    private static func isAllowedInPath(_ byte: UInt8) -> Bool {
         switch byte {
         case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
             UInt8(ascii: "0")...UInt8(ascii: "9"):

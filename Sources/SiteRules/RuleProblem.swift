@@ -11,7 +11,7 @@ public struct RuleProblem: Hashable, Sendable, CustomStringConvertible {
     public init(file: String, line: Int, reason: String) { (self.file, self.line, self.reason) = (file, line, reason) }
 
     /// The longest file of rules, in bytes. A longer one is not followed.
-    public static let longestFile = UInt64(RuleLines.longest)
+    public static let maxFileSize = UInt64(RuleFile.maxBytes)
 
     /// The place and the reason, for people.
     public var description: String { "\(file), line \(line): \(reason)" }

@@ -9,24 +9,24 @@ public struct RuleRequest: Hashable, Sendable {
     /// Whether it came over HTTPS.
     public var isSecure: Bool
     /// The value of `Accept-Language`.
-    public var languages: String?
+    public var acceptLanguage: String?
 
     /// A request of which this is known.
     public init(
-        path: String, query: String? = nil, host: String? = nil, isSecure: Bool = false, languages: String? = nil
+        path: String, query: String? = nil, host: String? = nil, isSecure: Bool = false, acceptLanguage: String? = nil
     ) {
         (self.path, self.query, self.host) = (path, query, host)
-        (self.isSecure, self.languages) = (isSecure, languages)
+        (self.isSecure, self.acceptLanguage) = (isSecure, acceptLanguage)
     }
 
     /// The host of `host:port` in lower case.
-    public static func host(of authority: some StringProtocol) -> String { WebAddress.host(of: authority) }
+    public static func host(of authority: some StringProtocol) -> String { AbsoluteURL.host(of: authority) }
 
     /// The language that the visitor likes best, in lower case: `de` of `de-AT, en;q=0.8`.
-    var firstLanguage: String? {
-        guard let languages else { return nil }
+    var preferredLanguage: String? {
+        guard let acceptLanguage else { return nil }
         var best: (name: String, weight: Double)?
-        for element in languages.split(separator: ",") {
+        for element in acceptLanguage.split(separator: ",") {
             let parts = element.split(separator: ";").map { $0.filter { $0 != " " && $0 != "\t" } }
             guard let name = parts.first, name != "*" else { continue }
             let weight = parts.dropFirst().first { $0.hasPrefix("q=") }.flatMap { Double($0.dropFirst(2)) } ?? 1

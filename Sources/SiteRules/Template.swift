@@ -1,65 +1,67 @@
 /// Text in which `:name` stands for what a pattern has found.
 struct Template: Hashable, Sendable {
-    enum Piece: Hashable, Sendable {
-        case text(String)
-        case name(String)
+    enum Token: Hashable, Sendable {
+        case literal(String)
+        case placeholder(String)
 
         var text: String {
             switch self {
-            case .text(let text), .name(let text): text
+            case .literal(let text), .placeholder(let text): text
             }
         }
     }
 
-    private let pieces: [Piece]
+    private let tokens: [Token]
 
     /// Only these `names` are gaps; any other word behind a colon is text.
-    init(_ text: some StringProtocol, names: Set<String>) {
-        pieces = Self.split(String(text)).map { piece in
-            guard case .name(let name) = piece, !names.contains(name) else { return piece }
-            return .text(":" + name)
+    init(_ text: some StringProtocol, placeholderNames: Set<String>) {
+        tokens = Self.tokenize(String(text)).map { token in
+            guard case .placeholder(let name) = token, !placeholderNames.contains(name) else { return token }
+            return .literal(":" + name)
         }
     }
 
     /// Whether it is the same for all.
-    var isPlain: Bool { pieces.allSatisfy { if case .text = $0 { true } else { false } } }
-    var names: Set<String> { Set(pieces.compactMap { if case .name(let name) = $0 { name } else { nil } }) }
+    var isLiteral: Bool { tokens.allSatisfy { if case .literal = $0 { true } else { false } } }
+    var placeholderNames: Set<String> {
+        Set(tokens.compactMap { if case .placeholder(let name) = $0 { name } else { nil } })
+    }
 
     /// A whole part of the path that looks like a gap, and is none; nil if there is none.
-    var unknownName: String? {
-        zip(pieces, pieces.dropFirst()).first { before, piece in
-            guard case .text(let text) = before, case .text(let name) = piece else { return false }
+    var unboundPlaceholder: String? {
+        zip(tokens, tokens.dropFirst()).first { before, token in
+            guard case .literal(let text) = before, case .literal(let name) = token else { return false }
             return text.hasSuffix("/") && name.hasPrefix(":")
         }?.1.text
     }
 
-    func text(_ captures: PathPattern.Captures, spelling: (String) -> String = { $0 }) -> String {
-        pieces.map { piece in
-            switch piece {
-            case .text(let text): text
-            case .name(let name): spelling(captures[name] ?? "")
+    func render(_ captures: PathPattern.Captures, encoding: (String) -> String = { $0 }) -> String {
+        tokens.map { token in
+            switch token {
+            case .literal(let text): text
+            case .placeholder(let name): encoding(captures[name] ?? "")
             }
         }.joined()
     }
 
     /// Names begin with a letter, so that a port is none.
-    static func split(_ text: String) -> [Piece] {
-        var pieces: [Piece] = []
-        var plain: [UInt8] = []
+    static func tokenize(_ text: String) -> [Token] {
+        var tokens: [Token] = []
+        var literal: [UInt8] = []
         var rest = text.utf8[...]
         while let byte = rest.popFirst() {
             let name = byte == UInt8(ascii: ":") ? rest.prefix(while: isNameCharacter) : rest.prefix(0)
             guard let first = name.first, !(UInt8(ascii: "0")...UInt8(ascii: "9")).contains(first) else {
-                plain.append(byte)
+                literal.append(byte)
                 continue
             }
-            if !plain.isEmpty { pieces.append(.text(String(decoding: plain, as: UTF8.self))) }
-            plain = []
-            pieces.append(.name(String(decoding: name, as: UTF8.self)))
+            if !literal.isEmpty { tokens.append(.literal(String(decoding: literal, as: UTF8.self))) }
+            literal = []
+            tokens.append(.placeholder(String(decoding: name, as: UTF8.self)))
             rest = rest[name.endIndex...]
         }
-        if !plain.isEmpty { pieces.append(.text(String(decoding: plain, as: UTF8.self))) }
-        return pieces
+        if !literal.isEmpty { tokens.append(.literal(String(decoding: literal, as: UTF8.self))) }
+        return tokens
     }
 
     private static func isNameCharacter(_ byte: UInt8) -> Bool {

@@ -1,31 +1,33 @@
 /// A path with gaps in it: `*` stands for anything, and `:name` for a part of one segment.
-struct GapPattern<Element: Hashable & Sendable>: Hashable, Sendable {
+struct WildcardPattern<Element: Hashable & Sendable>: Hashable, Sendable {
     enum Part: Hashable, Sendable {
-        case text([Element])
-        case name(String)
-        case rest
+        case literal([Element])
+        case placeholder(String)
+        case wildcard
     }
 
     let parts: [Part]
 
     /// How many `*` there are.
-    var stars: Int { parts.count { $0 == .rest } }
-    var endsInStar: Bool { parts.last == .rest }
-    var hasNameAfterStar: Bool {
-        guard let star = parts.firstIndex(of: .rest) else { return false }
-        return parts[star...].contains { if case .name = $0 { true } else { false } }
+    var wildcardCount: Int { parts.count { $0 == .wildcard } }
+    var endsInWildcard: Bool { parts.last == .wildcard }
+    var hasPlaceholderAfterWildcard: Bool {
+        guard let star = parts.firstIndex(of: .wildcard) else { return false }
+        return parts[star...].contains { if case .placeholder = $0 { true } else { false } }
     }
     /// The names of all gaps.
-    var names: Set<String> {
-        Set(parts.compactMap { if case .name(let name) = $0 { name } else { nil } } + (stars > 0 ? ["splat"] : []))
+    var captureNames: Set<String> {
+        Set(
+            parts.compactMap { if case .placeholder(let name) = $0 { name } else { nil } }
+                + (wildcardCount > 0 ? ["splat"] : []))
     }
     /// How much is given: the more, the narrower it is.
-    var weight: Int { parts.reduce(0) { if case .text(let text) = $1 { $0 + text.count } else { $0 } } }
+    var specificity: Int { parts.reduce(0) { if case .literal(let text) = $1 { $0 + text.count } else { $0 } } }
 
     /// What the gaps stand for, if the path fits. `separator` ends what a name can stand for.
     func match(_ path: [Element], separator: Element) -> [String: ArraySlice<Element>]? {
         var captures: [String: ArraySlice<Element>] = [:]
-        let blocks = parts.split(separator: .rest, omittingEmptySubsequences: false)
+        let blocks = parts.split(separator: .wildcard, omittingEmptySubsequences: false)
         guard let first = blocks.first, var end = match(first, in: path, from: 0, separator, &captures) else {
             return nil
         }
@@ -55,13 +57,13 @@ struct GapPattern<Element: Hashable & Sendable>: Hashable, Sendable {
         var position = start
         for (index, part) in zip(block.indices, block) {
             switch part {
-            case .text(let text):
+            case .literal(let text):
                 guard path[position...].starts(with: text) else { return nil }
                 position += text.count
-            case .name(let name):
+            case .placeholder(let name):
                 var end = position
                 while end < path.count, path[end] != separator {
-                    if end > position, index + 1 < block.endIndex, case .text(let next) = block[index + 1],
+                    if end > position, index + 1 < block.endIndex, case .literal(let next) = block[index + 1],
                         path[end...].starts(with: next)
                     {
                         break
@@ -71,7 +73,7 @@ struct GapPattern<Element: Hashable & Sendable>: Hashable, Sendable {
                 guard end > position else { return nil }
                 captures[name] = path[position..<end]
                 position = end
-            case .rest: return nil
+            case .wildcard: return nil
             }
         }
         return position
@@ -79,34 +81,34 @@ struct GapPattern<Element: Hashable & Sendable>: Hashable, Sendable {
 }
 
 /// A pattern for paths in the spelling of ``RulePath``, or for hosts.
-typealias PathPattern = GapPattern<UInt8>
+typealias PathPattern = WildcardPattern<UInt8>
 
-extension GapPattern<UInt8> {
+extension WildcardPattern<UInt8> {
     /// What the gaps of a pattern stand for in a path. The first `*` is called `splat`.
     typealias Captures = [String: String]
 
     init(_ text: String) {
-        parts = Template.split(text).flatMap { piece -> [Part] in
-            guard case .text(let text) = piece else { return [.name(piece.text)] }
+        parts = Template.tokenize(text).flatMap { piece -> [Part] in
+            guard case .literal(let text) = piece else { return [.placeholder(piece.text)] }
             let pieces = Array(text.utf8).split(separator: UInt8(ascii: "*"), omittingEmptySubsequences: false)
             return pieces.enumerated().flatMap { index, piece -> [Part] in
-                (index > 0 ? [.rest] : []) + (piece.isEmpty ? [] : [.text(Array(piece))])
+                (index > 0 ? [.wildcard] : []) + (piece.isEmpty ? [] : [.literal(Array(piece))])
             }
         }
     }
 
     /// The path if there are no gaps.
-    var plainText: String? {
+    var literalText: String? {
         switch parts.count {
         case 0: ""
-        case 1: if case .text(let text) = parts[0] { String(decoding: text, as: UTF8.self) } else { nil }
+        case 1: if case .literal(let text) = parts[0] { String(decoding: text, as: UTF8.self) } else { nil }
         default: nil
         }
     }
 
     /// A path that fits.
-    var example: String {
-        parts.map { if case .text(let text) = $0 { String(decoding: text, as: UTF8.self) } else { "x" } }.joined()
+    var examplePath: String {
+        parts.map { if case .literal(let text) = $0 { String(decoding: text, as: UTF8.self) } else { "x" } }.joined()
     }
 
     func match(_ path: [UInt8], separator: UInt8 = RulePath.slash) -> Captures? {
@@ -115,29 +117,29 @@ extension GapPattern<UInt8> {
     }
 
     /// The same for decoded paths, letter by letter.
-    var readable: GapPattern<Character> {
-        GapPattern<Character>(
+    var decoded: WildcardPattern<Character> {
+        WildcardPattern<Character>(
             parts: parts.map { part in
                 switch part {
-                case .text(let text):
+                case .literal(let text):
                     let text = String(decoding: text, as: UTF8.self)
-                    return .text(Array(RulePath.decoded(text) ?? text))
-                case .name(let name): return .name(name)
-                case .rest: return .rest
+                    return .literal(Array(RulePath.decoded(text) ?? text))
+                case .placeholder(let name): return .placeholder(name)
+                case .wildcard: return .wildcard
                 }
             })
     }
 }
 
-extension GapPattern<Character> {
+extension WildcardPattern<Character> {
     /// Whether a decoded path fits, or is below one that does: who closes a folder means what is in it.
     func covers(_ path: [Character]) -> Bool {
         if match(path, separator: "/") != nil || match(path + ["/"], separator: "/") != nil { return true }
-        guard !endsInStar else { return false }
+        guard !endsInWildcard else { return false }
         var folder = parts
-        if case .text(let text) = folder.last, text.last == "/" {
-            folder[folder.count - 1] = .text(Array(text.dropLast()))
+        if case .literal(let text) = folder.last, text.last == "/" {
+            folder[folder.count - 1] = .literal(Array(text.dropLast()))
         }
-        return GapPattern(parts: folder + [.text(["/"]), .rest]).match(path + ["/"], separator: "/") != nil
+        return WildcardPattern(parts: folder + [.literal(["/"]), .wildcard]).match(path + ["/"], separator: "/") != nil
     }
 }

@@ -23,11 +23,11 @@ public struct Advertisement: Hashable, Sendable {
     /// Where advertisements of IPv6 routers go: ff02::12.
     public static let multicastIPv6 = IPAddress.v6(0xFF02_0000_0000_0000, 0x12)
     /// The intervals that the 12-bit field can hold, in centiseconds.
-    public static let intervals: ClosedRange<UInt16> = 1...4095
+    public static let intervalRange: ClosedRange<UInt16> = 1...4095
     /// The priority by which an Active node says that it stops.
-    public static let resignation: UInt8 = 0
+    public static let resignationPriority: UInt8 = 0
     /// The priority by which an Active node that was late asks whether another leads: the lowest that a node can have.
-    static let question: UInt8 = 1
+    static let queryPriority: UInt8 = 1
 
     static let version: UInt8 = 3
     static let type: UInt8 = 1
@@ -49,29 +49,30 @@ public struct Advertisement: Hashable, Sendable {
     public init(virtualRouterID: UInt8, priority: UInt8, interval: UInt16, addresses: [IPAddress]) {
         self.virtualRouterID = virtualRouterID
         self.priority = priority
-        self.interval = min(max(interval, Self.intervals.lowerBound), Self.intervals.upperBound)
+        self.interval = min(max(interval, Self.intervalRange.lowerBound), Self.intervalRange.upperBound)
         self.addresses = Array(addresses.filter { $0.isIPv4 == addresses.first?.isIPv4 }.prefix(255))
     }
 
     /// The bytes of the message, without any IP header.
-    public func encoded(checksum form: ChecksumForm) -> [UInt8] {
+    public func encoded(checksum form: ChecksumMode) -> [UInt8] {
         let blank = encoded(checksum: 0)
         guard case .packet(let source, let destination, let coverage) = form else { return blank }
-        let covered = coverage == .pseudoHeader || !source.isIPv4
+        let includesPseudoHeader = coverage == .pseudoHeader || !source.isIPv4
         let pseudoHeader =
-            covered ? Checksum.pseudoHeader(source: source, destination: destination, length: blank.count) : []
-        return encoded(checksum: Checksum.of(blank, pseudoHeader: pseudoHeader))
+            includesPseudoHeader
+            ? Checksum.pseudoHeader(source: source, destination: destination, length: blank.count) : []
+        return encoded(checksum: Checksum.compute(blank, pseudoHeader: pseudoHeader))
     }
 
     private func encoded(checksum: UInt16) -> [UInt8] {
         var writer = ByteWriter(capacity: Self.headerLength + 16 * addresses.count)
-        writer.integer(Self.version << 4 | Self.type)
-        writer.integer(virtualRouterID)
-        writer.integer(priority)
-        writer.integer(UInt8(addresses.count))
-        writer.integer(interval)
-        writer.integer(checksum)
-        for address in addresses { writer.append(address.bytes) }
+        writer.writeInteger(Self.version << 4 | Self.type)
+        writer.writeInteger(virtualRouterID)
+        writer.writeInteger(priority)
+        writer.writeInteger(UInt8(addresses.count))
+        writer.writeInteger(interval)
+        writer.writeInteger(checksum)
+        for address in addresses { writer.writeBytes(address.bytes) }
         return writer.bytes
     }
 }

@@ -6,13 +6,13 @@ internal import Wire
 /// is not missed by anyone: it is repeated, soon and then for ever.
 public struct AnnouncementSchedule: Hashable, Sendable {
     /// The times of the repetitions after the first one, which goes out at once. Ascending.
-    public var repetitions: [Duration]
+    public var repeatOffsets: [Duration]
     /// The time between two announcements when the repetitions are through.
-    public var refresh: Duration
+    public var refreshInterval: Duration
     /// The mean time between announcements that others' claims call for, if they claim without end.
-    public var gap: Duration
+    public var rateLimitInterval: Duration
     /// How many such announcements may come at once after a calm.
-    public var burst: Int
+    public var maxBurst: Int
 
     /// The defaults, each with its reason:
     /// - 50 ms: one lost frame, or a switch that still relearns, costs no more than this.
@@ -27,49 +27,53 @@ public struct AnnouncementSchedule: Hashable, Sendable {
     /// - burst 8: when a split heals, the loser announces once more before it hears of the winner; only the winner's
     ///   answer to its last word mends that, and must not wait. Each side may repeat itself a few times.
     public init(
-        repetitions: [Duration] = [.milliseconds(50), .milliseconds(200), .seconds(1), .seconds(2)],
-        refresh: Duration = .seconds(2), gap: Duration = .milliseconds(100), burst: Int = 8
+        repeatOffsets: [Duration] = [.milliseconds(50), .milliseconds(200), .seconds(1), .seconds(2)],
+        refreshInterval: Duration = .seconds(2), rateLimitInterval: Duration = .milliseconds(100), maxBurst: Int = 8
     ) {
-        self.repetitions = repetitions
-        self.refresh = refresh
-        self.gap = gap
-        self.burst = burst
+        self.repeatOffsets = repeatOffsets
+        self.refreshInterval = refreshInterval
+        self.rateLimitInterval = rateLimitInterval
+        self.maxBurst = maxBurst
     }
 }
 
 /// Where one Active node is in its schedule. Exists in Active only.
-struct Announcements: Hashable, Sendable {
+struct AnnouncementTimer: Hashable, Sendable {
     private let schedule: AnnouncementSchedule
-    private var begin: Instant
-    private var done = 0
+    private var start: Instant
+    private var completedRepeats = 0
     /// By when the announcements so far would be through if they kept the gap: a leaky bucket's level (GCRA, ITU-T I.371).
-    private var paidUntil: Instant
-    private(set) var next: Instant
+    private var theoreticalArrivalTime: Instant
+    private(set) var deadline: Instant
 
     /// The first announcement is due at `begin`.
-    init(_ schedule: AnnouncementSchedule, from begin: Instant) {
+    init(_ schedule: AnnouncementSchedule, from start: Instant) {
         self.schedule = schedule
-        self.begin = begin
-        paidUntil = begin
-        next = begin
+        self.start = start
+        theoreticalArrivalTime = start
+        deadline = start
     }
 
     /// Someone else has claimed the addresses: the schedule begins again, at once unless we have announced too often.
     mutating func restart(at now: Instant) {
-        begin = now
-        done = 0
-        next = max(now, paidUntil.advanced(by: .zero - schedule.gap * max(0, schedule.burst - 1)))
+        start = now
+        completedRepeats = 0
+        deadline = max(
+            now, theoreticalArrivalTime.advanced(by: .zero - schedule.rateLimitInterval * max(0, schedule.maxBurst - 1))
+        )
     }
 
     /// Whether an announcement is due, which then counts as made.
-    mutating func isDue(at now: Instant) -> Bool {
-        guard now >= next else { return false }
-        paidUntil = max(paidUntil, now).advanced(by: schedule.gap)
+    mutating func fireIfDue(at now: Instant) -> Bool {
+        guard now >= deadline else { return false }
+        theoreticalArrivalTime = max(theoreticalArrivalTime, now).advanced(by: schedule.rateLimitInterval)
         // What the clock has passed already is made good by this one.
-        while done < schedule.repetitions.count, begin.advanced(by: schedule.repetitions[done]) <= now { done += 1 }
-        next =
-            done < schedule.repetitions.count
-            ? begin.advanced(by: schedule.repetitions[done]) : now.advanced(by: schedule.refresh)
+        while completedRepeats < schedule.repeatOffsets.count,
+            start.advanced(by: schedule.repeatOffsets[completedRepeats]) <= now
+        { completedRepeats += 1 }
+        deadline =
+            completedRepeats < schedule.repeatOffsets.count
+            ? start.advanced(by: schedule.repeatOffsets[completedRepeats]) : now.advanced(by: schedule.refreshInterval)
         return true
     }
 }

@@ -13,7 +13,7 @@ extension TransitionReason {
         case .handedOver: "handed_over"
         case .higherPriority: "higher_priority"
         case .higherTieBreaker: "higher_tie_breaker"
-        case .overslept: "overslept"
+        case .stalled: "overslept"
         case .stopping: "stopping"
         case .draining: "draining"
         case .cannotServe: "cannot_serve"

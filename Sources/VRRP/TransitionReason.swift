@@ -35,7 +35,7 @@ public enum TransitionReason: Hashable, Sendable, CustomStringConvertible {
     /// An advertisement with the same priority and a higher tie-breaker was heard while Active.
     case higherTieBreaker
     /// It was Active and did nothing for this long, so that its peers must have taken it for dead.
-    case overslept(Duration)
+    case stalled(Duration)
     /// The node is stopping.
     case stopping
     /// The node is being drained.
@@ -65,7 +65,7 @@ public enum TransitionReason: Hashable, Sendable, CustomStringConvertible {
         case .handedOver: "this node handed over to another"
         case .higherPriority(let priority): "another leader has priority \(priority), which is higher"
         case .higherTieBreaker: "another leader has the same priority and a higher identity"
-        case .overslept(let duration):
+        case .stalled(let duration):
             "this node did nothing for \(duration.wholeNanoseconds / 1_000_000) ms, so another may lead by now"
         case .stopping: "this node is stopping"
         case .draining: "this node is being drained"
@@ -114,7 +114,7 @@ public enum IgnoreReason: Hashable, Sendable, CustomStringConvertible {
 
 /// What an advertisement says otherwise than our configuration. It is acted upon all the same: discarding it would
 /// make two nodes Active.
-public enum Disagreement: Hashable, Sendable, CustomStringConvertible {
+public enum AdvertisementMismatch: Hashable, Sendable, CustomStringConvertible {
     /// The Active node advertises at this interval, in centiseconds. We wait by its interval, not by ours.
     case interval(UInt16)
     /// The Active node holds these addresses.

@@ -21,74 +21,78 @@ extension VirtualRouter {
         if sender == tieBreaker { return .ownEcho }
         if priority == 255 { return .addressOwner }
         guard case .active(let active) = phase, let predecessor = active.predecessor else { return nil }
-        let isOld = predecessor.node == sender && now < predecessor.until
-        return isOld && advertisement.priority != Advertisement.resignation ? .predecessor : nil
+        let isFromPredecessor = predecessor.node == sender && now < predecessor.until
+        return isFromPredecessor && advertisement.priority != Advertisement.resignationPriority ? .predecessor : nil
     }
 
-    mutating func notice(_ advertisement: Advertisement) -> [Action] {
-        var now: [Disagreement] = []
-        if advertisement.interval != configuration.interval { now.append(.interval(advertisement.interval)) }
-        let theirs = advertisement.addresses
-        if theirs != configuration.addresses, Set(theirs) != Set(configuration.addresses) {
-            now.append(.addresses(theirs))
+    mutating func detectMismatches(_ advertisement: Advertisement) -> [Action] {
+        var current: [AdvertisementMismatch] = []
+        if advertisement.interval != configuration.interval { current.append(.interval(advertisement.interval)) }
+        let advertised = advertisement.addresses
+        if advertised != configuration.addresses, Set(advertised) != Set(configuration.addresses) {
+            current.append(.addresses(advertised))
         }
-        defer { disagreements = now }
-        return now.filter { !disagreements.contains($0) }.map { .noticed($0) }
+        defer { reportedMismatches = current }
+        return current.filter { !reportedMismatches.contains($0) }.map { .mismatchDetected($0) }
     }
 
-    mutating func heard(
+    mutating func handle(
         _ advertisement: Advertisement, from sender: TieBreaker, as backup: Backup, at now: Instant
     ) -> [Action] {
-        let resigned = advertisement.priority == Advertisement.resignation
-        if resigned, let active = backup.heard?.node, active != sender { return [.ignored(.notActive)] }
-        if configuration.preempt, now >= preemptsFrom, advertisement.priority < priority, !resigned {
+        let resigned = advertisement.priority == Advertisement.resignationPriority
+        if resigned, let active = backup.lastHeard?.node, active != sender { return [.ignored(.notActive)] }
+        if configuration.preempt, now >= preemptionStartsAt, advertisement.priority < priority, !resigned {
             var backup = backup
             backup.forgetActive()
             phase = .backup(backup)
             return [.ignored(.lowerPriority)]
         }
         let interval = resigned ? backup.interval : advertisement.interval
-        if let heard = backup.heard, heard.node != sender { recent = Lateness() }
-        if let late = backup.lateness(of: sender, at: now) { recent.note(late, allowing: configuration.allowance) }
+        if let lastHeard = backup.lastHeard, lastHeard.node != sender { jitter = JitterEstimator() }
+        if let late = backup.advertisementDelay(of: sender, at: now) {
+            jitter.record(late, base: configuration.gracePeriod)
+        }
         phase = .backup(
             Backup(
-                waitingFrom: now, interval: interval, priority: priority, rank: rank, resigned: resigned, heard: sender,
-                asks: asks))
+                waitingFrom: now, interval: interval, priority: priority, rank: rank, resigned: resigned,
+                lastHeard: sender,
+                canProbe: isProbingEnabled))
         return []
     }
 
-    mutating func heard(
+    mutating func handle(
         _ advertisement: Advertisement, from sender: TieBreaker, as active: Active, at now: Instant
     ) -> [Action] {
-        let isRival = advertisement.priority != Advertisement.resignation
+        let isRival = advertisement.priority != Advertisement.resignationPriority
         if isRival, active.successor == sender {
-            waitAsBackup(interval: advertisement.interval, at: now, heard: sender)
-            return [.relinquish, .transition(from: .active, to: .backup, reason: .handedOver)]
+            becomeBackup(interval: advertisement.interval, at: now, lastHeard: sender)
+            return [.releaseGracefully, .transition(from: .active, to: .backup, reason: .handedOver)]
         }
         if (advertisement.priority, sender) > (priority, tieBreaker) {
-            waitAsBackup(interval: advertisement.interval, at: now, heard: sender)
+            becomeBackup(interval: advertisement.interval, at: now, lastHeard: sender)
             let reason: TransitionReason =
                 advertisement.priority > priority ? .higherPriority(advertisement.priority) : .higherTieBreaker
-            let lastWord = self.advertisement(priority: priority)
-            return [.release, .advertise(lastWord), .transition(from: .active, to: .backup, reason: reason)]
+            let finalAdvertisement = self.advertisement(priority: priority)
+            return [.release, .advertise(finalAdvertisement), .transition(from: .active, to: .backup, reason: reason)]
         }
         var active = active
         active.announcements.restart(at: now)
-        let announce = active.announcements.isDue(at: now)
+        let announce = active.announcements.fireIfDue(at: now)
         return advertise(active, at: now) + (announce ? [.announce] : [])
     }
 
-    private mutating func waitAsBackup(interval: UInt16, at now: Instant, heard node: TieBreaker? = nil) {
+    private mutating func becomeBackup(interval: UInt16, at now: Instant, lastHeard node: TieBreaker? = nil) {
         phase = .backup(
             Backup(
-                waitingFrom: now, interval: interval, priority: priority, rank: rank, heard: node, asks: asks))
+                waitingFrom: now, interval: interval, priority: priority, rank: rank, lastHeard: node,
+                canProbe: isProbingEnabled))
     }
 
     mutating func becomeActive(
         from before: RouterState, because reason: TransitionReason, at now: Instant
     ) -> [Action] {
-        var announcements = Announcements(configuration.announcements, from: now)
-        _ = announcements.isDue(at: now)
+        var announcements = AnnouncementTimer(configuration.announcements, from: now)
+        _ = announcements.fireIfDue(at: now)
         return [.claim] + advertise(Active(at: now, announcements), at: now)
             + [.announce, .transition(from: before, to: .active, reason: reason)]
     }
@@ -96,30 +100,34 @@ extension VirtualRouter {
     /// Sends an advertisement in Active, and begins to wait for the next.
     mutating func advertise(_ active: Active, at now: Instant) -> [Action] {
         var active = active
-        active.advertised = now
+        active.lastAdvertisedAt = now
         phase = .active(active)
-        return [.advertise(advertisement(priority: active.askedAt == nil ? priority : Advertisement.question))]
+        return [.advertise(advertisement(priority: active.queriedAt == nil ? priority : Advertisement.queryPriority))]
     }
 
     /// Before any event: an Active router that overslept asks, or goes to Backup first (rows 20, 31, 32).
-    mutating func wakeUp(at now: Instant, hearing rival: Advertisement? = nil) -> [Action] {
+    mutating func recoverFromStall(at now: Instant, receiving rival: Advertisement? = nil) -> [Action] {
         guard case .active(var active) = phase else { return [] }
-        let hearsRival = rival.map { $0.priority != Advertisement.resignation } ?? false
-        let slept = active.advertised.duration(to: now)
+        let hearsRival = rival.map { $0.priority != Advertisement.resignationPriority } ?? false
+        let stallDuration = active.lastAdvertisedAt.duration(to: now)
         // For as long as its peers wait before they replace one that can't even answer.
-        guard slept >= (asks ? ownTimers.unanswered : ownTimers.activeDown) else {
+        guard stallDuration >= (isProbingEnabled ? ownTimers.probedDownInterval : ownTimers.activeDownInterval) else {
             // It asked, and this is the answer.
-            return hearsRival && active.askedAt != nil ? giveWay(after: slept, telling: false, at: now) : []
+            return hearsRival && active.queriedAt != nil
+                ? stepDown(after: stallDuration, resigning: false, at: now) : []
         }
-        if slept >= configuration.patience { return giveWay(after: slept, telling: true, at: now) }
-        if hearsRival { return giveWay(after: slept, telling: false, at: now) }
-        active.askedAt = now
+        if stallDuration >= configuration.stallTolerance {
+            return stepDown(after: stallDuration, resigning: true, at: now)
+        }
+        if hearsRival { return stepDown(after: stallDuration, resigning: false, at: now) }
+        active.queriedAt = now
         return advertise(active, at: now)
     }
 
-    mutating func giveWay(after slept: Duration, telling: Bool, at now: Instant) -> [Action] {
-        waitAsBackup(interval: configuration.interval, at: now)
-        let farewell: [Action] = telling ? [.advertise(advertisement(priority: Advertisement.resignation))] : []
-        return [.release] + farewell + [.transition(from: .active, to: .backup, reason: .overslept(slept))]
+    mutating func stepDown(after stallDuration: Duration, resigning: Bool, at now: Instant) -> [Action] {
+        becomeBackup(interval: configuration.interval, at: now)
+        let resignActions: [Action] =
+            resigning ? [.advertise(advertisement(priority: Advertisement.resignationPriority))] : []
+        return [.release] + resignActions + [.transition(from: .active, to: .backup, reason: .stalled(stallDuration))]
     }
 }

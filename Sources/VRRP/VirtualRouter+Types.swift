@@ -15,26 +15,27 @@ extension VirtualRouter {
         public var preemptDelay: Duration
         /// How long an Active node may oversleep and still ask first whether another leads. Shorter than the lease of
         /// its addresses; zero by the letter of the RFC.
-        public var patience: Duration
+        public var stallTolerance: Duration
         /// How much longer an Active node may be silent whose machine gives signs of life. Up to five times
         /// that where its advertisements were as late before. Zero: nobody is asked for such signs, as by the RFC.
-        public var allowance: Duration
+        public var gracePeriod: Duration
         /// When to announce.
         public var announcements: AnnouncementSchedule
 
         /// The configuration with these values; an interval outside 1...4095 becomes the nearer end.
         public init(
             virtualRouterID: UInt8, addresses: [IPAddress], interval: UInt16, preempt: Bool = false,
-            preemptDelay: Duration = .zero, patience: Duration = .zero,
-            allowance: Duration = .zero, announcements: AnnouncementSchedule = AnnouncementSchedule()
+            preemptDelay: Duration = .zero, stallTolerance: Duration = .zero,
+            gracePeriod: Duration = .zero, announcements: AnnouncementSchedule = AnnouncementSchedule()
         ) {
             self.virtualRouterID = virtualRouterID
             self.addresses = addresses
-            self.interval = min(max(interval, Advertisement.intervals.lowerBound), Advertisement.intervals.upperBound)
+            self.interval = min(
+                max(interval, Advertisement.intervalRange.lowerBound), Advertisement.intervalRange.upperBound)
             self.preempt = preempt
             self.preemptDelay = preemptDelay
-            self.patience = patience
-            self.allowance = allowance
+            self.stallTolerance = stallTolerance
+            self.gracePeriod = gracePeriod
             self.announcements = announcements
         }
     }
@@ -48,16 +49,16 @@ extension VirtualRouter {
         /// Take the addresses off the interface, if they are there.
         case release
         /// As `release`, but another answers for the addresses already: what is under way here may be finished.
-        case relinquish
+        case releaseGracefully
         /// Tell the LAN whose the addresses are.
         case announce
-        /// Ask the kernel of the Active node's machine for a sign of life; `activeLives` is to be called if it gives one, and
-        /// `activeCannotBeAsked` at once if there is no way to ask.
-        case askForSignOfLife
+        /// Ask the kernel of the Active node's machine for a sign of life; `handleProbeAnswer` is to be called if it gives one, and
+        /// `handleProbeUnavailable` at once if there is no way to ask.
+        case sendLivenessProbe
         /// The state has changed.
         case transition(from: RouterState, to: RouterState, reason: TransitionReason)
         /// The Active node is configured otherwise; told once for each change.
-        case noticed(Disagreement)
+        case mismatchDetected(AdvertisementMismatch)
         /// An advertisement changed nothing.
         case ignored(IgnoreReason)
     }

@@ -78,11 +78,11 @@ public struct VirtualRouter: Sendable {
     public internal(set) var rank = 0
     private(set) var tieBreaker: TieBreaker
     var phase = Phase.initialize
-    var disagreements: [Disagreement] = []
+    var reportedMismatches: [AdvertisementMismatch] = []
     /// How late the Active node was lately.
-    var recent = Lateness()
+    var jitter = JitterEstimator()
     /// Until when an Active node of lower priority is left alone, though preemption is on.
-    var preemptsFrom = Instant.zero
+    var preemptionStartsAt = Instant.zero
 
     /// A virtual router in Initialize. A priority of 0 becomes 1: 0 is no one's priority but says "I stop".
     public init(_ configuration: Configuration, priority: UInt8, tieBreaker: TieBreaker) {
@@ -104,8 +104,10 @@ public struct VirtualRouter: Sendable {
     public var nextDeadline: Instant? {
         switch phase {
         case .initialize: nil
-        case .backup(let backup): asks ? backup.asksAt ?? backup.activeDown : backup.activeDown
-        case .active(let active): min(active.advertised.advanced(by: ownTimers.interval), active.announcements.next)
+        case .backup(let backup):
+            isProbingEnabled ? backup.nextProbeAt ?? backup.activeDownDeadline : backup.activeDownDeadline
+        case .active(let active):
+            min(active.lastAdvertisedAt.advanced(by: ownTimers.interval), active.announcements.deadline)
         }
     }
 
@@ -115,10 +117,12 @@ public struct VirtualRouter: Sendable {
     }
 
     /// The most that the Active node's advertisements were late in the last while, seen from here.
-    public var lateness: Duration { recent.greatest }
+    public var peakJitter: Duration { jitter.peak }
 
     /// Whether it is Active but was late, and has asked whether another leads: then nothing is to be renewed.
-    public var isInDoubt: Bool { if case .active(let active) = phase { active.askedAt != nil } else { false } }
+    public var isConfirmingLeadership: Bool {
+        if case .active(let active) = phase { active.queriedAt != nil } else { false }
+    }
 
     /// What it advertises while it is Active.
     public var ownAdvertisement: Advertisement { advertisement(priority: priority) }
@@ -128,8 +132,8 @@ public struct VirtualRouter: Sendable {
     /// Begins to take part, for this reason.
     public mutating func startup(because reason: TransitionReason = .started, at now: Instant) -> [Action] {
         guard case .initialize = phase else { return [] }
-        disagreements = []
-        preemptsFrom = now.advanced(by: configuration.preemptDelay)
+        reportedMismatches = []
+        preemptionStartsAt = now.advanced(by: configuration.preemptDelay)
         if priority == 255 { return becomeActive(from: .initialize, because: .ownsAddresses, at: now) }
         phase = .backup(Backup(waitingFrom: now, interval: configuration.interval, priority: priority, rank: rank))
         return [.release, .transition(from: .initialize, to: .backup, reason: reason)]
@@ -137,13 +141,13 @@ public struct VirtualRouter: Sendable {
 
     /// Ends taking part. An Active node says so by priority 0, so that a Backup takes over after its skew alone.
     public mutating func shutdown(reason: TransitionReason, at now: Instant) -> [Action] {
-        let woken = wakeUp(at: now)
+        let stallActions = recoverFromStall(at: now)
         let before = state
         guard before != .initialize else { return [] }
         phase = .initialize
-        let letGo: [Action] =
-            before == .active ? [.advertise(advertisement(priority: Advertisement.resignation)), .release] : []
-        return woken + letGo + [.transition(from: before, to: .initialize, reason: reason)]
+        let resignActions: [Action] =
+            before == .active ? [.advertise(advertisement(priority: Advertisement.resignationPriority)), .release] : []
+        return stallActions + resignActions + [.transition(from: before, to: .initialize, reason: reason)]
     }
 
     /// A decoded advertisement has come from the peer with this tie-breaker.
@@ -151,23 +155,24 @@ public struct VirtualRouter: Sendable {
         _ advertisement: Advertisement, from sender: TieBreaker, at now: Instant
     ) -> [Action] {
         if let reason = reasonToIgnore(advertisement, from: sender, at: now) {
-            return wakeUp(at: now) + [.ignored(reason)]
+            return recoverFromStall(at: now) + [.ignored(reason)]
         }
-        let woken = wakeUp(at: now, hearing: advertisement)
-        let noticed = notice(advertisement)
+        let stallActions = recoverFromStall(at: now, receiving: advertisement)
+        let mismatchActions = detectMismatches(advertisement)
         switch phase {
         case .initialize: return [.ignored(.notRunning)]
         case .backup(let backup):
-            return woken + noticed + heard(advertisement, from: sender, as: backup, at: now)
-        case .active(let active): return woken + noticed + heard(advertisement, from: sender, as: active, at: now)
+            return stallActions + mismatchActions + handle(advertisement, from: sender, as: backup, at: now)
+        case .active(let active):
+            return stallActions + mismatchActions + handle(advertisement, from: sender, as: active, at: now)
         }
     }
 
     /// Gives this node another priority, 1...255 (0 becomes 1).
     public mutating func setPriority(_ priority: UInt8, at now: Instant) -> [Action] {
-        let woken = wakeUp(at: now)
+        let stallActions = recoverFromStall(at: now)
         let priority = max(priority, 1)
-        guard priority != self.priority else { return woken }
+        guard priority != self.priority else { return stallActions }
         let before = self.priority
         self.priority = priority
         switch phase {
@@ -177,8 +182,8 @@ public struct VirtualRouter: Sendable {
                 from: Timers(interval: backup.interval, priority: before, rank: rank),
                 to: Timers(interval: backup.interval, priority: priority, rank: rank))
             phase = .backup(backup)
-            return woken
-        case .active(let active): return woken + advertise(active, at: now)
+            return stallActions
+        case .active(let active): return stallActions + advertise(active, at: now)
         }
     }
 
@@ -202,55 +207,55 @@ public struct VirtualRouter: Sendable {
     /// After a split, hosts of the other half may still know the address by the MAC of a holder that died before the
     /// heal, so that no last word of its will ever be heard.
     public mutating func announceAgain(at now: Instant) -> [Action] {
-        let woken = wakeUp(at: now)
-        guard case .active(var active) = phase else { return woken }
+        let stallActions = recoverFromStall(at: now)
+        guard case .active(var active) = phase else { return stallActions }
         active.announcements.restart(at: now)
-        let announce = active.announcements.isDue(at: now)
+        let announce = active.announcements.fireIfDue(at: now)
         phase = .active(active)
-        return woken + (announce ? [.announce] : [])
+        return stallActions + (announce ? [.announce] : [])
     }
 
     /// The process that was Active has ended; it is certain, and need not be concluded from silence.
     ///
     /// The Backup of rank 0 claims when its deadline is looked at, which is at once; each further one a quarter of an
     /// interval later, 5 ms at least, in which it hears the one before it.
-    public mutating func activeEnded(at now: Instant) {
+    public mutating func handleActiveExit(at now: Instant) {
         guard case .backup(var backup) = phase else { return }
-        backup.activeEnded(at: now, rank: rank)
+        backup.handleActiveExit(at: now, rank: rank)
         phase = .backup(backup)
     }
 
     /// The machine of the Active node has given the sign of life that was asked for.
-    public mutating func activeLives() {
+    public mutating func handleProbeAnswer() {
         guard case .backup(var backup) = phase else { return }
-        backup.lives(allowing: recent.allowance(atLeast: configuration.allowance))
+        backup.recordProbeAnswer(extendingBy: jitter.gracePeriod(atLeast: configuration.gracePeriod))
         phase = .backup(backup)
     }
 
     /// There is no lifeline to the Active node by which to ask for a sign of life.
-    public mutating func activeCannotBeAsked() {
+    public mutating func handleProbeUnavailable() {
         guard case .backup(var backup) = phase else { return }
-        backup.cannotAsk()
+        backup.disableProbing()
         phase = .backup(backup)
     }
 
-    var asks: Bool { configuration.allowance > .zero }
+    var isProbingEnabled: Bool { configuration.gracePeriod > .zero }
 
     /// The Active node with this tie-breaker asks this Backup to take the addresses over now.
-    public mutating func succeed(_ predecessor: TieBreaker, at now: Instant) -> [Action] {
+    public mutating func acceptHandover(_ predecessor: TieBreaker, at now: Instant) -> [Action] {
         guard case .backup = phase else { return [] }
         let actions = becomeActive(from: .backup, because: .tookOver, at: now)
         guard case .active(var active) = phase else { return actions }
-        active.predecessor = (predecessor, now.advanced(by: ownTimers.activeDown))
+        active.predecessor = (predecessor, now.advanced(by: ownTimers.activeDownInterval))
         phase = .active(active)
         return actions
     }
 
     /// The addresses were taken from the interface. Who doubts whether it leads does not put them back.
-    public mutating func addressesLost(at now: Instant) -> [Action] {
-        let woken = wakeUp(at: now)
-        guard case .active(let active) = phase, let asked = active.askedAt else { return woken }
-        return woken + giveWay(after: asked.duration(to: now), telling: true, at: now)
+    public mutating func handleAddressesLost(at now: Instant) -> [Action] {
+        let stallActions = recoverFromStall(at: now)
+        guard case .active(let active) = phase, let queriedAt = active.queriedAt else { return stallActions }
+        return stallActions + stepDown(after: queriedAt.duration(to: now), resigning: true, at: now)
     }
 
     /// From now on the first advertisement of this peer is taken for its having the addresses (nil: of nobody).
@@ -262,22 +267,24 @@ public struct VirtualRouter: Sendable {
 
     /// The time is `now`; does what is due by then, and nothing if called early.
     public mutating func deadlineReached(at now: Instant) -> [Action] {
-        let woken = wakeUp(at: now)
+        let stallActions = recoverFromStall(at: now)
         switch phase {
         case .initialize: return []
         case .backup(var backup):
-            backup.allowForLateLook(at: now)
-            let asksNow = asks && backup.mayAsk(at: now)
-            if asksNow { backup.ask(at: now) }
+            backup.extendIfTimerWasLate(at: now)
+            let shouldProbe = isProbingEnabled && backup.isProbeDue(at: now)
+            if shouldProbe { backup.recordProbeSent(at: now) }
             phase = .backup(backup)
-            guard now >= backup.activeDown else { return woken + (asksNow ? [.askForSignOfLife] : []) }
-            return becomeActive(from: .backup, because: backup.reason, at: now)
+            guard now >= backup.activeDownDeadline else {
+                return stallActions + (shouldProbe ? [.sendLivenessProbe] : [])
+            }
+            return becomeActive(from: .backup, because: backup.takeoverReason, at: now)
         case .active(var active):
-            active.beSure(at: now, interval: ownTimers.interval)
-            let announce = active.announcements.isDue(at: now)
+            active.expireQuery(at: now, interval: ownTimers.interval)
+            let announce = active.announcements.fireIfDue(at: now)
             phase = .active(active)
-            let due = now >= active.advertised.advanced(by: ownTimers.interval)
-            return woken + (due ? advertise(active, at: now) : []) + (announce ? [.announce] : [])
+            let due = now >= active.lastAdvertisedAt.advanced(by: ownTimers.interval)
+            return stallActions + (due ? advertise(active, at: now) : []) + (announce ? [.announce] : [])
         }
     }
 }

@@ -25,7 +25,7 @@ public struct Instant: InstantProtocol, Hashable, Sendable, CustomStringConverti
     }
 
     /// Whole seconds from here to `now`; none if it has not come yet.
-    public func elapsed(to now: Instant) -> UInt64 {
+    public func elapsedSeconds(to now: Instant) -> UInt64 {
         UInt64(max(0, duration(to: now).wholeNanoseconds / 1_000_000_000))
     }
 

@@ -51,22 +51,22 @@ public struct Session: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// Whose session it is.
     public let node: NodeID
     /// The boot counter: raised and synced to disk before the first datagram of a run.
-    public let boot: UInt64
+    public let bootCounter: UInt64
     /// Random bits of this run.
     public let salt: UInt64
 
     /// The session of `node` that its `boot`-th start began.
-    public init(node: NodeID, boot: UInt64, salt: UInt64) {
+    public init(node: NodeID, bootCounter: UInt64, salt: UInt64) {
         self.node = node
-        self.boot = boot
+        self.bootCounter = bootCounter
         self.salt = salt
     }
 
     /// Orders by node, then by boot counter, then by salt.
     public static func < (left: Session, right: Session) -> Bool {
-        (left.node, left.boot, left.salt) < (right.node, right.boot, right.salt)
+        (left.node, left.bootCounter, left.salt) < (right.node, right.bootCounter, right.salt)
     }
 
     /// The start of the node's ID and the boot counter, such as `0a1b2c3d#7`.
-    public var description: String { "\(node.short)#\(boot)" }
+    public var description: String { "\(node.short)#\(bootCounter)" }
 }

@@ -9,7 +9,7 @@ struct ConfigurationOption: ParsableArguments {
     @Option(
         name: .long,
         help: .init(
-            "The settings file. Default: \(ConfigurationFile.usualPaths.joined(separator: ", else ")).",
+            "The settings file. Default: \(ConfigurationFile.defaultPaths.joined(separator: ", else ")).",
             valueName: "file"))
     var config: String?
 
@@ -48,52 +48,53 @@ struct DaemonOptions: ParsableArguments {
     var socket: String?
 
     /// Asks at ``control``.
-    var client: ControlClient { ControlClient(path: control) }
+    var client: ControlClient { ControlClient(path: controlPath) }
 
     /// The socket that was named, or that the configuration names, be it good or not, or the usual one if it cannot be read.
-    var control: String {
+    var controlPath: String {
         if let socket { return socket }
         let reading = configuration.file.read()
-        if reading.hidesControl, configuration.file.path != nil {
-            for problem in reading.problems { Output.note("bramble: \(problem)") }
-            Output.note(
-                "bramble: trying the daemon at the usual place, \(reading.control). Use --socket for another one.")
+        if reading.isControlSocketUnknown, configuration.file.path != nil {
+            for problem in reading.problems { Output.writeDiagnostic("bramble: \(problem)") }
+            Output.writeDiagnostic(
+                "bramble: trying the daemon at the usual place, \(reading.controlSocket). Use --socket for another one."
+            )
         }
-        return reading.control
+        return reading.controlSocket
     }
 
     /// Has the daemon do something, and prints its answer: `done` if it has no words for it.
-    func carryOut(_ request: ControlRequest, json: Bool, done: String, isQuiet: Bool = false) throws {
-        let reply = try ask(request)
+    func execute(_ request: ControlRequest, json: Bool, defaultMessage: String, isQuiet: Bool = false) throws {
+        let reply = try send(request)
         if isQuiet { return }
-        json ? Output.line(try JSONText.text(reply)) : Output.say(reply.message ?? done)
+        json ? Output.writeLine(try JSONCoding.string(reply)) : Output.writeMessage(reply.message ?? defaultMessage)
     }
 
     /// The daemon's answer. A refusal ends the command with 1, and a daemon that can't be reached with 2.
-    func ask(_ request: ControlRequest) throws -> ControlReply {
+    func send(_ request: ControlRequest) throws -> ControlReply {
         do throws(ControlClient.Failure) {
-            return try client.ask(request)
+            return try client.send(request)
         } catch {
-            if case .refused = error, "\(error)".hasPrefix("unknown command") {
-                Output.note(
+            if case .rejected = error, "\(error)".hasPrefix("unknown command") {
+                Output.writeDiagnostic(
                     "bramble: the running Bramble is older than this command. Run `sudo systemctl restart bramble`.")
                 throw ExitCode(1)
             }
-            if case .refused = error { throw Output.failure(error) }
-            throw Output.failure(error, code: 2)
+            if case .rejected = error { throw Output.report(error) }
+            throw Output.report(error, code: 2)
         }
     }
 
     /// The node's site folder, as the settings name it.
     func siteFolder() throws -> String {
-        try settings(otherwise: " Write the path of your site's folder.").site.directory
+        try loadConfiguration(advice: " Write the path of your site's folder.").site.directory
     }
 
     /// What the settings file says. Where it's no good, `advice` follows what is wrong in it.
-    func settings(otherwise advice: String = "") throws -> Configuration {
+    func loadConfiguration(advice: String = "") throws -> Configuration {
         let reading = configuration.file.read()
         guard let configuration = reading.configuration else {
-            for problem in reading.problems { Output.note("bramble: \(problem)") }
+            for problem in reading.problems { Output.writeDiagnostic("bramble: \(problem)") }
             throw ValidationError("The settings can't be read.\(advice)")
         }
         return configuration

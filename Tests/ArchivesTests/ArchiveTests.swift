@@ -31,7 +31,7 @@ struct ArchiveTests {
         let direct = try SiteImporter.importSite(at: shop.path + "/public", into: shop.store)
         #expect(site.paths == direct.paths)
         #expect(site.manifest == direct.manifest)
-        #expect(site.leftOut.count == direct.leftOut.count)
+        #expect(site.skippedFiles.count == direct.skippedFiles.count)
         for entry in site.manifest.files { #expect(try shop.store.size(of: entry.object) == entry.size) }
     }
 
@@ -46,7 +46,7 @@ struct ArchiveTests {
         let shop = try Workshop()
         try shop.run("echo a >a; tar -c a | xz -9 >largest; tar -c a | zstd -q -19 >usual; \(packing)")
         for name in ["largest", "usual"] { #expect(try shop.site(name).paths == ["a"]) }
-        #expect(throws: ArchiveError.tooDemanding) { try shop.site("site") }
+        #expect(throws: ArchiveError.memoryLimitExceeded) { try shop.site("site") }
     }
 
     @Test("has the names that its owner gave them, also in a zip from an old Windows")
@@ -109,9 +109,9 @@ struct ArchiveTests {
             """)
         let site = try shop.site("odd.tar")
         #expect(site.paths == [".well-known/x", "c:\\d", "d", "new\nline", "ok/b/c"])
-        #expect(site.leftOut.faults.count == 6)
-        #expect(site.leftOut.others.files.map(\.reason).contains(.leadsOutside))
-        #expect(site.leftOut.count == 12)
+        #expect(site.skippedFiles.problems.count == 6)
+        #expect(site.skippedFiles.ignored.files.map(\.reason).contains(.leadsOutside))
+        #expect(site.skippedFiles.count == 12)
     }
 
     @Test("has what its links lead to, in no circles, and without them if that is too much")
@@ -133,14 +133,14 @@ struct ArchiveTests {
             """)
         let large = try shop.site("odd.tar")
         #expect(large.paths == ["0/page"])
-        #expect(large.leftOut.others.files.allSatisfy { $0.reason == .leadsToTooMany })
+        #expect(large.skippedFiles.ignored.files.allSatisfy { $0.reason == .leadsToTooMany })
     }
 
     @Test("may have so many files and no more")
     func tooMany() throws {
         let shop = try Workshop()
         try shop.python("for number in range(100_001): tar(str(number), '')")
-        #expect(throws: ArchiveError.refused(.tooManyFiles(directory: "the archive"))) { try shop.site("odd.tar") }
+        #expect(throws: ArchiveError.importFailed(.tooManyFiles(directory: "the archive"))) { try shop.site("odd.tar") }
     }
 
     @Test("that does not fit on the disk leaves nothing there")
@@ -149,7 +149,7 @@ struct ArchiveTests {
         let shop = try Workshop(fault: full.fault)
         try shop.run("echo small >a; head -c 1000000000 /dev/zero >b; tar -czf site a b; rm b")
         let error = #expect(throws: ArchiveError.self) { try shop.site("site") }
-        guard case .refused(.store(.noSpace)) = error else {
+        guard case .importFailed(.store(.noSpace)) = error else {
             Issue.record("\(String(describing: error))")
             return
         }
@@ -162,9 +162,11 @@ struct ArchiveTests {
         try shop.run(
             "echo '<html>hello' >page; gzip -k page; : >nothing; mkdir .x; tar -cf hidden .x; zip -q empty.zip page")
         for name in ["page", "page.gz"] { #expect(throws: ArchiveError.notAnArchive) { try shop.site(name) } }
-        #expect(throws: ArchiveError.nothing) { try shop.site("nothing", byPipe: true) }
-        #expect(throws: ArchiveError.refused(.empty(directory: "the archive", skipped: 1))) { try shop.site("hidden") }
+        #expect(throws: ArchiveError.empty) { try shop.site("nothing", byPipe: true) }
+        #expect(throws: ArchiveError.importFailed(.empty(directory: "the archive", skipped: 1))) {
+            try shop.site("hidden")
+        }
         try shop.run("printf geheim >secret; zip -qP word locked.zip secret")
-        #expect(throws: ArchiveError.locked) { try shop.site("locked.zip") }
+        #expect(throws: ArchiveError.encrypted) { try shop.site("locked.zip") }
     }
 }

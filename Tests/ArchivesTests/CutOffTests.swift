@@ -44,7 +44,7 @@ struct CutOffTests {
             try shop.run("head -c \(length) site >cut; gzip -c cut >cut.gz; zstd -qf cut -o cut.zst; xz -fk cut")
             for name in ["cut", "cut.gz", "cut.zst", "cut.xz"] {
                 for byPipe in [false, true] {
-                    #expect(throws: ArchiveError.cutOff) { try shop.site(name, byPipe: byPipe) }
+                    #expect(throws: ArchiveError.truncated) { try shop.site(name, byPipe: byPipe) }
                 }
             }
         }
@@ -67,7 +67,7 @@ struct CutOffTests {
             for _ in 0...random(4) { damaged[random(bytes.count)] = UInt8(random(256)) }
             try shop.write("damaged", damaged)
             do {
-                for path in try shop.site("damaged").paths { #expect(Manifest.problem(withPath: path) == nil) }
+                for path in try shop.site("damaged").paths { #expect(Manifest.validationError(forPath: path) == nil) }
             } catch is ArchiveError {
                 continue
             }
@@ -81,7 +81,7 @@ final class Countdown: Sendable {
 
     init(_ pieces: Int) { left = Mutex(pieces) }
 
-    var fault: StoreFault {
+    var fault: StoreFaultInjector {
         { step, _ in
             guard step == .write else { return nil }
             return self.left.withLock { left in

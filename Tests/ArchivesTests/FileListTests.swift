@@ -8,12 +8,12 @@ import Testing
 struct FileListTests {
     /// Makes a site of a list, if nothing is missing.
     private static func read(_ name: String, in shop: Workshop) throws -> (
-        site: ImportedSite?, missing: FileListImport.Missing
+        site: ImportedSite?, missing: FileListImporter.MissingFiles
     ) {
         let file = open(shop.path + "/" + name, O_RDONLY | O_CLOEXEC)
         defer { close(file) }
-        var assembly = SiteAssembly(of: "the list", into: shop.store)
-        let missing = try FileListImport.read(file, into: &assembly)
+        var assembly = SiteAssembler(of: "the list", into: shop.store)
+        let missing = try FileListImporter.read(file, into: &assembly)
         return (missing.count == 0 ? try assembly.finish() : nil, missing)
     }
 
@@ -39,8 +39,8 @@ struct FileListTests {
         try shop.run("tar c -C site . > all.tar")
         let site = try #require(second.site)
         #expect(site.manifest.id == (try shop.site("all.tar").manifest.id), "the same site as from an archive of all")
-        #expect(site.leftOut.count == 1, "a hidden folder is never asked for")
-        #expect(try Self.read("list", in: shop).missing == FileListImport.Missing())
+        #expect(site.skippedFiles.count == 1, "a hidden folder is never asked for")
+        #expect(try Self.read("list", in: shop).missing == FileListImporter.MissingFiles())
     }
 
     @Test("where everything is in one folder, that is the site, as in an archive")
@@ -58,15 +58,15 @@ struct FileListTests {
         try shop.run("echo one > a.html; tar c a.html > some.tar; sha256sum a.html > list")
         let file = open(shop.path + "/some.tar", O_RDONLY | O_CLOEXEC)
         defer { close(file) }
-        var assembly = SiteAssembly(of: "the files", into: shop.store)
-        try ArchiveImport.read(file, into: &assembly)
-        var held: HeldFiles? = try assembly.keepFiles()
-        assembly.end()
-        _ = try shop.store.clear(keeping: [])
+        var assembly = SiteAssembler(of: "the files", into: shop.store)
+        try ArchiveImporter.read(file, into: &assembly)
+        var held: PinnedFiles? = try assembly.commitFiles()
+        assembly.close()
+        _ = try shop.store.removeUnreferencedIfIdle(keeping: [])
         #expect(try Self.read("list", in: shop).missing.count == 0)
         withExtendedLifetime(held) {}
         held = nil
-        _ = try shop.store.clear(keeping: [])
+        _ = try shop.store.removeUnreferencedIfIdle(keeping: [])
         #expect(try Self.read("list", in: shop).missing.count == 1)
     }
 
@@ -76,7 +76,7 @@ struct FileListTests {
     func refusals() throws {
         let shop = try Workshop()
         let good = "\(Self.hash)  a\n"
-        let cases: [(String, FileListImport.Failure)] = [
+        let cases: [(String, FileListImporter.Failure)] = [
             ("", .empty), ("\n", .badLine(1)), (good + "x", .badLine(2)), (good + good.dropLast(), .badLine(2)),
             ("\(Self.hash)  \n", .badLine(1)), ("\(Self.hash) a\n", .badLine(1)),
             ("\(Self.hash.dropLast())  a\n", .badLine(1)),
@@ -97,7 +97,7 @@ struct FileListTests {
         #expect(throws: ImportError.self, "nothing is left of it") { try Self.read("list", in: shop) }
         let many = (0...Manifest.maximumEntries).map { "\(Self.hash)  \($0)\n" }.joined()
         try shop.write("list", many.utf8)
-        #expect(throws: FileListImport.Failure.refused(.tooManyFiles(directory: "the list"))) {
+        #expect(throws: FileListImporter.Failure.importFailed(.tooManyFiles(directory: "the list"))) {
             try Self.read("list", in: shop)
         }
     }

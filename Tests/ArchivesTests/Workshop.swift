@@ -11,11 +11,11 @@ final class Workshop: Sendable {
     let path: String
     let store: ObjectStore
 
-    init(fault: StoreFault? = nil) throws {
+    init(fault: StoreFaultInjector? = nil) throws {
         var template = Array("/tmp/bramble-archives-XXXXXX".utf8CString)
         guard mkdtemp(&template) != nil else { throw Failure(what: "mkdtemp") }
         path = String(decoding: template.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-        store = try ObjectStore(directory: path + "/store", fault: fault)
+        store = try ObjectStore(directory: path + "/store", faultInjector: fault)
     }
 
     deinit { try? FileManager.default.removeItem(atPath: path) }
@@ -70,12 +70,12 @@ final class Workshop: Sendable {
     }
 
     private func site(of file: Int32, in store: ObjectStore?) throws -> ImportedSite {
-        var assembly = SiteAssembly(of: "the archive", into: store ?? self.store)
+        var assembly = SiteAssembler(of: "the archive", into: store ?? self.store)
         do throws(ArchiveError) {
-            try ArchiveImport.read(file, into: &assembly)
-            do throws(ImportError) { return try assembly.finish() } catch { throw .refused(error) }
+            try ArchiveImporter.read(file, into: &assembly)
+            do throws(ImportError) { return try assembly.finish() } catch { throw .importFailed(error) }
         } catch {
-            if case .refused(let reason) = error {
+            if case .importFailed(let reason) = error {
                 assembly.abandon(after: reason)
             } else {
                 assembly.abandon(after: nil)
@@ -87,5 +87,5 @@ final class Workshop: Sendable {
 
 extension ImportedSite {
     var paths: [String] { manifest.files.map(\.path) }
-    var missing: [String] { (leftOut.faults.files + leftOut.others.files).map(\.description).sorted() }
+    var missing: [String] { (skippedFiles.problems.files + skippedFiles.ignored.files).map(\.description).sorted() }
 }

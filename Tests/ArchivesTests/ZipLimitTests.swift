@@ -16,7 +16,7 @@ struct ZipLimitTests {
             entries = data[start:end] * \(ZipFile.maxEntries + 1000)
             open('site', 'wb').write(data[:start] + entries + struct.pack('<4s4H2IH', b'PK\\5\\6', 0, 0, 1, 1, len(entries), start, 0))
             """)
-        #expect(throws: ArchiveError.endless) { try shop.site("site") }
+        #expect(throws: ArchiveError.tooManyEntries) { try shop.site("site") }
     }
 
     @Test("is refused if a link's target is huge, but not for a large file that is left out")

@@ -9,20 +9,20 @@ struct AppCopiesTests {
 
     /// Three copies that are well, and what each has to do. The first is the node's own.
     private struct Desk {
-        var copies: AppCopies
+        var copies: LoadBalancer
         var underWay = [0, 0, 0]
         var turn = 0
 
-        init(_ balance: Balance, own: NodeID = nodes[0], limit: Int = .max) {
-            copies = AppCopies(own: own, balance: balance, limit: limit)
-            for node in nodes { copies.note(CopyReport(app: "a"), of: node, at: start) }
+        init(_ balance: LoadBalancingPolicy, own: NodeID = nodes[0], limit: Int = .max) {
+            copies = LoadBalancer(localNode: own, policy: balance, maxInFlight: limit)
+            for node in nodes { copies.record(UpstreamReport(app: "a"), of: node, at: start) }
         }
 
         /// The number of the copy that gets the next request; nil if none does now.
         mutating func next(for visitor: UInt64 = 1, besides tried: [NodeID] = []) -> Int? {
             turn += 1
-            let choice = copies.choose(for: visitor, turn: turn, besides: tried) { underWay[$0] }
-            guard case .copy(let index) = choice else { return nil }
+            let choice = copies.selectUpstream(for: visitor, rotation: turn, excluding: tried) { underWay[$0] }
+            guard case .upstream(let index) = choice else { return nil }
             underWay[index] += 1
             return index
         }
@@ -32,11 +32,11 @@ struct AppCopiesTests {
     func nearest() {
         var desk = Desk(.nearest)
         #expect((1...5).map { _ in desk.next() } == [0, 0, 0, 0, 0])
-        desk.copies.note(CopyReport(app: "a", isResting: true), of: Self.nodes[0], at: Self.start)
+        desk.copies.record(UpstreamReport(app: "a", isDraining: true), of: Self.nodes[0], at: Self.start)
         let others = (1...4).compactMap { _ in desk.next() }
         #expect(others.filter { $0 == 1 }.count == 2 && others.filter { $0 == 2 }.count == 2)
         for node in Self.nodes[1...] {
-            desk.copies.note(CopyReport(app: "a", problem: .refused), of: node, at: Self.start)
+            desk.copies.record(UpstreamReport(app: "a", problem: .connectionRefused), of: node, at: Self.start)
         }
         #expect(desk.next() == 0, "out of service is better than nothing")
     }
@@ -44,11 +44,11 @@ struct AppCopiesTests {
     @Test("the least busy of the others is the one that has least to do in all, whoever gave it that")
     func leastBusy() {
         var desk = Desk(.nearest)
-        desk.copies.note(CopyReport(app: "a", problem: .refused), of: Self.nodes[0], at: Self.start)
-        desk.copies.note(CopyReport(app: "a", load: 7), of: Self.nodes[1], at: Self.start)
+        desk.copies.record(UpstreamReport(app: "a", problem: .connectionRefused), of: Self.nodes[0], at: Self.start)
+        desk.copies.record(UpstreamReport(app: "a", load: 7), of: Self.nodes[1], at: Self.start)
         #expect((1...7).map { _ in desk.next() } == Array(repeating: 2, count: 7))
         desk.underWay[2] -= 1
-        desk.copies.note(CopyReport(app: "a", load: 3), of: Self.nodes[1], at: Self.start)
+        desk.copies.record(UpstreamReport(app: "a", load: 3), of: Self.nodes[1], at: Self.start)
         #expect(desk.next() == 1)
     }
 
@@ -65,7 +65,7 @@ struct AppCopiesTests {
         let before = (0..<300).map { here.next(for: $0) }
         #expect(before == (0..<300).map { there.next(for: $0) })
         #expect(Set(before).count == 3)
-        here.copies.failed(Self.nodes[1], .refused, at: Self.start)
+        here.copies.markFailed(Self.nodes[1], .connectionRefused, at: Self.start)
         let after = (0..<300).map { here.next(for: $0) }
         #expect(zip(before, after).allSatisfy { $0 == 1 || $0 == $1 } && !after.contains(1))
     }
@@ -74,7 +74,7 @@ struct AppCopiesTests {
     func limit() {
         var desk = Desk(.nearest, limit: 2)
         #expect((1...6).compactMap { _ in desk.next() }.sorted() == [0, 0, 1, 1, 2, 2])
-        #expect(desk.copies.choose(turn: 1) { desk.underWay[$0] } == .busy)
+        #expect(desk.copies.selectUpstream(rotation: 1) { desk.underWay[$0] } == .allBusy)
         desk.underWay[1] = 1
         #expect(desk.next() == 1)
         desk = Desk(.sticky, limit: 1)
@@ -85,33 +85,33 @@ struct AppCopiesTests {
     @Test("one that has failed gets nothing until it is found well; what its node says counts again after a while")
     func failures() {
         var copies = Desk(.roundRobin).copies
-        copies.failed(Self.nodes[1], .silent, at: Self.start)
-        copies.failed(Self.nodes[0], .refused, at: Self.start)
+        copies.markFailed(Self.nodes[1], .timedOut, at: Self.start)
+        copies.markFailed(Self.nodes[0], .connectionRefused, at: Self.start)
         let soon = Self.start.advanced(by: .milliseconds(500))
-        for node in Self.nodes { copies.note(CopyReport(app: "a"), of: node, at: soon) }
+        for node in Self.nodes { copies.record(UpstreamReport(app: "a"), of: node, at: soon) }
         #expect(copies[Self.nodes[0]]?.problem == nil, "this node has looked itself")
-        #expect(copies[Self.nodes[1]]?.problem == .silent)
+        #expect(copies[Self.nodes[1]]?.problem == .timedOut)
         let later = Self.start.advanced(by: .milliseconds(1500))
-        copies.note(CopyReport(app: "a"), of: Self.nodes[1], at: later)
+        copies.record(UpstreamReport(app: "a"), of: Self.nodes[1], at: later)
         #expect(copies[Self.nodes[1]]?.problem == nil && copies[Self.nodes[1]]?.since == later)
-        #expect(copies.choose(turn: 1, besides: Self.nodes) { _ in 0 } == .nobody)
-        copies.forget(Self.nodes[1])
-        #expect(copies.copies.map(\.node) == [Self.nodes[0], Self.nodes[2]])
+        #expect(copies.selectUpstream(rotation: 1, excluding: Self.nodes) { _ in 0 } == .unavailable)
+        copies.remove(Self.nodes[1])
+        #expect(copies.upstreams.map(\.node) == [Self.nodes[0], Self.nodes[2]])
     }
 
     @Test("reports come through as they were, in one datagram")
     func reports() throws {
-        let problems: [CopyProblem?] = [nil, .refused, .silent, .status(503), .broken]
-        for count in [0, 1, CopyReport.most] {
+        let problems: [UpstreamProblem?] = [nil, .connectionRefused, .timedOut, .badStatus(503), .connectionBroken]
+        for count in [0, 1, UpstreamReport.maxPerMessage] {
             let sent = (0..<count).map { number in
-                CopyReport(
+                UpstreamReport(
                     app: String(repeating: "x", count: 30) + "\(10 + number)",
-                    problem: problems[number % problems.count], isResting: number % 2 == 0, load: UInt16(number))
+                    problem: problems[number % problems.count], isDraining: number % 2 == 0, load: UInt16(number))
             }
-            let message = CopyReport.message(of: sent)
+            let message = UpstreamReport.encodeMessage(of: sent)
             #expect(message.count <= 1150)
-            #expect(try CopyReport.decode(message[...]) == sent)
+            #expect(try UpstreamReport.decode(message[...]) == sent)
         }
-        #expect(throws: DecodeError.self) { try CopyReport.decode([1, 200]) }
+        #expect(throws: DecodeError.self) { try UpstreamReport.decode([1, 200]) }
     }
 }

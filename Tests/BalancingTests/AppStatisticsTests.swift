@@ -4,13 +4,13 @@ import Wire
 
 @Suite("The statistics of a whole cluster")
 struct AppStatisticsTests {
-    private let oak = CopyKey(app: "book", node: NodeID(high: 1, low: 0))
-    private let elm = CopyKey(app: "book", node: NodeID(high: 2, low: 0))
+    private let oak = UpstreamKey(app: "book", node: NodeID(high: 1, low: 0))
+    private let elm = UpstreamKey(app: "book", node: NodeID(high: 2, low: 0))
 
     private func at(_ second: Int) -> Instant { Instant(nanoseconds: Int64(second) * 1_000_000_000) }
 
-    private func requests(_ count: Int) -> CopyNumbers {
-        var numbers = CopyNumbers()
+    private func requests(_ count: Int) -> UpstreamMetrics {
+        var numbers = UpstreamMetrics()
         numbers[.requests] = UInt64(count)
         return numbers
     }
@@ -19,19 +19,19 @@ struct AppStatisticsTests {
     func sums() throws {
         var (here, there) = (AppStatistics(), AppStatistics())
         for second in 0...30 {
-            let news = there.look(at: [.init(oak, requests(second * 7), underWay: 2, peak: 4)], at(second))
-            here.hear(news, from: elm.node, at: at(second))
-            _ = here.look(at: [.init(oak, requests(second * 3), underWay: 1)], at(second))
+            let news = there.update(with: [.init(oak, requests(second * 7), inFlight: 2, peak: 4)], at(second))
+            here.receive(news, from: elm.node, at: at(second))
+            _ = here.update(with: [.init(oak, requests(second * 3), inFlight: 1)], at(second))
         }
-        var total = try #require(here.totals[.whole("book")])
-        #expect(total.underWay == 3 && total.rate == 10 && total.hour[.requests] == 300)
-        for second in 31...45 { _ = here.look(at: [.init(oak, requests(90))], at(second)) }
+        var total = try #require(here.totals[.appTotal("book")])
+        #expect(total.inFlight == 3 && total.rate == 10 && total.lastHour[.requests] == 300)
+        for second in 31...45 { _ = here.update(with: [.init(oak, requests(90))], at(second)) }
         total = try #require(here.totals[oak])
-        #expect(total.underWay == 0 && total.rate == 0 && total.hour[.requests] == 300)
-        #expect(total.mostUnderWay == 4 && total.highestRate == 10)
-        for minute in 1...62 { _ = here.look(at: [.init(oak, requests(90))], at(minute * 60)) }
+        #expect(total.inFlight == 0 && total.rate == 0 && total.lastHour[.requests] == 300)
+        #expect(total.peakInFlight == 4 && total.peakRate == 10)
+        for minute in 1...62 { _ = here.update(with: [.init(oak, requests(90))], at(minute * 60)) }
         total = try #require(here.totals[oak])
-        #expect(total.hour[.requests] == 0 && total.mostUnderWay == 0 && total.highestRate == 0)
+        #expect(total.lastHour[.requests] == 0 && total.peakInFlight == 0 && total.peakRate == 0)
     }
 
     @Test("an app is down while all of its copies are")
@@ -40,11 +40,11 @@ struct AppStatisticsTests {
         for second in 0..<40 {
             let readings: [AppStatistics.Reading] = [
                 .init(oak, requests(0), isDown: second % 20 >= 10), .init(elm, requests(0), isDown: second >= 35),
-                .init(.line(of: "book"), requests(0)),
+                .init(.queue(of: "book"), requests(0)),
             ]
-            _ = statistics.look(at: readings, at(second))
+            _ = statistics.update(with: readings, at(second))
         }
-        let hours = [oak, elm, .whole("book")].compactMap { statistics.totals[$0]?.hour }
+        let hours = [oak, elm, .appTotal("book")].compactMap { statistics.totals[$0]?.lastHour }
         #expect(hours.map { $0[.outages] } == [2, 1, 1])
         #expect(hours.map { $0[.downTime] } == [20_000_000, 5_000_000, 5_000_000])
     }

@@ -5,8 +5,8 @@ import Wire
 @Suite("Who answers whom at a shared address")
 struct SharePlanTests {
     static func member(_ number: Int, weight: UInt8 = 1) -> SharePlan.Member {
-        let place = SharePlace(ipv4: .v4(0x0A00_0000 + UInt32(number)), ipv6: nil)
-        return SharePlan.Member(node: NodeID(high: UInt64(number), low: 7), weight: weight, place: place)
+        let place = ShareAddress(ipv4: .v4(0x0A00_0000 + UInt32(number)), ipv6: nil)
+        return SharePlan.Member(node: NodeID(high: UInt64(number), low: 7), weight: weight, address: place)
     }
 
     func plan(_ weights: [UInt8], of number: Int = 1) -> SharePlan {
@@ -15,7 +15,7 @@ struct SharePlanTests {
     }
 
     func counts(_ plan: SharePlan) -> [Int] {
-        let owners = plan.owners()
+        let owners = plan.slotOwners()
         return plan.members.indices.map { index in owners.count { $0 == index } }
     }
 
@@ -38,7 +38,7 @@ struct SharePlanTests {
     @Test("when one goes, only its own slots get another owner")
     func minimalChange() {
         let (before, after) = (plan([1, 1, 1, 1]), plan([1, 1, 0, 1]))
-        for (old, new) in zip(before.owners(), after.owners()) where old != 2 { #expect(old == new) }
+        for (old, new) in zip(before.slotOwners(), after.slotOwners()) where old != 2 { #expect(old == new) }
     }
 
     /// Passes a packet on until it stays somewhere.
@@ -47,9 +47,10 @@ struct SharePlanTests {
     ) -> (end: Int, hops: Int) {
         var (place, packet, hops) = (holder, packet, 0)
         while hops < 200 {
-            let standing: SharePlan.Standing = place == known ? .knows : absent.contains(place) ? .absent : .listens
+            let standing: SharePlan.SocketState =
+                place == known ? .established : absent.contains(place) ? .closed : .listening
             let plan = plans[place - 1]
-            guard let next = plan.next(&packet, owners: plan.owners(), standing: standing) else { break }
+            guard let next = plan.nextHop(&packet, owners: plan.slotOwners(), socketState: standing) else { break }
             (place, hops) = (Int(next.node.high), hops + 1)
         }
         return (place, hops)
@@ -60,12 +61,12 @@ struct SharePlanTests {
         let plans = (1...5).map { plan([1, 1, 1, 1, 1], of: $0) }
         for slot in [0, 1, 2, 500, 1023] {
             for (holder, owner) in [(1, 1), (1, 2), (3, 2), (5, 1), (4, 4)] {
-                let (end, hops) = way(plans, from: holder, .init(slot: slot, begins: false), known: owner)
+                let (end, hops) = way(plans, from: holder, .init(slot: slot, opensConnection: false), known: owner)
                 #expect(end == owner && hops <= 5)
             }
             // Nobody knows it: the owner of the slot says so.
-            let (end, hops) = way(plans, from: 2, .init(slot: slot, begins: false))
-            #expect(end == plans[0].owners()[slot] + 1 && (5...6).contains(hops))
+            let (end, hops) = way(plans, from: 2, .init(slot: slot, opensConnection: false))
+            #expect(end == plans[0].slotOwners()[slot] + 1 && (5...6).contains(hops))
         }
     }
 
@@ -73,8 +74,8 @@ struct SharePlanTests {
     func absent() {
         let plans = (1...3).map { plan([1, 1, 1], of: $0) }
         for slot in 0..<50 {
-            #expect(way(plans, from: 1, .init(slot: slot, begins: true), absent: [2]).end != 2)
-            #expect(way(plans, from: 1, .init(slot: slot, begins: true), absent: [1, 2]).end == 3)
+            #expect(way(plans, from: 1, .init(slot: slot, opensConnection: true), absent: [2]).end != 2)
+            #expect(way(plans, from: 1, .init(slot: slot, opensConnection: true), absent: [1, 2]).end == 3)
         }
     }
 
@@ -83,31 +84,32 @@ struct SharePlanTests {
         // Each believes that the next one answers everything.
         let plans = (1...4).map { number in plan((1...4).map { $0 == number % 4 + 1 ? 1 : 0 }, of: number) }
         for holder in 1...4 {
-            #expect(way(plans, from: holder, .init(slot: 0, hops: 255, begins: false)).hops <= 5)
-            #expect(way(plans, from: holder, .init(slot: 0, begins: true)).hops <= 1)
+            #expect(way(plans, from: holder, .init(slot: 0, ttl: 255, opensConnection: false)).hops <= 5)
+            #expect(way(plans, from: holder, .init(slot: 0, opensConnection: true)).hops <= 1)
         }
     }
 
     @Test("a note survives its journey, and one that makes no sense is refused")
     func notes() throws {
-        let place = SharePlace(ipv4: IPAddress("10.0.0.7"), ipv6: IPAddress("fe80::7"))
+        let place = ShareAddress(ipv4: IPAddress("10.0.0.7"), ipv6: IPAddress("fe80::7"))
         for note in [
-            ShareNote(isSharing: true, weight: 100, place: place),
-            ShareNote(isSharing: false, weight: 0, place: SharePlace(ipv4: nil, ipv6: nil)),
+            ShareAnnouncement(isSharing: true, weight: 100, address: place),
+            ShareAnnouncement(isSharing: false, weight: 0, address: ShareAddress(ipv4: nil, ipv6: nil)),
         ] {
-            #expect(try ShareNote.decode(note.message[...]) == note)
-            #expect(try ShareNote.decode((note.message + [1, 2, 3])[...]) == note)
-            for count in 0..<note.message.count {
-                #expect(throws: DecodeError.truncated) { try ShareNote.decode(note.message.prefix(count)) }
+            #expect(try ShareAnnouncement.decode(note.encoded[...]) == note)
+            #expect(try ShareAnnouncement.decode((note.encoded + [1, 2, 3])[...]) == note)
+            for count in 0..<note.encoded.count {
+                #expect(throws: DecodeError.truncated) { try ShareAnnouncement.decode(note.encoded.prefix(count)) }
             }
         }
         #expect(throws: DecodeError.badValue) {
-            try ShareNote.decode(([1, 101] + [UInt8](repeating: 0, count: 20))[...])
+            try ShareAnnouncement.decode(([1, 101] + [UInt8](repeating: 0, count: 20))[...])
         }
     }
 
     @Test("addresses that no machine has are none", arguments: ["0.0.0.0", "224.0.0.18", "255.255.255.255"])
     func places(_ text: String) {
-        #expect(SharePlace(ipv4: IPAddress(text), ipv6: IPAddress("2001:db8::1")) == SharePlace(ipv4: nil, ipv6: nil))
+        #expect(
+            ShareAddress(ipv4: IPAddress(text), ipv6: IPAddress("2001:db8::1")) == ShareAddress(ipv4: nil, ipv6: nil))
     }
 }

@@ -10,10 +10,10 @@ import X509
 
 /// Answers as an issuer does, one after the other for each address; the last one again and again.
 private final class Script: Sendable {
-    private let answers: Mutex<[String: [IssuerResponse]]>
+    private let answers: Mutex<[String: [ACMEResponse]]>
     let requests = Mutex<[String]>([])
 
-    init(_ answers: [String: [IssuerResponse]]) {
+    init(_ answers: [String: [ACMEResponse]]) {
         var all = answers
         all["/dir"] = [
             .json(#"{"newNonce":"https://ca/nonce","newAccount":"https://ca/account","newOrder":"https://ca/order"}"#)
@@ -22,7 +22,7 @@ private final class Script: Sendable {
         self.answers = Mutex(all)
     }
 
-    func send(_ request: IssuerRequest) throws(IssuerFailure) -> IssuerResponse {
+    func send(_ request: ACMERequest) throws(ACMEError) -> ACMEResponse {
         let path = String(request.url.dropFirst("https://ca".count))
         requests.withLock { $0.append(path) }
         let answer = answers.withLock { answers in
@@ -33,34 +33,34 @@ private final class Script: Sendable {
         return answer ?? .json("", status: 404)
     }
 
-    func visit(address: String = "https://ca/me") async throws -> IssuerVisit {
-        let account = Issuance.Account(issuer: "https://ca/dir", key: IssuerVisit.newKey(), address: address)
-        return try await IssuerVisit(
-            account, by: { (request) throws(IssuerFailure) in try self.send(request) }, rest: { _ in })
+    func visit(address: String = "https://ca/me") async throws -> ACMEClient {
+        let account = Issuance.Account(directoryURL: "https://ca/dir", key: ACMEClient.generateKey(), url: address)
+        return try await ACMEClient(
+            account, transport: { (request) throws(ACMEError) in try self.send(request) }, sleep: { _ in })
     }
 }
 
-extension IssuerResponse {
+extension ACMEResponse {
     fileprivate static func json(
         _ text: String, status: Int = 200, location: String? = nil, pause: Int64? = nil
-    ) -> IssuerResponse {
-        IssuerResponse(status: status, nonce: "n0nce", location: location, pause: pause, body: Array(text.utf8))
+    ) -> ACMEResponse {
+        ACMEResponse(status: status, nonce: "n0nce", location: location, retryAfter: pause, body: Array(text.utf8))
     }
 
     fileprivate static func problem(_ type: String, _ detail: String, status: Int = 400, pause: Int64? = nil)
-        -> IssuerResponse
+        -> ACMEResponse
     {
         .json(#"{"type":"urn:ietf:params:acme:error:\#(type)","detail":"\#(detail)"}"#, status: status, pause: pause)
     }
 
-    fileprivate static func order(_ status: String, _ more: String = "") -> IssuerResponse {
+    fileprivate static func order(_ status: String, _ more: String = "") -> ACMEResponse {
         .json(
             #"{"status":"\#(status)","authorizations":["https://ca/auth"],"finalize":"https://ca/finalize"\#(more)}"#,
             status: 201, location: "https://ca/order/1")
     }
 
     fileprivate static func authorization(_ status: String, token: String = "t0ken", _ more: String = "")
-        -> IssuerResponse
+        -> ACMEResponse
     {
         .json(
             #"{"status":"\#(status)","identifier":{"type":"dns","value":"a.example"},"challenges":[{"type":"dns-01","url":"https://ca/dns","status":"pending"},{"type":"http-01","url":"https://ca/page","status":"\#(status)","token":"\#(token)"\#(more)}]}"#
@@ -70,11 +70,11 @@ extension IssuerResponse {
 
 @Suite("A visit to an issuer")
 struct IssuerVisitTests {
-    private static let wish = CertificateWish(issuer: "https://ca/dir", names: ["a.example"])
+    private static let wish = CertificateSpec(directoryURL: "https://ca/dir", names: ["a.example"])
 
     private static func order(_ tokens: [String] = ["t0ken"]) -> Issuance.Order {
         Issuance.Order(
-            wish: wish, address: "https://ca/order/1", key: IssuerVisit.newKey(), tokens: tokens, thumbprint: "x")
+            spec: wish, url: "https://ca/order/1", key: ACMEClient.generateKey(), tokens: tokens, thumbprint: "x")
     }
 
     /// A certificate as an issuer makes it.
@@ -104,8 +104,8 @@ struct IssuerVisitTests {
             "/finalize": [.order("processing")], "/chain": [.json(try Self.certificate(for: order.key, ["a.example"]))],
         ])
         var visit = try await script.visit()
-        let issued = try await visit.collect(order)
-        #expect(issued.period == 1_800_000_000..<1_807_776_000 && issued.key == order.key)
+        let issued = try await visit.completeOrder(order)
+        #expect(issued.validity == 1_800_000_000..<1_807_776_000 && issued.key == order.key)
         #expect(String(decoding: issued.chain, as: UTF8.self).hasPrefix("-----BEGIN CERTIFICATE-----"))
         #expect(
             script.requests.withLock { $0.filter { ["/page", "/finalize", "/dns"].contains($0) } } == [
@@ -116,14 +116,14 @@ struct IssuerVisitTests {
     @Test("a certificate for another key or other names is refused")
     func strangeCertificates() async throws {
         let order = Self.order()
-        for (key, names) in [(IssuerVisit.newKey(), ["a.example"]), (order.key, ["b.example"])] {
+        for (key, names) in [(ACMEClient.generateKey(), ["a.example"]), (order.key, ["b.example"])] {
             let script = Script([
                 "/order/1": [.order("valid", #","certificate":"https://ca/chain""#)],
                 "/chain": [.json(try Self.certificate(for: key, names))],
             ])
             var visit = try await script.visit()
-            let failure = await #expect(throws: IssuerFailure.self) { try await visit.collect(order) }
-            #expect(failure?.endsOrder == true)
+            let failure = await #expect(throws: ACMEError.self) { try await visit.completeOrder(order) }
+            #expect(failure?.invalidatesOrder == true)
         }
     }
 
@@ -134,8 +134,8 @@ struct IssuerVisitTests {
             "/order/1": [.order("invalid")], "/auth": [.authorization("invalid", token: "t0ken", error)],
         ])
         var visit = try await script.visit()
-        let failure = await #expect(throws: IssuerFailure.self) { try await visit.collect(Self.order()) }
-        #expect(failure?.reason == .notFound && failure?.endsOrder == true)
+        let failure = await #expect(throws: ACMEError.self) { try await visit.completeOrder(Self.order()) }
+        #expect(failure?.reason == .validationFailed && failure?.invalidatesOrder == true)
         #expect(failure?.detail == "a.example: no  [31mway")
     }
 
@@ -143,20 +143,20 @@ struct IssuerVisitTests {
     func limits() async throws {
         let script = Script(["/order": [.problem("rateLimited", "too many", status: 429, pause: 7200)]])
         var visit = try await script.visit()
-        let failure = await #expect(throws: IssuerFailure.self) { try await visit.order(Self.wish) }
-        #expect(failure?.reason == .tooMany && failure?.pause == 7200 && failure?.endsOrder == false)
+        let failure = await #expect(throws: ACMEError.self) { try await visit.createOrder(Self.wish) }
+        #expect(failure?.reason == .rateLimited && failure?.retryAfter == 7200 && failure?.invalidatesOrder == false)
     }
 
     @Test("a nonce that is refused costs another request, and not more than ten")
     func nonces() async throws {
-        let bad = IssuerResponse.problem("badNonce", "old")
+        let bad = ACMEResponse.problem("badNonce", "old")
         let script = Script(["/account": [bad, bad, bad, .json("{}", status: 201, location: "https://ca/7")]])
         var visit = try await script.visit(address: "")
-        try await visit.register()
-        #expect(visit.account.address == "https://ca/7")
+        try await visit.registerAccount()
+        #expect(visit.account.url == "https://ca/7")
         let stubborn = Script(["/account": [bad]])
         var other = try await stubborn.visit(address: "")
-        await #expect(throws: IssuerFailure.self) { try await other.register() }
+        await #expect(throws: ACMEError.self) { try await other.registerAccount() }
         #expect(stubborn.requests.withLock { $0.count { $0 == "/account" } } == 10)
     }
 
@@ -169,9 +169,9 @@ struct IssuerVisitTests {
         ])
         var visit = try await script.visit()
         let key = visit.account.key
-        let order = try await visit.order(Self.wish)
-        #expect(visit.account.address == "https://ca/8" && visit.account.key == key)
-        #expect(order.tokens == ["t0ken"] && order.address == "https://ca/order/1" && order.wish == Self.wish)
+        let order = try await visit.createOrder(Self.wish)
+        #expect(visit.account.url == "https://ca/8" && visit.account.key == key)
+        #expect(order.tokens == ["t0ken"] && order.url == "https://ca/order/1" && order.spec == Self.wish)
         #expect(order.thumbprint.utf8.count == 43)
     }
 
@@ -181,7 +181,7 @@ struct IssuerVisitTests {
     func hostileTokens(token: String) async throws {
         let script = Script(["/order": [.order("pending")], "/auth": [.authorization("pending", token: token)]])
         var visit = try await script.visit()
-        await #expect(throws: IssuerFailure.self) { try await visit.order(Self.wish) }
+        await #expect(throws: ACMEError.self) { try await visit.createOrder(Self.wish) }
     }
 
     @Test("an issuer can't send nodes to addresses without HTTPS")
@@ -194,18 +194,20 @@ struct IssuerVisitTests {
             ]
         ])
         var visit = try await script.visit()
-        await #expect(throws: IssuerFailure.self) { try await visit.order(Self.wish) }
+        await #expect(throws: ACMEError.self) { try await visit.createOrder(Self.wish) }
         #expect(!script.requests.withLock { $0.contains { $0.contains("10.0.0.1") } })
     }
 
     @Test("a thumbprint is that of RFC 7638, and a request is signed with the key")
     func signing() throws {
-        let bytes = IssuerVisit.newKey()
-        let (account, key) = (try #require(AccountKey(bytes)), try P256.Signing.PrivateKey(rawRepresentation: bytes))
+        let bytes = ACMEClient.generateKey()
+        let (account, key) = (
+            try #require(ACMEAccountKey(bytes)), try P256.Signing.PrivateKey(rawRepresentation: bytes)
+        )
         let point = Array(key.publicKey.rawRepresentation)
-        let (x, y) = (Base64URL.text(point[..<32]), Base64URL.text(point[32...]))
+        let (x, y) = (Base64URL.encode(point[..<32]), Base64URL.encode(point[32...]))
         let json = #"{"crv":"P-256","kty":"EC","x":"\#(x)","y":"\#(y)"}"#
-        #expect(try account.thumbprint == Base64URL.text(SHA256.hash(data: Data(json.utf8))))
+        #expect(try account.thumbprint == Base64URL.encode(SHA256.hash(data: Data(json.utf8))))
         let body = try account.sign([1], for: "https://ca/x", nonce: "n", as: .account("https://ca/me"))
         let message = try JSONDecoder().decode([String: String].self, from: Data(body))
         let (header, payload) = (try #require(message["protected"]), try #require(message["payload"]))

@@ -41,7 +41,7 @@ struct FRRTests {
         let advertisement = Advertisement(
             virtualRouterID: 51, priority: packet.priority, interval: 10,
             addresses: try packet.addresses.map { try #require(IPAddress($0)) })
-        let form = ChecksumForm.packet(source: source, destination: destination, coverage: .pseudoHeader)
+        let form = ChecksumMode.packet(source: source, destination: destination, coverage: .pseudoHeader)
         let bytes = advertisement.encoded(checksum: form)
         #expect(bytes == (try Self.bytes(packet.payload)))
         let received = try Advertisement.decode(bytes, source: source, destination: destination, hopLimit: 255)

@@ -14,7 +14,7 @@ struct KeepalivedTests {
 
     @Test("what we send with the pseudo-header is what keepalived sends, byte for byte", arguments: CapturedPacket.all)
     func encoded(_ packet: CapturedPacket) throws {
-        let form = ChecksumForm.packet(
+        let form = ChecksumMode.packet(
             source: packet.source, destination: packet.destination, coverage: .pseudoHeader)
         #expect(try advertisement(packet).encoded(checksum: form) == bytes(packet.payload))
     }

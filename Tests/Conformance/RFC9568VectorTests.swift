@@ -9,7 +9,7 @@ struct PacketVector: Sendable, CustomTestStringConvertible {
     let advertisement: Advertisement
     let source: IPAddress
     let destination: IPAddress
-    let coverage: IPv4Coverage
+    let coverage: IPv4ChecksumCoverage
 }
 
 @Suite("RFC 9568 §5.2: the layout of the packet")
@@ -53,7 +53,7 @@ struct RFC9568VectorTests {
 
     @Test("the bytes are written as the RFC says", arguments: vectors)
     func encoded(_ vector: PacketVector) {
-        let form = ChecksumForm.packet(
+        let form = ChecksumMode.packet(
             source: vector.source, destination: vector.destination, coverage: vector.coverage)
         #expect(vector.advertisement.encoded(checksum: form) == vector.bytes)
     }

@@ -6,7 +6,7 @@ import Testing
 
 struct ControlMessageTests {
     static let requests: [ControlRequest] = [
-        .status, .visits, .identify(node: "pi-oak"), .identify(node: "pi", seconds: 0), .identified(number: 7),
+        .status, .visits, .identify(node: "pi-oak"), .identify(node: "pi", seconds: 0), .identifyResult(number: 7),
         .drain(node: nil), .drain(node: "pi-oak"), .resume(node: nil),
         .resume(node: "3f2a"), .resign(address: nil), .resign(address: "10.0.0.250"), .reload,
         .forget(node: "pi-oak"), .newToken(name: "laptop", digest: String(repeating: "0a", count: 32)), .tokens,
@@ -46,29 +46,29 @@ struct ControlMessageTests {
             _ = try ControlRequest(line: line)
         } throws: { error in
             let text = "\(error)"
-            return error is ControlRequest.Refusal && text.utf8.count < 400 && !text.contains("\u{1B}")
+            return error is ControlRequest.ParseError && text.utf8.count < 400 && !text.contains("\u{1B}")
         }
     }
 
     @Test("no request that can be made is longer than what the daemon reads")
     func fits() throws {
-        let request = ControlRequest.identify(node: String(repeating: "\u{1}", count: ControlRequest.longestNode))
-        #expect(try request.line.utf8.count <= min(ControlRequest.longestLine, UnixConnection.longestLine))
+        let request = ControlRequest.identify(node: String(repeating: "\u{1}", count: ControlRequest.maxArgumentLength))
+        #expect(try request.line.utf8.count <= min(ControlRequest.maxLineLength, UnixConnection.maxLineLength))
     }
 
     @Test("replies are read back from their line")
     func repliesRoundTrip() throws {
-        for reply in [ControlReply.done("blinking"), .failed("no"), .report(SampleReports.leaderless)] {
+        for reply in [ControlReply.success("blinking"), .failure("no"), .report(SampleReports.leaderless)] {
             let line = try reply.line
             #expect(!line.contains("\n"))
-            #expect(try JSONText.decode(ControlReply.self, from: line.utf8) == reply)
+            #expect(try JSONCoding.decode(ControlReply.self, from: line.utf8) == reply)
         }
     }
 
     @Test("the report's JSON keeps its field names, sorted")
     func stableNames() throws {
         let path = "\(#filePath)".droppingLastComponent + "/Snapshots/spread.json"
-        let text = try JSONText.text(SampleReports.spread, isPretty: true) + "\n"
+        let text = try JSONCoding.string(SampleReports.spread, isPretty: true) + "\n"
         if TestFiles.isRecording { try TestFiles.write(text, to: path) }
         #expect(try text == TestFiles.read(path))
     }

@@ -16,7 +16,7 @@ struct KeyFileTests {
 
     /// The old key, replaced; and dropped, if it is.
     private static func ring(isDropped: Bool = false) throws -> KeyRing {
-        let ring = try #require(KeyRing([.init(new, generation: 1), .init(old, generation: 0)], floor: 0))
+        let ring = try #require(KeyRing([.init(new, generation: 1), .init(old, generation: 0)], dropGeneration: 0))
         guard isDropped else { return ring }
         let mark = "\(String(old.hint, radix: 16)) \(old.fingerprint)"
         return try #require(KeyRing(text: "floor 2\nkey 2 \(new.text)\ndropped 2 \(mark)\n"))
@@ -26,20 +26,20 @@ struct KeyFileTests {
     func keeps() throws {
         let directory = try TemporaryDirectory()
         let files = NodeFiles(directory: directory.path)
-        #expect(try files.keyRing() == nil)
+        #expect(try files.loadKeyRing() == nil)
         let ring = try Self.ring()
-        try files.keep(ring)
-        #expect(try files.keyRing() == ring)
+        try files.save(ring)
+        #expect(try files.loadKeyRing() == ring)
         var status = stat()
         #expect(stat(directory.file("keys"), &status) == 0 && status.st_mode & 0o777 == 0o600)
-        try files.keep(nil)
-        #expect(try files.keyRing() == nil)
+        try files.save(nil)
+        #expect(try files.loadKeyRing() == nil)
         #expect(try TestFiles.read(directory.file("keys.set-aside")) == ring.text)
-        try files.keep(nil)
+        try files.save(nil)
         // Another time, another cluster: what was set aside first may be the one that is missed.
         for number in 2...3 {
-            try files.keep(Self.ring(isDropped: true))
-            try files.keep(nil)
+            try files.save(Self.ring(isDropped: true))
+            try files.save(nil)
             #expect(TestFiles.list(directory.path).contains("keys.set-aside.\(number)"))
         }
         #expect(try TestFiles.read(directory.file("keys.set-aside")) == ring.text)
@@ -49,14 +49,14 @@ struct KeyFileTests {
     func damaged(text: String) throws {
         let directory = try TemporaryDirectory()
         try TestFiles.write(text, to: directory.file("keys"))
-        let error = #expect(throws: NodeFilesError.self) { try NodeFiles(directory: directory.path).keyRing() }
+        let error = #expect(throws: NodeFilesError.self) { try NodeFiles(directory: directory.path).loadKeyRing() }
         #expect(error?.description.contains("bramble key show") == true)
     }
 
     @Test("what the keys in a file are to those on the disk", arguments: [false, true])
     func standing(isDropped: Bool) throws {
         let ring = try Self.ring(isDropped: isDropped)
-        #expect(KeyStatus.standing(of: SealingKeys(Self.new), in: ring) == "current")
-        #expect(KeyStatus.standing(of: SealingKeys(Self.old), in: ring) == (isDropped ? "dropped" : "behind"))
+        #expect(KeyStatus.fileStatus(of: SealingKeys(Self.new), in: ring) == "current")
+        #expect(KeyStatus.fileStatus(of: SealingKeys(Self.old), in: ring) == (isDropped ? "dropped" : "behind"))
     }
 }

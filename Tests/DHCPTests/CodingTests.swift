@@ -5,7 +5,7 @@ import Wire
 @Suite("DHCP messages")
 struct CodingTests {
     private static let full: DHCPMessage = {
-        var message = DHCPMessage(.reply, .acknowledge, transaction: 0xDEAD_BEEF, hardwareAddress: [2, 1, 2, 3, 4, 5])
+        var message = DHCPMessage(.reply, .ack, transactionID: 0xDEAD_BEEF, hardwareAddress: [2, 1, 2, 3, 4, 5])
         message.seconds = 7
         message.wantsBroadcast = true
         message.clientAddress = 0x0A00_0001
@@ -15,10 +15,10 @@ struct CodingTests {
         message.options.hostName = Array("bramble".utf8)
         message.options.requestedAddress = 0x0A00_0003
         message.options.leaseSeconds = 3600
-        message.options.server = 0x0A00_00FD
-        message.options.parameterList = [1, 3]
-        message.options.text = Array("no".utf8)
-        message.options.maximumSize = 1500
+        message.options.serverIdentifier = 0x0A00_00FD
+        message.options.parameterRequestList = [1, 3]
+        message.options.errorMessage = Array("no".utf8)
+        message.options.maxMessageSize = 1500
         message.options.renewalSeconds = 1800
         message.options.rebindingSeconds = 3000
         message.options.clientIdentifier = [255, 1, 2]
@@ -42,7 +42,7 @@ struct CodingTests {
 
     @Test("a message has 300 bytes at least, which old relays ask for")
     func minimum() {
-        let message = DHCPMessage(.request, .discover, transaction: 1, hardwareAddress: [2, 0, 0, 0, 0, 1])
+        let message = DHCPMessage(.request, .discover, transactionID: 1, hardwareAddress: [2, 0, 0, 0, 0, 1])
         #expect(message.encoded.count == 300)
     }
 
@@ -50,7 +50,7 @@ struct CodingTests {
     func overload() throws {
         let head = Self.head(serverName: [61, 2, 3, 4, 255, 9, 9], file: [61, 2, 1, 2, 51, 4, 0, 0, 14, 16, 255])
         let message = try DHCPMessage(decoding: head + [53, 1, 5, 0, 0, 52, 1, 3, 255])
-        #expect(message.kind == .acknowledge)
+        #expect(message.messageType == .ack)
         #expect(message.options.leaseSeconds == 3600)
         #expect(message.options.clientIdentifier == [1, 2, 3, 4])
     }
@@ -63,7 +63,7 @@ struct CodingTests {
 
     @Test("a missing end mark is forgiven, and what follows the end mark is not read")
     func endMark() throws {
-        #expect(try DHCPMessage(decoding: Self.head() + [53, 1, 2]).kind == .offer)
+        #expect(try DHCPMessage(decoding: Self.head() + [53, 1, 2]).messageType == .offer)
         #expect(try DHCPMessage(decoding: Self.head() + [53, 1, 2, 255, 51, 4]).options.leaseSeconds == nil)
     }
 

@@ -8,8 +8,8 @@ enum Fixture {
         clientIdentifier: [255, 0, 0, 0, 1, 0, 4] + [UInt8](repeating: 7, count: 16),
         hardwareAddress: [2, 0, 0, 0, 0, 7], wantsBroadcast: false, hostName: "bramble")
     /// 10.77.0.0/24, where .11 is a node.
-    static let place = DHCPClient.Place(
-        networks: [.init(address: 0x0A4D_000B, prefix: 24)], taken: [0x0A4D_000B])
+    static let place = DHCPClient.AddressConstraints(
+        networks: [.init(address: 0x0A4D_000B, prefix: 24)], nodeAddresses: [0x0A4D_000B])
     static let address: UInt32 = 0x0A4D_0064
     static let other: UInt32 = 0x0A4D_0065
     static let server: UInt32 = 0x0A4D_00C8
@@ -19,18 +19,18 @@ enum Fixture {
     static func client(seed: UInt64 = 1, broadcast: Bool = false) -> DHCPClient {
         var identity = identity
         identity.wantsBroadcast = broadcast
-        return DHCPClient(identity, place: place, random: SeededGenerator(seed: seed))
+        return DHCPClient(identity, constraints: place, random: SeededGenerator(seed: seed))
     }
 
     static func reply(
-        _ kind: DHCPMessage.Kind, to question: DHCPMessage, address: UInt32 = address, seconds: UInt32 = 3600,
+        _ kind: DHCPMessage.MessageType, to question: DHCPMessage, address: UInt32 = address, seconds: UInt32 = 3600,
         _ change: (inout DHCPMessage) -> Void = { _ in }
     ) -> [UInt8] {
         var message = DHCPMessage(
-            .reply, kind, transaction: question.transaction, hardwareAddress: question.hardwareAddress)
-        message.yourAddress = kind == .refuse ? 0 : address
-        message.options.server = server
-        if kind != .refuse {
+            .reply, kind, transactionID: question.transactionID, hardwareAddress: question.hardwareAddress)
+        message.yourAddress = kind == .nak ? 0 : address
+        message.options.serverIdentifier = server
+        if kind != .nak {
             message.options.leaseSeconds = seconds
             message.options.subnetMask = 0xFFFF_FF00
             message.options.router = server
@@ -53,7 +53,7 @@ struct Bench {
         self.init(client)
         start()
         answer(.offer, try question(), seconds: seconds)
-        answer(.acknowledge, try question(), seconds: seconds)
+        answer(.ack, try question(), seconds: seconds)
         try #require(self.client.state == .bound)
         wanted = []
     }
@@ -61,7 +61,8 @@ struct Bench {
     mutating func start(remembered: UInt32? = nil) { wanted += client.start(remembered: remembered, at: now) }
 
     mutating func answer(
-        _ kind: DHCPMessage.Kind, _ question: DHCPMessage, address: UInt32 = Fixture.address, seconds: UInt32 = 3600,
+        _ kind: DHCPMessage.MessageType, _ question: DHCPMessage, address: UInt32 = Fixture.address,
+        seconds: UInt32 = 3600,
         _ change: (inout DHCPMessage) -> Void = { _ in }
     ) {
         hear(Fixture.reply(kind, to: question, address: address, seconds: seconds, change))
@@ -93,8 +94,8 @@ struct Bench {
     }
 
     var bound: [DHCPLease] { wanted.compactMap { if case .bound(let lease) = $0 { lease } else { nil } } }
-    var losses: [DHCPClient.Loss] { wanted.compactMap { if case .lost(let loss) = $0 { loss } else { nil } } }
-    var flaws: [DHCPLease.Flaw] { wanted.compactMap { if case .unusable(let flaw) = $0 { flaw } else { nil } } }
+    var losses: [DHCPClient.LossReason] { wanted.compactMap { if case .lost(let loss) = $0 { loss } else { nil } } }
+    var flaws: [DHCPLease.OfferError] { wanted.compactMap { if case .unusable(let flaw) = $0 { flaw } else { nil } } }
     var ignored: [DHCPClient.IgnoreReason] {
         wanted.compactMap { if case .ignored(let reason) = $0 { reason } else { nil } }
     }

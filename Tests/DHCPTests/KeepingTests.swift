@@ -9,13 +9,13 @@ struct KeepingTests {
         var bench = try Bench(boundFor: 3600)
         bench.run(for: .seconds(1801))
         let request = try bench.question()
-        #expect(request.kind == .request && request.clientAddress == Fixture.address)
-        #expect(request.options.requestedAddress == nil && request.options.server == nil)
+        #expect(request.messageType == .request && request.clientAddress == Fixture.address)
+        #expect(request.options.requestedAddress == nil && request.options.serverIdentifier == nil)
         #expect(
             bench.destinations == [
-                .server(Fixture.server, hardware: Fixture.serverHardware, from: Fixture.address)
+                .server(Fixture.server, hardwareAddress: Fixture.serverHardware, from: Fixture.address)
             ])
-        bench.answer(.acknowledge, request)
+        bench.answer(.ack, request)
         let lease = try #require(bench.bound.last)
         #expect(lease.expiresAt == Fixture.start.advanced(by: .seconds(1800 + 3600)))
         #expect(bench.losses.isEmpty)
@@ -26,8 +26,8 @@ struct KeepingTests {
         var bench = try Bench(boundFor: 3600)
         bench.run(for: .seconds(3160))
         #expect(bench.client.state == .rebinding)
-        #expect(bench.destinations.last == .everyone)
-        bench.answer(.acknowledge, try bench.question()) { $0.options.server = Fixture.server + 1 }
+        #expect(bench.destinations.last == .broadcast)
+        bench.answer(.ack, try bench.question()) { $0.options.serverIdentifier = Fixture.server + 1 }
         #expect(bench.bound.last?.server == Fixture.server + 1)
     }
 
@@ -56,10 +56,10 @@ struct KeepingTests {
     func refused() throws {
         var bench = try Bench(boundFor: 3600)
         bench.run(for: .seconds(1800))
-        bench.answer(.refuse, try bench.question()) { $0.options.text = Array("no\u{1B}[2J more".utf8) }
-        #expect(bench.losses == [.refused("no[2J more")])
+        bench.answer(.nak, try bench.question()) { $0.options.errorMessage = Array("no\u{1B}[2J more".utf8) }
+        #expect(bench.losses == [.revoked("no[2J more")])
         #expect(bench.client.lease == nil)
-        #expect(try bench.question().kind == .discover)
+        #expect(try bench.question().messageType == .discover)
         #expect(try bench.question().options.requestedAddress == nil)
     }
 
@@ -85,14 +85,14 @@ struct KeepingTests {
         bench.client.resume(lease, at: bench.now)
         bench.run(for: .milliseconds(1))
         #expect(bench.client.state == (seconds > 3150 ? .rebinding : .renewing))
-        bench.answer(.acknowledge, try bench.question())
+        bench.answer(.ack, try bench.question())
         #expect(bench.client.state == .bound)
     }
 
     @Test("an endless lease is never renewed and never ends")
     func endless() throws {
         var bench = try Bench(boundFor: .max)
-        #expect(bench.client.lease?.isEndless == true)
+        #expect(bench.client.lease?.isInfinite == true)
         bench.run(for: .seconds(10 * 365 * 86400))
         #expect(bench.sent.isEmpty && bench.client.state == .bound)
     }
@@ -105,17 +105,17 @@ struct KeepingTests {
         let message = try bench.question()
         // All that RFC 2131 §4.4.1, table 5, has in it, and nothing else.
         var expected = DHCPMessage(
-            .request, .decline, transaction: message.transaction, hardwareAddress: Fixture.identity.hardwareAddress)
+            .request, .decline, transactionID: message.transactionID, hardwareAddress: Fixture.identity.hardwareAddress)
         expected.options.requestedAddress = Fixture.address
-        expected.options.server = Fixture.server
+        expected.options.serverIdentifier = Fixture.server
         expected.options.clientIdentifier = Fixture.identity.clientIdentifier
-        expected.options.text = Array("another machine uses the address".utf8)
+        expected.options.errorMessage = Array("another machine uses the address".utf8)
         #expect(message == expected)
         #expect(bench.losses == [.declined])
         bench.run(for: .seconds(9.9))
         #expect(bench.sent.count == 1)
         bench.run(for: .seconds(0.1))
-        #expect(try bench.question().kind == .discover)
+        #expect(try bench.question().messageType == .discover)
         #expect(try bench.question().options.requestedAddress == nil)
     }
 }

@@ -9,23 +9,25 @@ struct ObtainingTests {
         var bench = Bench()
         bench.start()
         let discover = try bench.question()
-        #expect(discover.kind == .discover)
+        #expect(discover.messageType == .discover)
         #expect(discover.options.clientIdentifier == Fixture.identity.clientIdentifier)
         #expect(discover.hardwareAddress == Fixture.identity.hardwareAddress)
-        #expect(discover.options.requestedAddress == nil && discover.options.server == nil)
+        #expect(discover.options.requestedAddress == nil && discover.options.serverIdentifier == nil)
         bench.answer(.offer, discover)
         let request = try bench.question()
-        #expect(request.kind == .request && request.transaction == discover.transaction)
-        #expect(request.options.requestedAddress == Fixture.address && request.options.server == Fixture.server)
+        #expect(request.messageType == .request && request.transactionID == discover.transactionID)
+        #expect(
+            request.options.requestedAddress == Fixture.address && request.options.serverIdentifier == Fixture.server)
         #expect(request.clientAddress == 0)
-        bench.answer(.acknowledge, request)
+        bench.answer(.ack, request)
         let lease = try #require(bench.bound.last)
         #expect(lease.address == Fixture.address && lease.prefix == 24 && lease.router == Fixture.server)
         #expect(
-            lease.duration == .seconds(3600) && lease.renewal == .seconds(1800) && lease.rebinding == .seconds(3150))
-        #expect(lease.serverHardware == Fixture.serverHardware)
-        #expect(bench.client.state == .bound && !bench.client.isAsking)
-        #expect(bench.destinations.allSatisfy { $0 == .everyone })
+            lease.duration == .seconds(3600) && lease.renewalTime == .seconds(1800)
+                && lease.rebindingTime == .seconds(3150))
+        #expect(lease.serverHardwareAddress == Fixture.serverHardware)
+        #expect(bench.client.state == .bound && !bench.client.isAwaitingReply)
+        #expect(bench.destinations.allSatisfy { $0 == .broadcast })
     }
 
     @Test("a request says the same time as the search that was answered, however late it is sent")
@@ -34,11 +36,11 @@ struct ObtainingTests {
         bench.start()
         bench.run(for: .seconds(20))
         let discover = try bench.question()
-        #expect(discover.kind == .discover && discover.seconds > 5)
+        #expect(discover.messageType == .discover && discover.seconds > 5)
         bench.run(for: .seconds(2))
         bench.answer(.offer, discover)
         bench.run(for: .seconds(6))
-        let requests = bench.sent.filter { $0.kind == .request }
+        let requests = bench.sent.filter { $0.messageType == .request }
         #expect(requests.count == 2 && requests.allSatisfy { $0.seconds == discover.seconds })
     }
 
@@ -63,8 +65,8 @@ struct ObtainingTests {
         for (pause, base) in zip(pauses, [4, 8, 16, 32, 64, 64, 64, 64, 64]) {
             #expect(pause >= .seconds(base - 1) && pause <= .seconds(base + 1))
         }
-        #expect(bench.client.unanswered == 9)
-        #expect(bench.sent.count == 10 && bench.sent.allSatisfy { $0.kind == .discover })
+        #expect(bench.client.unansweredCount == 9)
+        #expect(bench.sent.count == 10 && bench.sent.allSatisfy { $0.messageType == .discover })
         #expect(try bench.question().seconds > 300)
         bench.answer(.offer, try bench.question())
         #expect(bench.client.state == .requesting)
@@ -86,7 +88,7 @@ struct ObtainingTests {
         bench.start()
         bench.answer(.offer, try bench.question())
         bench.run(for: .seconds(40))
-        #expect(bench.sent.map(\.kind).prefix(5) == [.discover, .request, .request, .request, .discover])
+        #expect(bench.sent.map(\.messageType).prefix(5) == [.discover, .request, .request, .request, .discover])
     }
 
     @Test("a refused request is followed by a new search, and later each time, so as not to go round in circles")
@@ -94,15 +96,15 @@ struct ObtainingTests {
         var bench = Bench()
         bench.start()
         for _ in 0..<20 {
-            if try bench.question().kind == .discover { bench.answer(.offer, try bench.question()) }
-            if bench.client.state == .requesting { bench.answer(.refuse, try bench.question()) }
+            if try bench.question().messageType == .discover { bench.answer(.offer, try bench.question()) }
+            if bench.client.state == .requesting { bench.answer(.nak, try bench.question()) }
             if bench.client.state == .pausing, let next = bench.client.nextDeadline {
                 bench.run(for: bench.now.duration(to: next))
             }
         }
         #expect(Fixture.start.duration(to: bench.now) > .seconds(300))
         #expect(bench.losses.isEmpty)
-        #expect(bench.flaws.count > 2 && Set(bench.flaws) == [.refused(Fixture.address)])
+        #expect(bench.flaws.count > 2 && Set(bench.flaws) == [.withdrawn(Fixture.address)])
     }
 
     @Test("a remembered address is asked for at once, of everyone")
@@ -110,9 +112,9 @@ struct ObtainingTests {
         var bench = Bench()
         bench.start(remembered: Fixture.address)
         let request = try bench.question()
-        #expect(request.kind == .request && request.options.requestedAddress == Fixture.address)
-        #expect(request.options.server == nil && request.clientAddress == 0)
-        bench.answer(.acknowledge, request)
+        #expect(request.messageType == .request && request.options.requestedAddress == Fixture.address)
+        #expect(request.options.serverIdentifier == nil && request.clientAddress == 0)
+        bench.answer(.ack, request)
         #expect(bench.bound.map(\.address) == [Fixture.address])
     }
 
@@ -120,9 +122,9 @@ struct ObtainingTests {
     func rebootRefused() throws {
         var bench = Bench()
         bench.start(remembered: Fixture.address)
-        bench.answer(.refuse, try bench.question()) { $0.options.text = Array("wrong network".utf8) }
-        #expect(bench.wanted.contains(.refused(Fixture.address, "wrong network")) && bench.flaws.isEmpty)
-        #expect(try bench.question().kind == .discover)
+        bench.answer(.nak, try bench.question()) { $0.options.errorMessage = Array("wrong network".utf8) }
+        #expect(bench.wanted.contains(.rebootRejected(Fixture.address, "wrong network")) && bench.flaws.isEmpty)
+        #expect(try bench.question().messageType == .discover)
         #expect(try bench.question().options.requestedAddress == nil)
     }
 
@@ -131,9 +133,9 @@ struct ObtainingTests {
         var bench = Bench()
         bench.start(remembered: Fixture.address)
         bench.run(for: .seconds(15))
-        #expect(bench.sent.map(\.kind) == [.request, .request, .discover])
+        #expect(bench.sent.map(\.messageType) == [.request, .request, .discover])
         #expect(try bench.question().options.requestedAddress == Fixture.address)
-        #expect(bench.client.unanswered == 2)
+        #expect(bench.client.unansweredCount == 2)
     }
 
     @Test(
@@ -146,12 +148,12 @@ struct ObtainingTests {
         var bench = Bench()
         bench.start()
         bench.answer(.offer, try bench.question())
-        bench.answer(.acknowledge, try bench.question(), seconds: 100) {
+        bench.answer(.ack, try bench.question(), seconds: 100) {
             $0.options.renewalSeconds = first
             $0.options.rebindingSeconds = second
         }
         let lease = try #require(bench.bound.last)
-        #expect(lease.renewal == .seconds(renewal))
-        #expect(abs(lease.rebinding.components.seconds - Int64(rebinding)) <= 1)
+        #expect(lease.renewalTime == .seconds(renewal))
+        #expect(abs(lease.rebindingTime.components.seconds - Int64(rebinding)) <= 1)
     }
 }

@@ -17,7 +17,7 @@ struct FetchTests {
     /// Many small requests, so that there is a middle.
     private func slowSettings() -> Exchange.Settings {
         var settings = Exchange.Settings.test
-        settings.fetching.plan.mostPieces = 10
+        settings.fetching.plan.maxChunksPerRequest = 10
         return settings
     }
 
@@ -54,8 +54,8 @@ struct FetchTests {
             let before = publisher.exchange.sentBytes
             let most = Mutex(0)
             // A damaged list of an earlier release is no help, and no hindrance.
-            let damaged = try reader.store.keep(Manifest(entries: []))
-            try publisher.store.keep(Manifest(entries: []))
+            let damaged = try reader.store.save(Manifest(entries: []))
+            try publisher.store.save(Manifest(entries: []))
             try Data([1]).write(to: URL(fileURLWithPath: reader.store.path + "/releases/\(damaged)"))
             try await reader.fetch(new.id, from: [source], known: [damaged, old.id]) { progress in
                 most.withLock { $0 = max($0, progress.missingFiles) }
@@ -117,7 +117,7 @@ struct FetchTests {
     @Test("a large file whose transfer broke off goes on where it was")
     func resumeLargeFile() async throws {
         var settings = Exchange.Settings.test
-        settings.fetching.plan.pieceBytes = 300_000
+        settings.fetching.plan.chunkBytes = 300_000
         let (dying, other, reader) = (try TestNode(1), try TestNode(2), try TestNode(3, settings: settings))
         let files = ["x.bin": noise(9_000_000, seed: 1)]
         let manifest = try dying.publish(files)
@@ -142,7 +142,7 @@ struct FetchTests {
     @Test("a damaged file comes from another source; if there is none, the error names it", arguments: [3000, 900_000])
     func damagedObject(size: Int) async throws {
         var settings = Exchange.Settings.test
-        settings.fetching.plan.pieceBytes = 300_000
+        settings.fetching.plan.chunkBytes = 300_000
         let (bad, good, reader) = (try TestNode(1), try TestNode(2), try TestNode(3, settings: settings))
         let files = ["index.html": Array("hello".utf8), "x.bin": noise(size, seed: 1)]
         let manifest = try bad.publish(files)
@@ -150,7 +150,7 @@ struct FetchTests {
         let object = try #require(manifest.entries["x.bin"]?.object)
         var content = noise(size, seed: 1)
         content[size / 2] ^= 1
-        try Data(content).write(to: URL(fileURLWithPath: bad.store.path + "/" + ObjectStore.file(of: object)))
+        try Data(content).write(to: URL(fileURLWithPath: bad.store.path + "/" + ObjectStore.relativePath(of: object)))
         try await running([bad, good]) {
             let (first, second) = (try await bad.peer, try await good.peer)
             await #expect(throws: FetchError.damaged(object)) { try await reader.fetch(manifest.id, from: [first]) }
@@ -185,8 +185,8 @@ struct FetchTests {
         try reader.expectWhole(manifest)
     }
 
-    @Test("a full disk is told, and what came is removed", arguments: [StoreStep.write, .sync])
-    func fullDisk(step: StoreStep) async throws {
+    @Test("a full disk is told, and what came is removed", arguments: [StoreOperation.write, .sync])
+    func fullDisk(step: StoreOperation) async throws {
         let (publisher, reader) = (try TestNode(1), try TestNode(2))
         let manifest = try publisher.publish(site(50))
         reader.fault.set { found, name in found == step && name.hasPrefix("tmp/") ? ENOSPC : nil }
@@ -208,7 +208,7 @@ struct FetchTests {
     func tooLarge() async throws {
         let (publisher, reader) = (try TestNode(1), try TestNode(2))
         let entry = Manifest.Entry(path: "x", object: ObjectID(hashing: [1]), size: 1 << 60)
-        let release = try publisher.store.keep(Manifest(entries: [entry]))
+        let release = try publisher.store.save(Manifest(entries: [entry]))
         try await running([publisher]) {
             let source = try await publisher.peer
             await #expect(throws: FetchError.store(.noSpace(path: reader.store.path))) {
@@ -221,7 +221,7 @@ struct FetchTests {
     func garbage() async throws {
         let (publisher, reader) = (try TestNode(1), try TestNode(2, settings: slowSettings()))
         var settings = slowSettings()
-        settings.fetching.mostUncommitted.objects = 20
+        settings.fetching.maxUncommitted.objects = 20
         let eager = try TestNode(3, settings: settings)
         let manifest = try publisher.publish(site(200))
         try await running([publisher]) {
@@ -241,7 +241,7 @@ struct FetchTests {
         try await running([node]) {
             let port = try await node.peer.address.port
             let second = Exchange(
-                port: port, own: { node.id }, keys: { .test }, store: node.store, logger: node.log.logger,
+                port: port, localNode: { node.id }, keys: { .test }, store: node.store, logger: node.log.logger,
                 settings: .test)
             let error = await #expect(throws: ListenError.self) { try await second.run() }
             #expect(error?.description.contains("port \(port): another program uses it") == true)

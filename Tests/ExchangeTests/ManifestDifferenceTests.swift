@@ -25,7 +25,7 @@ struct ManifestDifferenceTests {
                 }
                 return try manifest(files)
             }
-            #expect(ManifestDifference(from: lists[0], to: lists[1]).applied(to: lists[0]) == lists[1])
+            #expect(ManifestDelta(from: lists[0], to: lists[1]).applied(to: lists[0]) == lists[1])
         }
     }
 
@@ -35,24 +35,24 @@ struct ManifestDifferenceTests {
         for number in 0..<10_000 { files["pages/\(number).html"] = 0 }
         let old = try manifest(files)
         files["pages/777.html"] = 1
-        #expect(ManifestDifference(from: old, to: try manifest(files)).bytes.count < 300)
+        #expect(ManifestDelta(from: old, to: try manifest(files)).bytes.count < 300)
     }
 
     @Test("a hostile difference gives no manifest")
     func hostile() throws {
         let old = try manifest(["a": 1, "b": 2])
         var random = SeededGenerator(seed: 6)
-        let good = ManifestDifference(from: old, to: try manifest(["a": 1, "c": 3])).bytes
+        let good = ManifestDelta(from: old, to: try manifest(["a": 1, "c": 3])).bytes
         for _ in 0..<2000 {
             var bytes = good
             bytes[Int.random(in: bytes.indices, using: &random)] = .random(in: 0...255, using: &random)
             bytes.removeLast(Int.random(in: 0...bytes.count / 2, using: &random))
             // Whatever comes of it was checked as any manifest is.
-            if let made = ManifestDifference(bytes: bytes).applied(to: old) {
+            if let made = ManifestDelta(bytes: bytes).applied(to: old) {
                 #expect(try Manifest(decoding: made.encoded) == made)
             }
         }
         #expect(
-            ManifestDifference(bytes: [0xFF, 0xFF, 0xFF, 0xFF] + Array(repeating: 0, count: 8)).applied(to: old) == nil)
+            ManifestDelta(bytes: [0xFF, 0xFF, 0xFF, 0xFF] + Array(repeating: 0, count: 8)).applied(to: old) == nil)
     }
 }

@@ -16,9 +16,9 @@ struct SharingTests {
 
     private func receivers(_ count: UInt64) throws -> [TestNode] {
         var settings = Exchange.Settings.test
-        settings.fetching.plan.pieceBytes = 500_000
+        settings.fetching.plan.chunkBytes = 500_000
         // Tests share two processors with each other: nobody is late only because of that.
-        settings.fetching.plan.patience = .seconds(10)
+        settings.fetching.plan.minRelayTimeout = .seconds(10)
         return try (0..<count).map { try TestNode(100 + $0, settings: settings) }
     }
 
@@ -55,7 +55,7 @@ struct SharingTests {
         let manifest = try publisher.publish(files)
         try await running([publisher, idle]) {
             // A socket of this test's own that ends every connection at once.
-            let mock = try await ServerBootstrap(group: Threads.network)
+            let mock = try await ServerBootstrap(group: ExchangeThreads.network)
                 .childChannelInitializer { $0.close() }
                 .bind(host: "127.0.0.1", port: 0).get()
             let port = try #require(mock.localAddress?.port.flatMap(UInt16.init(exactly:)))

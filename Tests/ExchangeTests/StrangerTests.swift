@@ -62,11 +62,11 @@ struct StrangerTests {
     @Test(
         "who sends no TLS, junk or nothing at all is sent away soon",
         arguments: [
-            [], Frames.greeting, Array("GET / HTTP/1.1\r\n\r\n".utf8), noise(5000, seed: 1), [22, 3, 1, 0xFF, 0xFF],
+            [], Frames.preamble, Array("GET / HTTP/1.1\r\n\r\n".utf8), noise(5000, seed: 1), [22, 3, 1, 0xFF, 0xFF],
         ])
     func noTLS(bytes: [UInt8]) async throws {
         var settings = Exchange.Settings.test
-        settings.door.proof = .milliseconds(200)
+        settings.connectionLimits.authenticationTimeout = .milliseconds(200)
         let publisher = try TestNode(1, settings: settings)
         try await running([publisher]) {
             let channel = try await connect(to: publisher)
@@ -78,13 +78,13 @@ struct StrangerTests {
 
     private func connect(to node: TestNode) async throws -> any Channel {
         let port = Int(try await node.peer.address.port)
-        return try await ClientBootstrap(group: Threads.network).connect(host: "127.0.0.1", port: port).get()
+        return try await ClientBootstrap(group: ExchangeThreads.network).connect(host: "127.0.0.1", port: port).get()
     }
 
     @Test("many who say nothing don't keep out a node with a key")
     func crowd() async throws {
         var settings = Exchange.Settings.test
-        settings.door.unproven = 4
+        settings.connectionLimits.maxUnauthenticated = 4
         let (publisher, reader) = (try TestNode(1, settings: settings), try TestNode(2))
         let manifest = try publisher.publish(site)
         try await running([publisher]) {
@@ -101,11 +101,11 @@ struct StrangerTests {
         let publisher = try TestNode(1)
         let manifest = try publisher.publish(site)
         try await running([publisher]) {
-            let connections = Connections(keys: { .test })
-            var connection = try await connections.take(to: try await publisher.peer.address)
+            let connections = ExchangeConnectionPool(keys: { .test })
+            var connection = try await connections.checkOut(to: try await publisher.peer.address)
             _ = connection.stream.write(ByteBuffer(bytes: Frames.header(99, count: 3) + [1, 2, 3]))
             #expect(try await connection.stream.read(5).elements == Frames.header(0, count: 0))
-            #expect(try await connection.manifest(of: manifest.id, known: [], store: publisher.store) == manifest)
+            #expect(try await connection.fetchManifest(of: manifest.id, known: [], store: publisher.store) == manifest)
             connection.stream.close()
         }
     }
@@ -120,7 +120,8 @@ struct StrangerTests {
     func nonsense(question: [UInt8]) async throws {
         let publisher = try TestNode(1)
         try await running([publisher]) {
-            var connection = try await Connections(keys: { .test }).take(to: try await publisher.peer.address)
+            var connection = try await ExchangeConnectionPool(keys: { .test }).checkOut(
+                to: try await publisher.peer.address)
             _ = connection.stream.write(ByteBuffer(bytes: question))
             await #expect(throws: StreamError.closed) { try await connection.stream.read(1) }
         }

@@ -27,13 +27,13 @@ final class TestNode: Sendable {
         let id = NodeID(high: number, low: 0)
         self.id = id
         directory = FileManager.default.temporaryDirectory.path + "/exchange-\(UUID().uuidString)"
-        store = try ObjectStore(directory: directory + "/store", fault: { fault.code($0, $1) })
+        store = try ObjectStore(directory: directory + "/store", faultInjector: { fault.code($0, $1) })
         let keys = KeyBox(sealingKeys)
         let log = Log()
         self.log = log
         self.keys = keys
         exchange = Exchange(
-            port: 0, own: { id }, keys: { keys.value }, store: store, logger: log.logger, settings: settings)
+            port: 0, localNode: { id }, keys: { keys.value }, store: store, logger: log.logger, settings: settings)
     }
 
     deinit { try? FileManager.default.removeItem(atPath: directory) }
@@ -109,11 +109,11 @@ private final class KeyBox: Sendable {
 
 /// Makes steps of a store fail, or take long.
 final class Fault: Sendable {
-    private let body = Mutex<(@Sendable (StoreStep, String) -> Int32?)?>(nil)
+    private let body = Mutex<(@Sendable (StoreOperation, String) -> Int32?)?>(nil)
 
-    func code(_ step: StoreStep, _ name: String) -> Int32? { body.withLock { $0 }?(step, name) }
+    func code(_ step: StoreOperation, _ name: String) -> Int32? { body.withLock { $0 }?(step, name) }
 
-    func set(_ body: (@Sendable (StoreStep, String) -> Int32?)?) { self.body.withLock { $0 = body } }
+    func set(_ body: (@Sendable (StoreOperation, String) -> Int32?)?) { self.body.withLock { $0 = body } }
 }
 
 /// Lets the exchanges of these nodes run while `body` does.

@@ -54,15 +54,15 @@ struct AdvertisementTests {
             let (sender, from) = try Self.joined("a")
             let (receiver, to) = try cable.at(.right) { try Self.joined("b") }
             func send(_ group: IPAddress, _ mark: UInt8) {
-                let source = from.ownAddress(ipv4: group.isIPv4)?.ip ?? group
+                let source = from.sourceAddress(ipv4: group.isIPv4)?.ip ?? group
                 #expect(sender.send([mark], from: source, to: group, interface: from.index) == nil)
             }
             for group in [Self.group4, Self.group6] {
                 #expect(receiver.update(interfaces: []).isEmpty)
                 send(group, 1)
                 // Unicast is heard all the same, and tells that what was sent before it has come by.
-                let peer = try #require(to.ownAddress(ipv4: group.isIPv4)?.ip)
-                let own = try #require(from.ownAddress(ipv4: group.isIPv4)?.ip)
+                let peer = try #require(to.sourceAddress(ipv4: group.isIPv4)?.ip)
+                let own = try #require(from.sourceAddress(ipv4: group.isIPv4)?.ip)
                 #expect(sender.send([2], from: own, to: peer, interface: from.index) == nil)
                 #expect(Self.heard(receiver).map(\.payload) == [[2]])
                 #expect(receiver.update(interfaces: [to]).isEmpty)

@@ -10,21 +10,21 @@ private func ip(_ text: String) -> IPAddress { IPAddress(text) ?? .v4(0) }
 struct AnnouncerTests {
     @Test("the other end hears both forms and the probe, and counts garbage")
     func heard() async throws {
-        let (heard, malformed, own) = try await onCable { cable -> ([ARPWatcher.Heard], Int, MACAddress?) in
+        let (heard, malformed, own) = try await onCable { cable -> ([ARPWatcher.ReceivedPacket], Int, MACAddress?) in
             let watcher = try cable.at(.right) { try ARPWatcher() }
-            let announcer = try Announcer()
+            let announcer = try AddressAnnouncer()
             let interface = try #require(try InterfaceList.current().last)
             if let error = announcer.announce(ip("192.0.2.250"), on: interface) { throw error }
             if let error = announcer.probe(0xC000_02FB, on: interface) { throw error }
             sendGarbage(interface)
-            var result = ARPWatcher.Catch()
+            var result = ARPWatcher.Batch()
             _ = eventually {
                 let more = watcher.drain()
-                result.heard += more.heard.filter { [0xC000_02FA, 0xC000_02FB].contains($0.packet.targetIP) }
-                result.malformed += more.malformed
-                return result.heard.count >= 3 && result.malformed >= 2
+                result.packets += more.packets.filter { [0xC000_02FA, 0xC000_02FB].contains($0.packet.targetIP) }
+                result.malformedCount += more.malformedCount
+                return result.packets.count >= 3 && result.malformedCount >= 2
             }
-            return (result.heard, result.malformed, interface.mac)
+            return (result.packets, result.malformedCount, interface.mac)
         }
         let mac = try #require(own)
         #expect(
@@ -38,7 +38,7 @@ struct AnnouncerTests {
     @Test("a neighbour that knew another owner learns the new one", arguments: ["192.0.2.250", "2001:db8::250"])
     func neighbourLearns(text: String) async throws {
         let learnt = try await onCable { cable -> Bool in
-            let announcer = try Announcer()
+            let announcer = try AddressAnnouncer()
             let interface = try #require(try InterfaceList.current().last)
             try cable.at(.right) {
                 try shell(
@@ -62,7 +62,7 @@ struct AnnouncerTests {
         let errors = try await inNewNamespace { () -> [SystemError] in
             try dropCapabilities()
             var errors: [SystemError] = []
-            do throws(SystemError) { _ = try Announcer() } catch { errors.append(error) }
+            do throws(SystemError) { _ = try AddressAnnouncer() } catch { errors.append(error) }
             do throws(SystemError) { _ = try ARPWatcher() } catch { errors.append(error) }
             return errors
         }
@@ -74,7 +74,7 @@ struct AnnouncerTests {
     func noEthernet() async throws {
         let error = try await inNewNamespace { () -> SystemError? in
             let loopback = try #require(try InterfaceList.current().first { $0.mac == nil || $0.isLoopback })
-            return try Announcer().announce(ip("192.0.2.250"), on: loopback)
+            return try AddressAnnouncer().announce(ip("192.0.2.250"), on: loopback)
         }
         #expect(error?.code == EOPNOTSUPP)
     }

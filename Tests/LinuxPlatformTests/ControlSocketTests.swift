@@ -35,7 +35,7 @@ struct ControlSocketTests {
                 let received = try connection.receive()
                 return received.lines.isEmpty ? nil : received
             }
-            #expect(received == UnixConnection.Received(lines: ["status"], isFinished: false))
+            #expect(received == UnixConnection.Received(lines: ["status"], isEOF: false))
             try connection.send("two nodes\nall ")
             try connection.send("well\n")
         }
@@ -76,13 +76,13 @@ struct ControlSocketTests {
         let path = folder.path + "/s"
         do {
             let dead = Descriptor(owning: socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0))
-            #expect(bramble_bind_unix(dead.number, path) == 0)
+            #expect(bramble_bind_unix(dead.rawValue, path) == 0)
         }
         #expect(access(path, F_OK) == 0)
         do {
             let listener = try UnixListener(path: path)
             _ = try UnixClient(path: path)
-            #expect(try next { try listener.accept() }.hasPending == false)
+            #expect(try next { try listener.accept() }.hasPendingWrites == false)
         }
         #expect(access(path, F_OK) != 0)
     }
@@ -140,7 +140,7 @@ struct ControlSocketTests {
         #expect(socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &ends) == 0)
         let peer = Descriptor(owning: ends[0])
         let connection = UnixConnection(Descriptor(owning: ends[1]))
-        func write(_ text: String) { _ = text.withCString { Glibc.write(peer.number, $0, strlen($0)) } }
+        func write(_ text: String) { _ = text.withCString { Glibc.write(peer.rawValue, $0, strlen($0)) } }
         write("sta")
         #expect(try connection.receive().lines == [])
         write("tus\r\n\nnext\nhalf")
@@ -158,12 +158,12 @@ struct ControlSocketTests {
         let connection = UnixConnection(Descriptor(owning: ends[1]))
         let block = String(repeating: "y", count: 512 * 1024)
         try connection.send(block)
-        #expect(connection.hasPending)
+        #expect(connection.hasPendingWrites)
         let error = #expect(throws: SystemError.self) { for _ in 0..<4 { try connection.send(block) } }
         #expect(error?.code == ENOBUFS)
         var buffer = [UInt8](repeating: 0, count: 1 << 16)
-        while connection.hasPending {
-            #expect(read(peer.number, &buffer, buffer.count) > 0)
+        while connection.hasPendingWrites {
+            #expect(read(peer.rawValue, &buffer, buffer.count) > 0)
             try connection.flush()
         }
     }
@@ -187,16 +187,16 @@ struct SystemdTests {
     func notifies() throws {
         let folder = try TemporaryDirectory()
         let socket = Descriptor(owning: socket(AF_UNIX, Int32(SOCK_DGRAM.rawValue), 0))
-        #expect(bramble_bind_unix(socket.number, folder.path + "/notify") == 0)
+        #expect(bramble_bind_unix(socket.rawValue, folder.path + "/notify") == 0)
         setenv("NOTIFY_SOCKET", folder.path + "/notify", 1)
         setenv("WATCHDOG_USEC", "10000000", 1)
         setenv("WATCHDOG_PID", "\(getpid())", 1)
         defer { for name in ["NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"] { unsetenv(name) } }
-        #expect(Systemd.isListening)
+        #expect(Systemd.hasNotifySocket)
         #expect(Systemd.watchdogInterval() == .seconds(10))
         #expect(Systemd.notify(.ready, .status("two nodes\nWATCHDOG=trigger"), .watchdog) == nil)
         var buffer = [UInt8](repeating: 0, count: 4096)
-        let count = recv(socket.number, &buffer, buffer.count, 0)
+        let count = recv(socket.rawValue, &buffer, buffer.count, 0)
         #expect(
             String(decoding: buffer.prefix(count), as: UTF8.self)
                 == "READY=1\nSTATUS=two nodes WATCHDOG=trigger\nWATCHDOG=1")

@@ -28,17 +28,17 @@ struct DHCPTests {
     func request() throws {
         let frame = DHCPFrame.request([1, 2, 3], from: Self.client)
         #expect(frame.prefix(6) == [255, 255, 255, 255, 255, 255] && Array(frame[6..<12]) == Self.client.bytes)
-        #expect(InternetChecksum.of(Array(frame[14..<34])) == 0)
+        #expect(InternetChecksum.compute(Array(frame[14..<34])) == 0)
         #expect(Array(frame[26..<34]) == [0, 0, 0, 0, 255, 255, 255, 255])
         #expect(Array(frame[34..<38]) == [0, 68, 0, 67])
         let pseudo = Array(frame[26..<34]) + [0, 17, 0, 11]
-        #expect(InternetChecksum.of(pseudo + Array(frame[34...])) == 0)
+        #expect(InternetChecksum.compute(pseudo + Array(frame[34...])) == 0)
     }
 
     @Test("an answer is read, padding and all")
     func answers() throws {
         let message = Self.answer()
-        let read = try DHCPFrame(decoding: Self.frame(message) + [0, 0, 0, 0], isUnfinished: false)
+        let read = try DHCPFrame(decoding: Self.frame(message) + [0, 0, 0, 0], isChecksumPending: false)
         #expect(read.message == message && read.source == Self.server)
     }
 
@@ -50,16 +50,16 @@ struct DHCPTests {
         ] as [(Int, UInt8)])
     func unsound(offset: Int, value: UInt8) {
         let frame = Self.frame(Self.answer()) { $0[offset] = value }
-        #expect(throws: DecodeError.self) { try DHCPFrame(decoding: frame, isUnfinished: false) }
+        #expect(throws: DecodeError.self) { try DHCPFrame(decoding: frame, isChecksumPending: false) }
     }
 
     @Test("a checksum that is not made yet is not looked at, nor one that is left out")
     func unfinished() throws {
         let open = Self.frame(Self.answer()) { $0[41] ^= 1 }
-        #expect(throws: DecodeError.self) { try DHCPFrame(decoding: open, isUnfinished: false) }
-        #expect(try DHCPFrame(decoding: open, isUnfinished: true).message == Self.answer())
+        #expect(throws: DecodeError.self) { try DHCPFrame(decoding: open, isChecksumPending: false) }
+        #expect(try DHCPFrame(decoding: open, isChecksumPending: true).message == Self.answer())
         let without = Self.frame(Self.answer()) { ($0[40], $0[41]) = (0, 0) }
-        #expect(try DHCPFrame(decoding: without, isUnfinished: false).message == Self.answer())
+        #expect(try DHCPFrame(decoding: without, isChecksumPending: false).message == Self.answer())
     }
 
     @Test("a frame that is cut short is refused")
@@ -67,7 +67,7 @@ struct DHCPTests {
         let whole = Self.frame(Self.answer())
         for count in 0..<whole.count {
             #expect(throws: DecodeError.self) {
-                try DHCPFrame(decoding: Array(whole.prefix(count)), isUnfinished: true)
+                try DHCPFrame(decoding: Array(whole.prefix(count)), isChecksumPending: true)
             }
         }
     }
@@ -94,7 +94,7 @@ struct DHCPTests {
                 let sender = try Descriptor.socket(AF_PACKET, Int32(SOCK_RAW.rawValue), 0, "a packet socket")
                 let other = try #require(try InterfaceList.current().first { $0.name == "b" })
                 for frame in frames {
-                    #expect(bramble_send_frame(sender.number, frame, frame.count, other.index) == frame.count)
+                    #expect(bramble_send_frame(sender.rawValue, frame, frame.count, other.index) == frame.count)
                 }
             }
             var heard: [[UInt8]] = []
@@ -116,7 +116,7 @@ struct DHCPTests {
             let listener = try cable.at(.right) {
                 let listener = try Descriptor.socket(
                     AF_PACKET, Int32(SOCK_RAW.rawValue | SOCK_NONBLOCK.rawValue), 0, "a packet socket")
-                #expect(bramble_bind_packet(listener.number, EtherType.ipv4, 0) == 0)
+                #expect(bramble_bind_packet(listener.rawValue, EtherType.ipv4, 0) == 0)
                 return HeldDescriptor(listener)
             }
             #expect(socket.broadcast([1, 2, 3]) == nil)
@@ -141,6 +141,6 @@ struct DHCPTests {
 /// A descriptor that can be handed out of a closure.
 private final class HeldDescriptor {
     private let descriptor: Descriptor
-    var number: Int32 { descriptor.number }
+    var number: Int32 { descriptor.rawValue }
     init(_ descriptor: consuming Descriptor) { self.descriptor = descriptor }
 }

@@ -27,8 +27,8 @@ struct GPIOTests {
 
     @Test(
         "lines are found by name, whatever the chip's number, and preferred to the Pi's offsets",
-        arguments: [GPIOLights.Search.names, .namesOrNumbers])
-    func byName(search: GPIOLights.Search) throws {
+        arguments: [GPIOLights.LineLookup.names, .namesOrNumbers])
+    func byName(search: GPIOLights.LineLookup) throws {
         let chips = [
             "gpiochip0": FakeGPIO.Chip(label: "pinctrl-bcm2711"),
             "gpiochip7": FakeGPIO.Chip(label: "expander", names: Self.names),
@@ -83,7 +83,7 @@ struct GPIOTests {
         let some = Self.names.filter { $0.value != "bramble-red" }
         try withChips(["gpiochip0": FakeGPIO.Chip(label: "pinctrl-rp1", names: some)]) { path in
             let error = #expect(throws: SystemError.self) { try GPIOLights(.names, devices: path) }
-            #expect(error?.call == "take the GPIO line bramble-red")
+            #expect(error?.operation == "take the GPIO line bramble-red")
             let after = try chip(path, "gpiochip0")
             #expect(after.held.isEmpty)
             #expect(after.history[22] == nil)
@@ -95,7 +95,7 @@ struct GPIOTests {
         try withChips(["gpiochip0": FakeGPIO.Chip(label: "x", names: Self.names, busy: [9])]) { path in
             let error = #expect(throws: SystemError.self) { try GPIOLights(.namesOrNumbers, devices: path) }
             #expect(error?.code == EBUSY)
-            #expect(error?.call == "take the GPIO line bramble-red")
+            #expect(error?.operation == "take the GPIO line bramble-red")
             let after = try chip(path, "gpiochip0")
             #expect(after.held.isEmpty)
             #expect(FakeGPIO.shared.withLock(\.openChips) == 0)
@@ -112,7 +112,7 @@ struct GPIOTests {
         try withChips(["gpiochip0": FakeGPIO.Chip(label: "something else")]) { path in
             let error = #expect(throws: SystemError.self) { try GPIOLights(.namesOrNumbers, devices: path) }
             #expect(error?.code == ENOENT)
-            #expect(error?.call == "take the GPIO line bramble-green")
+            #expect(error?.operation == "take the GPIO line bramble-green")
         }
     }
 }

@@ -29,7 +29,7 @@ private struct Pair {
         var failures = try mine.useAll(floating: floating)
         left = mine
         right = try cable.at(.right) {
-            let other = try GossipSocket(port: 7373, local: [66])
+            let other = try GossipSocket(port: 7373, linkOnlyPrefix: [66])
             failures += try other.useAll()
             return other
         }
@@ -54,11 +54,11 @@ struct GossipTests {
         // The floating address is there before the interface's own, where the kernel likes it best.
         let (failures, heard, echoes, index) = try await onCable(before: "ip addr add 192.0.2.250/32 dev a") { cable in
             let pair = try Pair(cable, floating: [ip("192.0.2.250")])
-            let failures = pair.failures + pair.left.sendToEveryone([1, 2, 3])
+            let failures = pair.failures + pair.left.broadcast([1, 2, 3])
             let heard = pair.arrivals(3)
             let own = pair.left.receive()
             let index = try pair.cable.at(.right) { try InterfaceList.current().last?.index ?? 0 }
-            return (failures, heard, (own.count, pair.left.echoes), index)
+            return (failures, heard, (own.count, pair.left.loopedBackCount), index)
         }
         #expect(failures == [])
         #expect(
@@ -74,13 +74,13 @@ struct GossipTests {
     func copies() async throws {
         let (first, second, count) = try await onCable { cable in
             let pair = try Pair(cable)
-            var filter = CopyFilter()
-            _ = pair.left.sendToEveryone([1, 2, 3])
-            let first = pair.arrivals(3).map { filter.isCopy($0) }
+            var filter = DuplicateFilter()
+            _ = pair.left.broadcast([1, 2, 3])
+            let first = pair.arrivals(3).map { filter.checkForDuplicate($0) }
             let again = SocketAddress(ip: ip("192.0.2.2"), port: 7373)
             _ = pair.left.send([9], to: again)
             _ = pair.left.send([9], to: again)
-            return (first, pair.arrivals(2).map { filter.isCopy($0) }, filter.copies)
+            return (first, pair.arrivals(2).map { filter.checkForDuplicate($0) }, filter.duplicateCount)
         }
         #expect(first == [false, true, true])
         #expect(second == [false, false])
@@ -91,13 +91,13 @@ struct GossipTests {
     func filter(target: String) async throws {
         let (heard, unread) = try await inNewNamespace {
             try shell("ip link set lo up")
-            let (socket, sender) = (try GossipSocket(port: 7373, beginning: [66, 82]), try GossipSocket(port: 0))
+            let (socket, sender) = (try GossipSocket(port: 7373, requiredPrefix: [66, 82]), try GossipSocket(port: 0))
             let place = SocketAddress(ip: ip(target), port: 7373)
             // Far more than the queue has room for.
             for _ in 0..<5000 { _ = sender.send([UInt8](repeating: 66, count: 1000), to: place) }
             let others: [[UInt8]] = [[], [66], [66, 82], [66, 83, 1], [66, 82, 1]]
             for bytes in others { _ = sender.send(bytes, to: place) }
-            return (socket.receive().map(\.bytes), socket.unread)
+            return (socket.receive().map(\.bytes), socket.kernelDropCount)
         }
         #expect(heard == [[66, 82], [66, 82, 1]])
         #expect(unread == 5003)
@@ -111,7 +111,7 @@ struct GossipTests {
         let (alone, crowded, after) = try await inNewNamespace {
             // Without nodad, nothing can be sent from an address until the kernel comes to it.
             try shell("ip link set lo up && ip addr add ::2/128 dev lo nodad")
-            let (socket, sender) = (try GossipSocket(port: 7373, beginning: [66]), try GossipSocket(port: 0))
+            let (socket, sender) = (try GossipSocket(port: 7373, requiredPrefix: [66]), try GossipSocket(port: 0))
             let place = SocketAddress(ip: stranger, port: 7373)
             let junk = [UInt8](repeating: 66, count: size)
             /// How many are read of the member's ten datagrams, and of the stranger's, who sends so many before each.
@@ -170,7 +170,7 @@ struct GossipTests {
                 try Self.send([65, UInt8(hops)], to: target, hops: hops)
             }
             if let error = pair.left.send([66, 0], to: SocketAddress(ip: ip(target), port: 7373)) { throw error }
-            return (pair.arrivals(6).map(\.bytes), pair.right.fromAfar)
+            return (pair.arrivals(6).map(\.bytes), pair.right.offLinkCount)
         }
         #expect(heard == [[66, 255], [65, 255], [65, 254], [65, 64], [65, 1], [66, 0]])
         #expect(fromAfar == 3)
@@ -182,10 +182,10 @@ struct GossipTests {
         let (destinations, fromAfar) = try await onCable { cable in
             if !hasIPv4 { try shell("ip -4 addr flush dev a") }
             let pair = try Pair(cable)
-            _ = pair.left.sendToEveryone([66])
-            _ = pair.left.sendToEveryone([65])
+            _ = pair.left.broadcast([66])
+            _ = pair.left.broadcast([65])
             let heard = pair.arrivals(hasIPv4 ? 5 : 2)
-            return (heard.filter { $0.bytes == [66] }.map(\.destination), pair.right.fromAfar)
+            return (heard.filter { $0.bytes == [66] }.map(\.destination), pair.right.offLinkCount)
         }
         #expect(destinations == (hasIPv4 ? [ip("192.0.2.255"), ip("255.255.255.255")] : [GossipSocket.ipv6Group]))
         #expect(fromAfar == (hasIPv4 ? 1 : 0))
@@ -197,7 +197,7 @@ struct GossipTests {
         let (heard, index) = try await onCable(before: before) { cable in
             if !hasIPv4 { try shell("ip -4 addr flush dev a") }
             let pair = try Pair(cable, floating: [ip("fe80::250")])
-            _ = pair.left.sendToGroup([4])
+            _ = pair.left.multicast([4])
             let heard = pair.arrivals(1)
             return (heard, try pair.cable.at(.right) { try InterfaceList.current().last?.index ?? 0 })
         }
@@ -258,7 +258,7 @@ struct GossipTests {
         }
         #expect(named.map(\.source.ip) == [ip("192.0.2.250")])
         #expect(back.map(\.bytes) == [[3]])
-        #expect(long.map(\.bytes.count) == [GossipSocket.largestDatagram + 1])
+        #expect(long.map(\.bytes.count) == [GossipSocket.maxDatagramSize + 1])
     }
 
     @Test("an interface that comes later is joined by an update, and one that goes is let go")
@@ -271,7 +271,7 @@ struct GossipTests {
             let first = try pair.left.useAll().count
             try shell("ip link del dev c")
             _ = try pair.left.useAll()
-            let sent = pair.left.sendToEveryone([5])
+            let sent = pair.left.broadcast([5])
             return (first, pair.arrivals(3).map(\.destination), sent)
         }
         #expect(first == 0)
@@ -285,7 +285,7 @@ struct GossipTests {
             let pair = try Pair(cable)
             let nowhere = pair.left.send([1], to: SocketAddress(ip: ip("203.0.113.9"), port: 7373))
             try shell("ip link del dev a")
-            return (nowhere, pair.left.sendToEveryone([1]))
+            return (nowhere, pair.left.broadcast([1]))
         }
         #expect(nowhere?.code == ENETUNREACH)
         #expect(nowhere?.description.contains("203.0.113.9") == true)
@@ -298,15 +298,15 @@ struct GossipTests {
             let first = try GossipSocket(port: 0)
             do throws(SystemError) {
                 let second = try GossipSocket(port: first.port)
-                return second.port == first.port ? nil : SystemError(call: "", code: 0)
+                return second.port == first.port ? nil : SystemError(operation: "", code: 0)
             } catch {
                 return SystemError(
-                    call: error.call.replacing("\(first.port)", with: "PORT"), code: error.code,
+                    operation: error.operation.replacing("\(first.port)", with: "PORT"), code: error.code,
                     advice: error.advice?.replacing("\(first.port)", with: "PORT"))
             }
         }
         #expect(error?.code == EADDRINUSE)
-        #expect(error?.call == "bind UDP port PORT")
+        #expect(error?.operation == "bind UDP port PORT")
         #expect(error?.advice?.hasPrefix("Another program is using UDP port PORT; ") == true)
     }
 }

@@ -26,7 +26,7 @@ private func interfaceA() throws -> Interface {
     "What the packet filter does while an address moves", .serialized,
     .enabled(if: noFilter == nil, "\(noFilter ?? "")"))
 struct HandoverRuleTests {
-    private let none = HandoverRules(port: 7373, longest: .seconds(11))
+    private let none = HandoverRules(port: 7373, maxAdoptionDuration: .seconds(11))
 
     @Test("every step is accepted by the kernel, and nothing is left at the end")
     func steps() async throws {
@@ -34,7 +34,7 @@ struct HandoverRuleTests {
         try await onCable(withFilter: true) { _ in
             let link = try #require(HandoverRules.Link(try interfaceA(), floating: []))
             let filter = try Nftables()
-            try filter.run(none.creation)
+            try filter.run(none.createTableCommand)
             var rules = none
             func change(_ edit: (inout HandoverRules) -> Void) throws -> String {
                 let before = rules
@@ -43,25 +43,25 @@ struct HandoverRuleTests {
                 return try filter.run(table)
             }
             let clients = [SocketAddress(ip: .v4(0xC000_0202), port: 40000), SocketAddress(ip: .v4(1), port: 1)]
-            var text = try change { $0.adopt(four, on: link, from: .broadcast, local: clients) }
+            var text = try change { $0.adopt(four, on: link, from: .broadcast, localClients: clients) }
             #expect(text.contains("fwd to \"a\"") && text.contains("192.0.2.2 . 40000"))
-            text = try change { $0.adopt(six, on: link, from: .broadcast, local: []) }
+            text = try change { $0.adopt(six, on: link, from: .broadcast, localClients: []) }
             #expect(text.contains("ip6 hoplimit set 2"))
-            text = try change { $0.adopt(four, on: link, from: .zero, local: []) }
+            text = try change { $0.adopt(four, on: link, from: .zero, localClients: []) }
             #expect(!text.contains("192.0.2.2 . 40000"), "an adoption replaces the one before it")
-            text = try change { $0.silence(four, on: link) }
+            text = try change { $0.suppress(four, on: link) }
             #expect(text.contains("arp saddr ip set 192.0.2.1") && text.contains("arp daddr ip 192.0.2.9 drop"))
-            text = try change { $0.silence(six, on: link) }
+            text = try change { $0.suppress(six, on: link) }
             #expect(text.contains("ip6 saddr set fe80::1") && text.contains("20010db8000000000000000000000009"))
-            let later = HandoverRules.Link(index: link.index, name: "a", mac: link.mac, own4: nil, own6: nil)
-            _ = try change { $0.forget(four) }
-            text = try change { $0.silence(four, on: later) }
+            let later = HandoverRules.Link(index: link.index, name: "a", mac: link.mac, localIPv4: nil, localIPv6: nil)
+            _ = try change { $0.endAdoption(four) }
+            text = try change { $0.suppress(four, on: later) }
             #expect(text.contains("arp daddr ip 192.0.2.9 drop"), "an interface stays itself with other addresses")
-            text = try change { $0.adopt(four, on: link, from: .zero, local: []) }
+            text = try change { $0.adopt(four, on: link, from: .zero, localClients: []) }
             #expect(!text.contains("arp daddr"), "who takes an address over again speaks")
-            _ = try change { $0.forget(four) }
-            _ = try change { $0.forget(six) }
-            text = try change { $0.speak(six) }
+            _ = try change { $0.endAdoption(four) }
+            _ = try change { $0.endAdoption(six) }
+            text = try change { $0.endSuppression(six) }
             #expect(rules.isEmpty && !text.contains("chain") && !text.contains("set"))
         }
     }
@@ -71,14 +71,14 @@ struct HandoverRuleTests {
         let none = none
         try await onCable(withFilter: true) { _ in
             let filter = try Nftables()
-            try filter.run(none.creation)
+            try filter.run(none.createTableCommand)
             let half = "add chain netdev bramble-7373 here\nadd rule netdev bramble-7373 nowhere drop\n"
             let error = #expect(throws: Nftables.Failure.self) { try filter.run(half) }
             #expect(error?.description.contains("No such file or directory") == true)
             #expect(try filter.run(table).contains("chain") == false)
             let link = try #require(HandoverRules.Link(try interfaceA(), floating: []))
             var rules = none
-            rules.silence(four, on: link)
+            rules.suppress(four, on: link)
             try filter.run(rules.commands(replacing: none))
             #expect(try filter.run(table).contains("drop"))
         }
@@ -89,29 +89,29 @@ struct HandoverRuleTests {
         let none = none
         try await onCable(withFilter: true) { _ in
             let filter = try Nftables()
-            try filter.run(none.creation)
+            try filter.run(none.createTableCommand)
             try shell("ip link add gone type veth peer name far; ip link set gone up")
             let gone = try #require(try InterfaceList.current().first { $0.name == "gone" })
             let vanishing = try #require(HandoverRules.Link(gone, floating: []))
             let link = try #require(HandoverRules.Link(try interfaceA(), floating: []))
             let (third, fourth) = (IPAddress.v4(0xC000_020A), IPAddress.v4(0xC000_020B))
             var rules = none
-            rules.adopt(four, on: link, from: .broadcast, local: [SocketAddress(ip: .v4(1), port: 1)])
-            rules.silence(third, on: vanishing)
-            rules.adopt(six, on: vanishing, from: .broadcast, local: [])
+            rules.adopt(four, on: link, from: .broadcast, localClients: [SocketAddress(ip: .v4(1), port: 1)])
+            rules.suppress(third, on: vanishing)
+            rules.adopt(six, on: vanishing, from: .broadcast, localClients: [])
             try filter.run(rules.commands(replacing: none))
             try shell("ip link delete gone")
             var wanted = rules
-            wanted.silence(fourth, on: link)
+            wanted.suppress(fourth, on: link)
             // Refused by kernels whose chains go with the interface.
             _ = try? filter.run(wanted.commands(replacing: rules))
-            rules.leaveOutVanished()
-            wanted.leaveOutVanished()
+            rules.removeDeletedLinks()
+            wanted.removeDeletedLinks()
             try filter.run(wanted.commands(replacing: rules))
             let text = try filter.run(table)
             #expect(text.contains("0.0.0.1 . 1") && text.contains("daddr 192.0.2.9 jump"))
             #expect(text.contains("arp daddr ip 192.0.2.11 drop"))
-            #expect(wanted.isSilent(fourth) && !wanted.isSilent(third))
+            #expect(wanted.isSuppressed(fourth) && !wanted.isSuppressed(third))
             #expect(wanted.isAdopted(four) && !wanted.isAdopted(six))
         }
     }
@@ -123,8 +123,8 @@ struct HandoverRuleTests {
             func hold() throws {
                 let filter = try Nftables()
                 try withExtendedLifetime(filter) {
-                    try filter.run(none.creation)
-                    #expect(throws: Nftables.Failure.self) { try Nftables().run(none.removal) }
+                    try filter.run(none.createTableCommand)
+                    #expect(throws: Nftables.Failure.self) { try Nftables().run(none.deleteTableCommand) }
                     #expect(try Nftables().run("list tables\n").contains("bramble-7373"))
                 }
             }
@@ -155,7 +155,7 @@ struct HandoverRuleTests {
         try await inNewNamespace(withFilter: true) {
             try dropCapabilities()
             let filter = try Nftables()
-            let refused = #expect(throws: Nftables.Failure.self) { try filter.run(none.creation) }
+            let refused = #expect(throws: Nftables.Failure.self) { try filter.run(none.createTableCommand) }
             #expect(refused?.description.contains("Operation not permitted") == true)
         }
     }
@@ -183,7 +183,7 @@ struct ConnectionListTests {
             any.sin6_family = sa_family_t(AF_INET6)
             any.sin6_port = UInt16(8080).bigEndian
             try #require(bound(listener, &any) == 0 && listen(listener, 5) == 0)
-            #expect(try Connections.underWay(to: [home]).isEmpty, "who listens has no connection")
+            #expect(try SocketDiagnostics.activeConnections(to: [home]).isEmpty, "who listens has no connection")
             let client = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
             var server = sockaddr_in()
             server.sin_family = sa_family_t(AF_INET)
@@ -192,12 +192,12 @@ struct ConnectionListTests {
             try #require(connected(client, &server) == 0)
             let taken = accept(listener, nil, nil)
             // Both ends are here, each the other's client.
-            let found = try Connections.underWay(to: [home, .v4(1)])
+            let found = try SocketDiagnostics.activeConnections(to: [home, .v4(1)])
             #expect(found.keys.elementsEqual([home]) && found[home]?.count == 2)
             #expect(found[home]?.contains(SocketAddress(ip: home, port: 8080)) == true)
             close(taken)
             close(client)
-            #expect(try eventually { try Connections.underWay(to: [home]).isEmpty })
+            #expect(try eventually { try SocketDiagnostics.activeConnections(to: [home]).isEmpty })
         }
     }
 
@@ -207,10 +207,13 @@ struct ConnectionListTests {
             let socket = try NetlinkSocket(protocol: NETLINK_SOCK_DIAG)
             // Of 255, a number that no protocol has, it knows as little as of TCP without `tcp_diag`, and says so in the same way.
             let error = #expect(throws: SystemError.self) {
-                try socket.dump(Connections.question(AF_INET, 255), sequence: 1, call: "list the connections")
+                try socket.dump(
+                    SocketDiagnostics.dumpRequest(AF_INET, 255), sequence: 1, operation: "list the connections")
             }
             #expect(error?.code == ENOENT)
-            #expect(try socket.dump(Connections.question(AF_INET, IPPROTO_TCP), sequence: 2, call: "").isEmpty)
+            #expect(
+                try socket.dump(SocketDiagnostics.dumpRequest(AF_INET, IPPROTO_TCP), sequence: 2, operation: "").isEmpty
+            )
         }
     }
 
@@ -223,10 +226,10 @@ struct ConnectionListTests {
                 let ip = try #require(IPAddress(address))
                 let mac = try #require(expected)
                 try shell("ip neigh replace \(address) lladdr \(mac) dev a nud reachable")
-                #expect(try Neighbours.mac(of: ip, on: index) == expected)
-                #expect(try Neighbours.mac(of: ip, on: index + 1) == nil)
+                #expect(try NeighbourTable.mac(of: ip, on: index) == expected)
+                #expect(try NeighbourTable.mac(of: ip, on: index + 1) == nil)
             }
-            #expect(try Neighbours.mac(of: .v4(0xC000_0263), on: index) == nil)
+            #expect(try NeighbourTable.mac(of: .v4(0xC000_0263), on: index) == nil)
         }
     }
 

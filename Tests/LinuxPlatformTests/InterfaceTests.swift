@@ -30,7 +30,7 @@ struct InterfaceChoiceTests {
         ])
     func reserved(_ text: String, _ isReserved: Bool) {
         let addresses = [address("192.0.2.1", 24), address("198.51.100.4", 31), address("2001:db8::1", 64)]
-        #expect(interface(1, addresses).isReserved(ip(text)) == isReserved)
+        #expect(interface(1, addresses).isNetworkOrBroadcast(ip(text)) == isReserved)
     }
 
     @Test("the longest network wins, then a running interface, then the lowest index")
@@ -62,12 +62,12 @@ struct InterfaceChoiceTests {
                 address("192.0.2.250", 32), address("192.0.2.3", 24, secondary: true), address("192.0.2.1", 24),
                 address("2001:db8::1", 64), address("fe80::1", 64),
             ])
-        #expect(subject.ownAddress(ipv4: true)?.ip == ip("192.0.2.1"))
-        #expect(subject.ownAddress(ipv4: false)?.ip == ip("fe80::1"))
-        #expect(subject.isOwn(ip("192.0.2.1")) && !subject.isOwn(ip("192.0.2.250")))
+        #expect(subject.sourceAddress(ipv4: true)?.ip == ip("192.0.2.1"))
+        #expect(subject.sourceAddress(ipv4: false)?.ip == ip("fe80::1"))
+        #expect(subject.hasOwnAddress(ip("192.0.2.1")) && !subject.hasOwnAddress(ip("192.0.2.250")))
         let alone = interface(1, [address("192.0.2.250", 32)])
-        #expect(alone.ownAddress(ipv4: true, except: [ip("192.0.2.250")]) == nil)
-        #expect(alone.ownAddress(ipv4: false) == nil)
+        #expect(alone.sourceAddress(ipv4: true, except: [ip("192.0.2.250")]) == nil)
+        #expect(alone.sourceAddress(ipv4: false) == nil)
     }
 }
 
@@ -114,7 +114,7 @@ struct KernelNetworkTests {
         }
         let address = try #require(found.first)
         #expect(found.count == 1)
-        #expect(address.isHost && !address.isTentative)
+        #expect(address.isHostAddress && !address.isTentative)
         #expect(address.isDeprecated)
         #expect((1...30).contains(address.validSeconds ?? .max))
     }

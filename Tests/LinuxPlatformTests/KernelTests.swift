@@ -9,7 +9,7 @@ import Wire
 struct PollerTests {
     @Test("a past instant is no wait, and a coming one is waited for", arguments: [true, false])
     func deadlines(hasNanoseconds: Bool) throws {
-        let poller = try Poller(hasNanoseconds: hasNanoseconds)
+        let poller = try Poller(usesNanosecondTimeout: hasNanoseconds)
         #expect(try poller.wait(until: .zero).isEmpty)
         let deadline = MonotonicClock.now().advanced(by: .microseconds(1500))
         #expect(try poller.wait(until: deadline).isEmpty)
@@ -19,11 +19,14 @@ struct PollerTests {
     @Test("a signal from another thread ends a wait without end")
     func wakes() async throws {
         let poller = try Poller()
-        let wakeUp = try WakeUp()
+        let wakeUp = try EventFD()
         try poller.add(wakeUp.descriptor, token: Poller.Token(7))
         let thread = try NamedThread(name: "waker") { wakeUp.signal() }
         let ready = try poller.wait(until: nil)
-        #expect(ready == [Poller.Ready(token: Poller.Token(7), canRead: true, canWrite: false, isBroken: false)])
+        #expect(
+            ready == [
+                Poller.Event(token: Poller.Token(7), isReadable: true, isWritable: false, hasErrorOrHangup: false)
+            ])
         await thread.value()
         #expect(wakeUp.clear())
         #expect(!wakeUp.clear())
@@ -32,7 +35,7 @@ struct PollerTests {
 
     @Test("many signals before the wait are one")
     func signalsMerge() throws {
-        let wakeUp = try WakeUp()
+        let wakeUp = try EventFD()
         for _ in 0..<1000 { wakeUp.signal() }
         #expect(wakeUp.clear())
         #expect(!wakeUp.clear())
@@ -44,15 +47,15 @@ struct PollerTests {
         var ends: [Int32] = [0, 0]
         #expect(socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &ends) == 0)
         let near = Descriptor(owning: ends[0])
-        try poller.add(near.number, token: Poller.Token(1))
+        try poller.add(near.rawValue, token: Poller.Token(1))
         #expect(try poller.wait(until: .zero).isEmpty)
-        try poller.change(near.number, token: Poller.Token(2), for: [.reading, .writing])
+        try poller.modify(near.rawValue, token: Poller.Token(2), for: [.readable, .writable])
         #expect(try poller.wait(until: .zero).map(\.token) == [Poller.Token(2)])
         // Closed, it might be open for a moment yet in a program that another test starts.
         shutdown(ends[1], Int32(SHUT_RDWR))
         let ready = try #require(try poller.wait(until: .zero).first)
-        #expect(ready.canRead && ready.isBroken)
-        try poller.remove(near.number)
+        #expect(ready.isReadable && ready.hasErrorOrHangup)
+        try poller.remove(near.rawValue)
         #expect(try poller.wait(until: .zero).isEmpty)
         close(ends[1])
     }
@@ -70,7 +73,7 @@ struct PollerTests {
         let number: Int32
         do {
             let owned = Descriptor(owning: dup(1))
-            number = owned.number
+            number = owned.rawValue
             #expect(fcntl(number, F_GETFD) >= 0)
         }
         // Another test may have been given the number since, so a socket pair tells instead.
@@ -90,7 +93,7 @@ struct ThreadTests {
         let thread = try NamedThread(name: "bramble-control-and-more") { () -> [String] in
             var blocked = sigset_t()
             pthread_sigmask(SIG_BLOCK, nil, &blocked)
-            let comm = (try? SmallFile.read("/proc/thread-self/comm")) ?? ""
+            let comm = (try? PseudoFile.read("/proc/thread-self/comm")) ?? ""
             return [comm, sigismember(&blocked, SIGTERM) == 1 ? "blocked" : "open"]
         }
         async let first = thread.value()
@@ -105,7 +108,7 @@ struct ThreadTests {
         let thread = try NamedThread(name: "unprivileged") { () -> Bool? in
             guard (try? dropCapabilities()) != nil else { return nil }
             return bramble_has_nothing_to_give_up() == 0 && geteuid() == 0
-                || Capabilities.giveUp() == nil && bramble_has_nothing_to_give_up() == 1
+                || Capabilities.dropAll() == nil && bramble_has_nothing_to_give_up() == 1
         }
         let isRight = await thread.value()
         #expect(isRight != false)
@@ -122,9 +125,9 @@ struct ThreadTests {
         if grant.priority != nil {
             #expect(policy == SCHED_RR | SCHED_RESET_ON_FORK)
         } else {
-            #expect(grant.schedulingRefusal?.advice?.contains("CAP_SYS_NICE") == true)
+            #expect(grant.schedulingError?.advice?.contains("CAP_SYS_NICE") == true)
         }
-        #expect(grant.isMemoryLocked == (grant.memoryRefusal == nil))
+        #expect(grant.isMemoryLocked == (grant.memoryLockError == nil))
     }
 
     @Test("without the capability the refusal says which grant is missing")
@@ -136,7 +139,7 @@ struct ThreadTests {
         }
         guard let grant = await thread.value() else { return }
         #expect(!grant.isComplete)
-        #expect(grant.memoryRefusal?.advice?.contains("LimitMEMLOCK") == true)
+        #expect(grant.memoryLockError?.advice?.contains("LimitMEMLOCK") == true)
         if grant.priority == nil { #expect(grant.description.contains("LimitRTPRIO=99")) }
     }
 }

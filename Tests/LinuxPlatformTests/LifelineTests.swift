@@ -8,18 +8,18 @@ import Wire
 /// A caller and the poller that drives it.
 private final class Line {
     let poller: Poller
-    let caller: LifelineCaller
-    private(set) var changes: [LifelineCaller.Change] = []
+    let caller: LifelineClient
+    private(set) var changes: [LifelineClient.Event] = []
 
     init(to address: SocketAddress, avoiding: Set<IPAddress> = []) throws {
         poller = try Poller()
-        caller = LifelineCaller(to: address, token: .init(7), avoiding: avoiding, at: MonotonicClock.now())
+        caller = LifelineClient(to: address, token: .init(7), avoiding: avoiding, at: MonotonicClock.now())
     }
 
     func turn() throws {
         let soon = MonotonicClock.now().advanced(by: .milliseconds(10))
         for _ in try poller.wait(until: min(soon, caller.nextDeadline ?? soon)) {
-            changes += caller.ready(with: poller, at: MonotonicClock.now())
+            changes += caller.handleEvent(with: poller, at: MonotonicClock.now())
         }
         changes += caller.deadlineReached(with: poller, at: MonotonicClock.now())
     }
@@ -48,18 +48,18 @@ private final class Junk {
         socket = try .socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0, "junk")
         var local = bramble_endpoint(source)
         var remote = bramble_endpoint(address.ip, port: address.port)
-        try check(bramble_bind(socket.number, &local), "bind junk")
-        try check(bramble_connect(socket.number, &remote), "connect junk")
+        try check(bramble_bind(socket.rawValue, &local), "bind junk")
+        try check(bramble_connect(socket.rawValue, &remote), "connect junk")
     }
 
-    func send(_ bytes: [UInt8]) -> Bool { Glibc.send(socket.number, bytes, bytes.count, Int32(MSG_NOSIGNAL)) > 0 }
+    func send(_ bytes: [UInt8]) -> Bool { Glibc.send(socket.rawValue, bytes, bytes.count, Int32(MSG_NOSIGNAL)) > 0 }
 
     /// Whether the other side has ended the connection.
     var isOver: Bool {
         var byte: UInt8 = 0
         var count = 1
         // Who finds no place is told that the other side runs, before the end.
-        while count > 0 { count = recv(socket.number, &byte, 1, Int32(MSG_DONTWAIT)) }
+        while count > 0 { count = recv(socket.rawValue, &byte, 1, Int32(MSG_DONTWAIT)) }
         return count == 0 || errno != EAGAIN
     }
 }
@@ -76,36 +76,36 @@ struct LifelineTests {
     func brokenAndRefused() throws {
         let listener = try LifelineListener(port: 0)
         let line = try Line(to: address(of: listener))
-        #expect(try line.drive { line.caller.standing == .held })
-        #expect(eventually { listener.report.held == [loopback: 1] })
+        #expect(try line.drive { line.caller.status == .held })
+        #expect(eventually { listener.statistics.connectionCounts == [loopback: 1] })
         #expect(line.caller.nextDeadline == nil && line.changes.isEmpty)
         listener.close()
-        #expect(try line.drive { line.changes == [.broke, .refused] && line.caller.standing == .waiting })
+        #expect(try line.drive { line.changes == [.disconnected, .refused] && line.caller.status == .waiting })
         // It goes on trying, and says no more.
         try line.drive(for: .milliseconds(400))
-        #expect(line.changes == [.broke, .refused])
+        #expect(line.changes == [.disconnected, .refused])
         let again = try LifelineListener(port: listener.port)
-        #expect(try line.drive { line.caller.standing == .held })
-        #expect(line.changes == [.broke, .refused])
+        #expect(try line.drive { line.caller.status == .held })
+        #expect(line.changes == [.disconnected, .refused])
         again.close()
-        #expect(try line.drive { line.changes == [.broke, .refused, .broke, .refused] })
+        #expect(try line.drive { line.changes == [.disconnected, .refused, .disconnected, .refused] })
     }
 
     @Test("a kernel gives a sign of life when it is asked for one, as often as a Backup asks")
     func signsOfLife() throws {
         let listener = try LifelineListener(port: 0)
         let line = try Line(to: address(of: listener))
-        #expect(!line.caller.takeSignOfLife())
-        #expect(!line.caller.askForSignOfLife(at: MonotonicClock.now()), "there is no connection yet")
-        #expect(!line.caller.takeSignOfLife())
-        #expect(try line.drive { line.caller.standing == .held })
+        #expect(!line.caller.takeProbeAck())
+        #expect(!line.caller.sendProbe(at: MonotonicClock.now()), "there is no connection yet")
+        #expect(!line.caller.takeProbeAck())
+        #expect(try line.drive { line.caller.status == .held })
         for _ in 0..<40 {
-            #expect(line.caller.askForSignOfLife(at: MonotonicClock.now()))
-            #expect(try line.drive { line.caller.takeSignOfLife() })
-            #expect(!line.caller.takeSignOfLife(), "it is taken once")
+            #expect(line.caller.sendProbe(at: MonotonicClock.now()))
+            #expect(try line.drive { line.caller.takeProbeAck() })
+            #expect(!line.caller.takeProbeAck(), "it is taken once")
             try line.drive(for: .milliseconds(20))
         }
-        #expect(line.changes.isEmpty && line.caller.standing == .held)
+        #expect(line.changes.isEmpty && line.caller.status == .held)
     }
 
     @Test(
@@ -116,17 +116,17 @@ struct LifelineTests {
             try shell("ip link set lo up")
             let listener = try LifelineListener(port: 0)
             let line = try Line(to: SocketAddress(ip: loopback, port: listener.port))
-            #expect(try line.drive { line.caller.standing == .held })
+            #expect(try line.drive { line.caller.status == .held })
             try shell("ip link set lo down")
             for _ in 0..<5 {
-                _ = line.caller.askForSignOfLife(at: MonotonicClock.now())
+                _ = line.caller.sendProbe(at: MonotonicClock.now())
                 usleep(10_000)
-                #expect(!line.caller.takeSignOfLife())
+                #expect(!line.caller.takeProbeAck())
             }
             try shell("ip link set lo up")
             let isAnswered = try line.drive {
-                _ = line.caller.askForSignOfLife(at: MonotonicClock.now())
-                return line.caller.takeSignOfLife()
+                _ = line.caller.sendProbe(at: MonotonicClock.now())
+                return line.caller.takeProbeAck()
             }
             #expect(isAnswered, "asked again, it answers")
         }
@@ -135,22 +135,22 @@ struct LifelineTests {
     @Test("a kernel whose process reads nothing gives sign after sign, and does not put them off")
     func signsWhileHung() throws {
         // Nobody drives it: the connection waits to be accepted.
-        let reception = try LifelineReception(port: 0, poller: Poller())
+        let reception = try LifelineAcceptor(port: 0, poller: Poller())
         // What Linux puts off, it puts off by 40 ms at least, time and again; a busy machine delays some.
         let isPrompt = try (0..<20).contains { _ in
             let line = try Line(to: SocketAddress(ip: loopback, port: reception.port))
-            #expect(try line.drive { line.caller.standing == .held })
+            #expect(try line.drive { line.caller.status == .held })
             let times = (0..<12).map { _ in timeOfSign(from: line.caller) }
             return times.sorted()[6] < .milliseconds(30)
         }
         #expect(isPrompt)
     }
 
-    private func timeOfSign(from caller: LifelineCaller) -> Duration {
+    private func timeOfSign(from caller: LifelineClient) -> Duration {
         usleep(15_000)
         let begin = MonotonicClock.now()
-        #expect(caller.askForSignOfLife(at: begin))
-        #expect(eventually(every: 100) { caller.takeSignOfLife() })
+        #expect(caller.sendProbe(at: begin))
+        #expect(eventually(every: 100) { caller.takeProbeAck() })
         return begin.duration(to: MonotonicClock.now())
     }
 
@@ -168,17 +168,17 @@ struct LifelineTests {
         let listener = try LifelineListener(port: 0)
         // The listener breaks connections that talk. The caller never does, so its descriptor is borrowed.
         let line = try Line(to: address(of: listener))
-        #expect(try line.drive { line.caller.standing == .held })
-        #expect(eventually { listener.report.held == [loopback: 1] })
+        #expect(try line.drive { line.caller.status == .held })
+        #expect(eventually { listener.statistics.connectionCounts == [loopback: 1] })
         let number = try #require(openSocket(to: listener.port))
         // One piece after the other, so that most are read by themselves.
-        for _ in 0..<5000 where listener.report.turnedAway == 0 {
+        for _ in 0..<5000 where listener.statistics.rejectedCount == 0 {
             _ = send(number, "x", 1, Int32(MSG_NOSIGNAL))
             usleep(1000)
         }
-        #expect(try line.drive { line.changes == [.broke] && line.caller.standing == .held })
-        #expect(listener.report.turnedAway == 1)
-        #expect(eventually { listener.report.held == [loopback: 1] })
+        #expect(try line.drive { line.changes == [.disconnected] && line.caller.status == .held })
+        #expect(listener.statistics.rejectedCount == 1)
+        #expect(eventually { listener.statistics.connectionCounts == [loopback: 1] })
     }
 
     /// The descriptor of this process that is connected to the port.
@@ -199,12 +199,12 @@ struct LifelineTests {
         let listener = try LifelineListener(port: 0)
         let address = address(of: listener)
         let first = try (0..<4).map { _ in try Junk(to: address, from: .v4(0x7F00_0002)) }
-        #expect(eventually { listener.report.held == [.v4(0x7F00_0002): 4] })
+        #expect(eventually { listener.statistics.connectionCounts == [.v4(0x7F00_0002): 4] })
         let more = try (0..<3).map { _ in try Junk(to: address, from: .v4(0x7F00_0002)) }
-        #expect(eventually { listener.report.turnedAway == 3 && more.allSatisfy(\.isOver) })
+        #expect(eventually { listener.statistics.rejectedCount == 3 && more.allSatisfy(\.isOver) })
         #expect(first.allSatisfy { !$0.isOver })
         let other = try Junk(to: address, from: .v4(0x7F00_0003))
-        #expect(eventually { listener.report.held[.v4(0x7F00_0003)] == 1 })
+        #expect(eventually { listener.statistics.connectionCounts[.v4(0x7F00_0003)] == 1 })
         #expect(!other.isOver)
     }
 
@@ -217,10 +217,11 @@ struct LifelineTests {
         let junk = try (0..<200).map { number in
             try Junk(to: address, from: .v4(0x7F00_0100 + UInt32(number / 2)))
         }
-        #expect(eventually { listener.report.turnedAway == 200 - UInt64(LifelinePlaces.mostStrangers) })
+        #expect(
+            eventually { listener.statistics.rejectedCount == 200 - UInt64(LifelineConnectionLimiter.maxNonMembers) })
         let own = try Junk(to: address, from: member)
-        #expect(eventually { listener.report.held[member] == 1 })
-        #expect(!own.isOver && junk.count { !$0.isOver } == LifelinePlaces.mostStrangers)
+        #expect(eventually { listener.statistics.connectionCounts[member] == 1 })
+        #expect(!own.isOver && junk.count { !$0.isOver } == LifelineConnectionLimiter.maxNonMembers)
     }
 
     @Test("who talks is sent away")
@@ -228,14 +229,14 @@ struct LifelineTests {
         let listener = try LifelineListener(port: 0)
         let junk = try Junk(to: address(of: listener), from: loopback)
         #expect(eventually { junk.isOver || !junk.send([UInt8](repeating: 0x41, count: 4096)) })
-        #expect(eventually { listener.report.turnedAway == 1 && listener.report.held.isEmpty })
+        #expect(eventually { listener.statistics.rejectedCount == 1 && listener.statistics.connectionCounts.isEmpty })
     }
 
     @Test("a port that is taken is an error with advice, and one that was given back is free at once")
     func taken() throws {
         let listener = try LifelineListener(port: 0)
         let line = try Line(to: address(of: listener))
-        #expect(try line.drive { line.caller.standing == .held })
+        #expect(try line.drive { line.caller.status == .held })
         let error = #expect(throws: SystemError.self) { try LifelineListener(port: listener.port) }
         #expect(error?.code == EADDRINUSE)
         #expect(error?.advice?.contains("ss -ltnp 'sport = :\(listener.port)'") == true)
@@ -248,8 +249,8 @@ struct LifelineTests {
     func ownTable() throws {
         let listener = try LifelineListener(port: 0)
         let line = try Line(to: address(of: listener))
-        #expect(try line.drive { line.caller.standing == .held })
-        #expect(eventually { listener.report.held == [loopback: 1] })
+        #expect(try line.drive { line.caller.status == .held })
+        #expect(eventually { listener.statistics.connectionCounts == [loopback: 1] })
         #expect(!(3..<1024).contains { bramble_local_port($0) == Int32(listener.port) })
     }
 
@@ -260,9 +261,9 @@ struct LifelineTests {
         let far = SocketAddress(ip: .v4(0x7F00_0002), port: listener.port)
         let line = try Line(to: far, avoiding: [isTarget ? far.ip : loopback])
         try line.drive(for: .milliseconds(400))
-        #expect(try line.drive { line.caller.standing == .waiting })
+        #expect(try line.drive { line.caller.status == .waiting })
         #expect(line.changes.isEmpty)
-        #expect(eventually { listener.report.held.isEmpty })
+        #expect(eventually { listener.statistics.connectionCounts.isEmpty })
     }
 
     @Test(
@@ -273,7 +274,7 @@ struct LifelineTests {
             let listener = try cable.at(.right) { try LifelineListener(port: 7373) }
             let ip = try #require(IPAddress(address))
             let line = try Line(to: SocketAddress(ip: ip, port: 7373))
-            #expect(try line.drive { line.caller.standing == .held })
+            #expect(try line.drive { line.caller.status == .held })
             // From here on, all that is sent goes to a network card that nobody has.
             try shell("ip neigh replace \(address) lladdr 02:00:00:00:00:99 dev a nud permanent")
             listener.close()
@@ -281,6 +282,6 @@ struct LifelineTests {
             try line.drive(for: .milliseconds(400))
             return line.changes
         }
-        #expect(changes == [.broke])
+        #expect(changes == [.disconnected])
     }
 }

@@ -41,23 +41,23 @@ struct LightTests {
             try leds.make("note", "mmc0\n")
         }
         do {
-            let light = try ActivityLight(directory: leds.path, note: note)
+            let light = try ActivityLight(directory: leds.path, triggerFile: note)
             #expect(try leds.text(of: "note") == "mmc0\n")
             try light.set(green: false, yellow: false, red: false, act: true)
         }
         #expect(access(note, F_OK) != 0)
-        #expect(try ActivityLight.giveBack(directory: leds.path, note: note) == nil)
+        #expect(try ActivityLight.restoreTrigger(directory: leds.path, triggerFile: note) == nil)
         try kill()
-        #expect(try ActivityLight.giveBack(directory: leds.path, note: note) == "mmc0")
+        #expect(try ActivityLight.restoreTrigger(directory: leds.path, triggerFile: note) == "mmc0")
         #expect(try leds.text(of: "ACT/trigger") == "mmc0" && leds.text(of: "ACT/brightness") == "0")
         #expect(access(note, F_OK) != 0)
         try kill()
-        do { _ = try ActivityLight(directory: leds.path, note: note) }
+        do { _ = try ActivityLight(directory: leds.path, triggerFile: note) }
         #expect(try leds.text(of: "ACT/trigger") == "mmc0" && leds.text(of: "ACT/brightness") == "0")
         // A trigger that a person has set since is worth more than a note.
         try kill()
         try leds.make("ACT/trigger", "none mmc0 [timer]")
-        do { _ = try ActivityLight(directory: leds.path, note: note) }
+        do { _ = try ActivityLight(directory: leds.path, triggerFile: note) }
         #expect(try leds.text(of: "ACT/trigger") == "timer")
     }
 
@@ -69,7 +69,7 @@ struct LightTests {
         }
         let note = "\(leds.path)/note"
         do {
-            let light = try ActivityLight(directory: leds.path, note: note)
+            let light = try ActivityLight(directory: leds.path, triggerFile: note)
             try light.set(green: false, yellow: false, red: false, act: true)
             // What a killed process would leave is there now.
             #expect(try leds.text(of: "note") == "none\n")
@@ -77,7 +77,7 @@ struct LightTests {
         #expect(try leds.text(of: "ACT/brightness") == "0")
         try leds.make("ACT/brightness", "1")
         try leds.make("note", "none\n")
-        #expect(try ActivityLight.giveBack(directory: leds.path, note: note) == "none")
+        #expect(try ActivityLight.restoreTrigger(directory: leds.path, triggerFile: note) == "none")
         #expect(try leds.text(of: "ACT/brightness") == "0")
     }
 
@@ -89,20 +89,22 @@ struct LightTests {
         }
         let note = "\(leds.path)/note"
         do {
-            let light = try ActivityLight(directory: leds.path, note: note)
+            let light = try ActivityLight(directory: leds.path, triggerFile: note)
             try light.set(green: false, yellow: false, red: false, act: true)
             for other in [note, "\(leds.path)/other"] {
                 let refusal = #expect(throws: SystemError.self) {
-                    try ActivityLight(directory: leds.path, note: other)
+                    try ActivityLight(directory: leds.path, triggerFile: other)
                 }
                 #expect(refusal?.code == EBUSY && refusal?.description.contains("Another bramble") == true)
             }
-            #expect(throws: SystemError.self) { try ActivityLight.giveBack(directory: leds.path, note: note) }
+            #expect(throws: SystemError.self) {
+                try ActivityLight.restoreTrigger(directory: leds.path, triggerFile: note)
+            }
             #expect(try leds.text(of: "note") == "mmc0\n" && leds.text(of: "ACT/trigger") == "none")
             #expect(try leds.text(of: "ACT/brightness") == "1")
         }
         #expect(try leds.text(of: "ACT/trigger") == "mmc0")
-        _ = try ActivityLight(directory: leds.path, note: note)
+        _ = try ActivityLight(directory: leds.path, triggerFile: note)
     }
 
     @Test("a level that is as it was is not written again")
@@ -131,10 +133,10 @@ struct LightTests {
         #expect(pipe(&ends) == 0)
         let reading = Descriptor(owning: ends[0])
         let writing = Descriptor(owning: ends[1])
-        let lights = TerminalLights(descriptor: writing.number)
+        let lights = TerminalLights(descriptor: writing.rawValue)
         for _ in 0..<3 { try lights.set(green: true, yellow: false, red: false, act: true) }
         var buffer = [UInt8](repeating: 0, count: 1024)
-        let count = read(reading.number, &buffer, buffer.count)
+        let count = read(reading.rawValue, &buffer, buffer.count)
         #expect(
             String(decoding: buffer.prefix(count), as: UTF8.self)
                 == "\r\u{1B}[92m● \u{1B}[90m○ \u{1B}[90m○ \u{1B}[97m●\u{1B}[0m\u{1B}[K")

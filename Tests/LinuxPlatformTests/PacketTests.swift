@@ -44,7 +44,7 @@ struct PacketTests {
                 + "60000000" + "0020" + "3a" + "ff" + target + "ff020000000000000000000000000001"
                 + "8800" + hex(Array(frame[56..<58])) + "20000000" + target + "0201021122334455")
         let covered = Array(frame[22..<54]) + [0, 0, 0, 32, 0, 0, 0, 58] + Array(frame[54...])
-        #expect(InternetChecksum.of(covered) == 0)
+        #expect(InternetChecksum.compute(covered) == 0)
         #expect(NeighbourAdvertisement.frame(for: .v4(1), at: mac) == nil)
     }
 
@@ -61,7 +61,7 @@ struct PacketTests {
                 + "8700" + hex(Array(frame[56..<58])) + "00000000" + target + "0e01010203040506")
         let claim = try NeighbourClaim(decoding: Array(frame[14...]))
         #expect(claim.ip == address)
-        #expect(claim.isQuestion)
+        #expect(claim.isProbe)
         #expect(claim.nonce == nonce)
         #expect(NeighbourSolicitation.frame(for: .v4(1), from: mac, nonce: nonce) == nil)
     }
@@ -73,7 +73,7 @@ struct PacketTests {
         let claim = try NeighbourClaim(decoding: Array(frame[14...]))
         #expect(claim.ip == address)
         #expect(claim.mac == mac)
-        #expect(!claim.isQuestion)
+        #expect(!claim.isProbe)
     }
 
     @Test("neighbour discovery that was changed or cut short on the way is refused", arguments: 0..<72)
@@ -105,8 +105,8 @@ struct PacketTests {
 
     @Test("the checksum of RFC 1071 §3's example is the one there")
     func checksum() {
-        #expect(InternetChecksum.of([0x00, 0x01, 0xF2, 0x03, 0xF4, 0xF5, 0xF6, 0xF7]) == ~0xDDF2)
-        #expect(InternetChecksum.of([0xFF]) == 0x00FF)
+        #expect(InternetChecksum.compute([0x00, 0x01, 0xF2, 0x03, 0xF4, 0xF5, 0xF6, 0xF7]) == ~0xDDF2)
+        #expect(InternetChecksum.compute([0xFF]) == 0x00FF)
     }
 
     @Test("what is written is read, padding and all")
@@ -149,8 +149,8 @@ struct NetlinkMessageTests {
     func request() {
         var request = NetlinkRequest(type: 20, flags: 4)
         request.append(UInt32(7))
-        request.attribute(3, [1, 2, 3, 4, 5])
-        let messages = NetlinkMessage.all(in: request.encoded(sequence: 9) + request.encoded(sequence: 10))
+        request.appendAttribute(3, [1, 2, 3, 4, 5])
+        let messages = NetlinkMessage.parseAll(in: request.encoded(sequence: 9) + request.encoded(sequence: 10))
         #expect(messages.map(\.sequence) == [9, 10])
         #expect(messages.map(\.type) == [20, 20])
         #expect(messages.map { $0.attributes(after: 4)[3].map(Array.init) } == [[1, 2, 3, 4, 5], [1, 2, 3, 4, 5]])
@@ -160,7 +160,7 @@ struct NetlinkMessageTests {
     func lies(length: UInt32) {
         var bytes = NetlinkRequest(type: 20, flags: 0).encoded(sequence: 1)
         bytes.replaceSubrange(0..<4, with: withUnsafeBytes(of: length) { Array($0) })
-        #expect(NetlinkMessage.all(in: bytes).isEmpty)
+        #expect(NetlinkMessage.parseAll(in: bytes).isEmpty)
     }
 
     @Test("random messages never trap")

@@ -13,13 +13,13 @@ struct SystemErrorTests {
     @Test("an error is that of the call, whatever else is called for its words and its advice")
     func number() {
         errno = EACCES
-        let error = SystemError.current("do \(word())") { code in code == EACCES ? "Use sudo for \(word())." : nil }
+        let error = SystemError.fromErrno("do \(word())") { code in code == EACCES ? "Use sudo for \(word())." : nil }
         #expect(error.description == "can't do something: Permission denied. Use sudo for something.")
-        #expect(throws: SystemError(call: "do something", code: ENOENT)) {
+        #expect(throws: SystemError(operation: "do something", code: ENOENT)) {
             errno = ENOENT
             try check(-1, "do \(word())")
         }
-        #expect(throws: SystemError(call: "do something", code: EBADF)) {
+        #expect(throws: SystemError(operation: "do something", code: EBADF)) {
             errno = EBADF
             _ = try Descriptor(-1, "do \(word())")
         }
@@ -27,14 +27,14 @@ struct SystemErrorTests {
 
     @Test(
         "who may not ask the daemon is told that, and to use sudo",
-        .enabled(if: FileRights.canChange && FileRights.User("nobody") != nil))
+        .enabled(if: FileCredentials.canImpersonate && FileCredentials.User("nobody") != nil))
     func forbiddenSocket() throws {
         let folder = try TemporaryDirectory()
         chmod(folder.path, 0o755)
         let path = folder.path + "/control.sock"
         let listener = try UnixListener(path: path)
-        let nobody = try #require(FileRights.User("nobody"))
-        let result = FileRights.borrowed(from: nobody) { Result { try UnixClient(path: path) } }
+        let nobody = try #require(FileCredentials.User("nobody"))
+        let result = FileCredentials.withCredentials(of: nobody) { Result { try UnixClient(path: path) } }
         let error = #expect(throws: SystemError.self) { _ = try result.get() }
         #expect(error?.description == "can't reach bramble at \(path): Permission denied. Use sudo.")
         #expect(try listener.accept() == nil)
@@ -45,7 +45,7 @@ struct SystemErrorTests {
         var ends: [Int32] = [-1, -1]
         #expect(pipe(&ends) == 0)
         let writing = Descriptor(owning: ends[1])
-        _ = fcntl(writing.number, F_SETFL, O_NONBLOCK)
+        _ = fcntl(writing.rawValue, F_SETFL, O_NONBLOCK)
         let isWritten = writing.writeAll([UInt8](repeating: 1, count: 1 << 20))
         let code = errno
         close(ends[0])

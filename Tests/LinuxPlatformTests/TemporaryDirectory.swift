@@ -20,8 +20,8 @@ final class TemporaryDirectory {
         let file = open("\(path)/\(name)", O_CREAT | O_WRONLY | O_CLOEXEC, 0o644)
         guard file >= 0 else { throw SetUpFailure(description: "make \(name): \(errno)") }
         close(file)
-        try SmallFile.write(text, to: "\(path)/\(name)")
+        try PseudoFile.write(text, to: "\(path)/\(name)")
     }
 
-    func text(of name: String) throws -> String { try SmallFile.read("\(path)/\(name)") }
+    func text(of name: String) throws -> String { try PseudoFile.read("\(path)/\(name)") }
 }

@@ -12,17 +12,17 @@ struct WatcherTests {
         let heard = try await onCable { cable -> [UInt32] in
             let watcher = try cable.at(.right) { try ARPWatcher() }
             try watcher.listen(for: [0xC000_02FA, 0xC000_02FB])
-            let announcer = try Announcer()
+            let announcer = try AddressAnnouncer()
             let interface = try #require(try InterfaceList.current().last)
             for number in 0xF0...0xFF {
                 if let error = announcer.announce(.v4(0xC000_0200 + UInt32(number)), on: interface) { throw error }
             }
             var senders: [UInt32] = []
             _ = eventually {
-                senders += watcher.drain().heard.map(\.packet.senderIP)
+                senders += watcher.drain().packets.map(\.packet.senderIP)
                 return senders.count >= 4
             }
-            senders += watcher.drain().heard.map(\.packet.senderIP)
+            senders += watcher.drain().packets.map(\.packet.senderIP)
             return senders
         }
         #expect(heard == [0xC000_02FA, 0xC000_02FA, 0xC000_02FB, 0xC000_02FB])
@@ -35,13 +35,13 @@ struct WatcherTests {
         let heard = try await onCable { cable -> [UInt32] in
             let watcher = try cable.at(.right) { try ARPWatcher() }
             try watcher.listen(for: (0..<count).map { 0xC0A8_0000 + $0 })
-            let announcer = try Announcer()
+            let announcer = try AddressAnnouncer()
             let interface = try #require(try InterfaceList.current().last)
             let told = [0xC0A8_0000, 0xC0A8_0000 + count / 2, 0xC0A8_0000 + count, 0xC0A8_0000 + count - 1]
             for number in told { if let error = announcer.announce(.v4(number), on: interface) { throw error } }
             var senders: [UInt32] = []
             _ = eventually {
-                senders += watcher.drain().heard.map(\.packet.senderIP)
+                senders += watcher.drain().packets.map(\.packet.senderIP)
                 return senders.last == told.last
             }
             return senders.map { $0 - 0xC0A8_0000 }
@@ -76,12 +76,12 @@ struct WatcherTests {
                 try frames(5, to: own, vlan: []), try frames(6, to: nil, vlan: []),
             ]
             for frame in all.joined() {
-                #expect(bramble_send_frame(sender.number, frame, frame.count, interface.index) == frame.count)
+                #expect(bramble_send_frame(sender.rawValue, frame, frame.count, interface.index) == frame.count)
             }
             var heard: [[UInt8]] = [[], [], []]
             _ = eventually {
-                heard[0] += arp.drain().heard.compactMap(\.packet.senderMAC.bytes.last)
-                heard[1] += filtered.drain().heard.compactMap(\.packet.senderMAC.bytes.last)
+                heard[0] += arp.drain().packets.compactMap(\.packet.senderMAC.bytes.last)
+                heard[1] += filtered.drain().packets.compactMap(\.packet.senderMAC.bytes.last)
                 heard[2] += (neighbours.drain() ?? []).compactMap(\.mac.bytes.last)
                 return heard.allSatisfy { $0.last == 6 }
             }
@@ -95,17 +95,17 @@ struct WatcherTests {
 
     @Test("whoever has an IPv6 address answers a question for it, and only that is heard")
     func answer() async throws {
-        let (heard, owner) = try await onCable { cable -> ([NeighbourWatcher.Heard], MACAddress?) in
+        let (heard, owner) = try await onCable { cable -> ([NeighbourWatcher.ReceivedClaim], MACAddress?) in
             let address = try #require(IPAddress("2001:db8::250"))
             let watcher = try NeighbourWatcher(for: [address])
-            let announcer = try Announcer()
+            let announcer = try AddressAnnouncer()
             let interface = try #require(try InterfaceList.current().last)
             watcher.join(address, on: interface.index)
             let owner = try cable.at(.right) {
                 try shell("ip address add 2001:db8::250/128 dev b nodad; ip address add 2001:db8::251/128 dev b nodad")
                 return try InterfaceList.current().last?.mac
             }
-            var heard: [NeighbourWatcher.Heard] = []
+            var heard: [NeighbourWatcher.ReceivedClaim] = []
             _ = eventually {
                 for text in ["2001:db8::250", "2001:db8::251"] {
                     guard let ip = IPAddress(text) else { continue }
@@ -118,19 +118,19 @@ struct WatcherTests {
         }
         let first = try #require(heard.first)
         #expect(first.claim.ip == IPAddress("2001:db8::250"))
-        #expect(!first.claim.isQuestion)
+        #expect(!first.claim.isProbe)
         #expect(first.mac == owner)
         #expect(Set(heard.map(\.claim.ip)).count == 1)
     }
 
     @Test("another's question before it takes an IPv6 address is heard, with the kernel's nonce")
     func question() async throws {
-        let heard = try await onCable { cable -> [NeighbourWatcher.Heard] in
+        let heard = try await onCable { cable -> [NeighbourWatcher.ReceivedClaim] in
             let address = try #require(IPAddress("2001:db8::250"))
             let watcher = try NeighbourWatcher(for: [address])
             watcher.join(address, on: try #require(try InterfaceList.current().last).index)
             try cable.at(.right) { try shell("ip address add 2001:db8::250/64 dev b") }
-            var heard: [NeighbourWatcher.Heard] = []
+            var heard: [NeighbourWatcher.ReceivedClaim] = []
             _ = eventually {
                 heard += watcher.drain() ?? []
                 return !heard.isEmpty
@@ -139,16 +139,18 @@ struct WatcherTests {
         }
         let first = try #require(heard.first)
         #expect(first.claim.ip == IPAddress("2001:db8::250"))
-        #expect(first.claim.isQuestion)
+        #expect(first.claim.isProbe)
     }
 
     @Test("a process and its parents are named by the port of its socket, and the dead are not")
     func culprit() throws {
-        let parent = try #require(Culprit.process(UInt32(getppid())))
-        #expect(Culprit.name(ofPort: UInt32(getppid()))?.hasPrefix("\(parent.name) (process \(getppid())") == true)
-        #expect(Culprit.name(ofPort: UInt32(getpid())) == nil, "this process strips nothing")
-        #expect(Culprit.name(ofPort: 0) == nil, "the kernel")
-        #expect(Culprit.name(ofPort: 0xFFFF_F000) == nil, "a further socket")
-        #expect(Culprit.name(ofPort: 4_194_303)?.contains("has ended") == true)
+        let parent = try #require(NetlinkSender.processInfo(UInt32(getppid())))
+        #expect(
+            NetlinkSender.describe(portID: UInt32(getppid()))?.hasPrefix("\(parent.name) (process \(getppid())") == true
+        )
+        #expect(NetlinkSender.describe(portID: UInt32(getpid())) == nil, "this process strips nothing")
+        #expect(NetlinkSender.describe(portID: 0) == nil, "the kernel")
+        #expect(NetlinkSender.describe(portID: 0xFFFF_F000) == nil, "a further socket")
+        #expect(NetlinkSender.describe(portID: 4_194_303)?.contains("has ended") == true)
     }
 }

@@ -10,25 +10,28 @@ struct CodingTests {
     static func record(
         _ state: Member.State = .alive, counter: UInt32 = 5, accusers: [NodeID] = [], address: SocketAddress? = nil,
         name: String = "pi"
-    ) -> Record {
-        Record(
-            session: Session(node: node, boot: 9, salt: 8), counter: counter, state: state, accusers: accusers,
+    ) -> MemberRecord {
+        MemberRecord(
+            session: Session(node: node, bootCounter: 9, salt: 8), counter: counter, state: state,
+            suspectedBy: accusers,
             address: address,
-            info: MemberInfo(name: name, httpPort: 80, serving: true, draining: false, release: 0xABCD, flags: 0x8000))
+            info: MemberInfo(
+                name: name, httpPort: 80, isServing: true, isDraining: false, release: 0xABCD, flags: 0x8000))
     }
 
-    static let records: [Record] = [
+    static let records: [MemberRecord] = [
         record(), record(.left, name: ""), record(.dead, address: SocketAddress("192.0.2.1:7373", defaultPort: 0)),
         record(.suspect, accusers: [node, other], address: SocketAddress("[2001:db8::1]:7373", defaultPort: 0)),
     ]
 
     static let bodies: [Message.Body] = [
         .ping(sequence: 7, target: node), .ack(sequence: .max), .nack(sequence: 1), .gossip, .hello,
-        .pingRequest(sequence: 3, target: other, patience: 80), .sync(wantsReply: true), .sync(wantsReply: false),
+        .pingRequest(sequence: 3, target: other, timeoutMilliseconds: 80), .sync(wantsReply: true),
+        .sync(wantsReply: false),
     ]
 
-    static func payload(_ body: Message.Body, _ records: [Record] = records) -> [UInt8] {
-        var packet = Packet(body, version: 1, limit: 1100)
+    static func payload(_ body: Message.Body, _ records: [MemberRecord] = records) -> [UInt8] {
+        var packet = PacketBuilder(body, version: 1, maxSize: 1100)
         for record in records { _ = packet.add(record.encoded) }
         return packet.bytes
     }
@@ -78,8 +81,8 @@ struct CodingTests {
         }
         #expect(message.body == .ack(sequence: 7))
         #expect(message.records[1] == Self.records[0])
-        #expect(message.records[0].info.traits == 0xAA, "the first of them has a meaning by now")
-        #expect(message.records[0].info.extra == [0xBB, 0xCC])
+        #expect(message.records[0].info.extendedFlags == 0xAA, "the first of them has a meaning by now")
+        #expect(message.records[0].info.unknownFields == [0xBB, 0xCC])
         #expect(message.records[0].encoded == longRecord, "what is not understood is handed on")
     }
 
@@ -94,13 +97,13 @@ struct CodingTests {
 
     @Test("a member says which versions it speaks; one that says nothing speaks the first")
     func versions() {
-        var info = MemberInfo(name: "a", serving: true, draining: true)
+        var info = MemberInfo(name: "a", isServing: true, isDraining: true)
         info.priority = 200
         #expect(info.versions == 1...1)
         for versions in [2...2, 1...8, 3...5, 8...15, 1...1] as [ClosedRange<UInt8>] {
             info.versions = versions
             #expect(info.versions == versions)
-            #expect(info.serving && info.draining && info.priority == 200)
+            #expect(info.isServing && info.isDraining && info.priority == 200)
         }
         info.versions = 0...200
         #expect(info.versions == 1...8, "as near as can be said")
@@ -122,10 +125,12 @@ struct CodingTests {
         var record = Self.record(
             .suspect, accusers: (0..<8).map { NodeID(high: 0, low: $0) },
             address: SocketAddress("[2001:db8::1]:7373", defaultPort: 0), name: String(repeating: "ü", count: 200))
-        record.info.keys = HeldKeys(generation: 1, newest: 2, oldest: 3, floor: 4, sealsWithNewest: true)
-        (record.info.traits, record.info.privacy) = (3, 9)
-        record.info.extra = Array(repeating: 7, count: 32)
-        var packet = Packet(.pingRequest(sequence: 1, target: Self.node, patience: 1), version: 1, limit: 320)
+        record.info.keys = MemberKeyState(
+            generation: 1, newestHint: 2, oldestHint: 3, lastDropGeneration: 4, sealsWithNewest: true)
+        (record.info.extendedFlags, record.info.protectedPathsHash) = (3, 9)
+        record.info.unknownFields = Array(repeating: 7, count: 32)
+        var packet = PacketBuilder(
+            .pingRequest(sequence: 1, target: Self.node, timeoutMilliseconds: 1), version: 1, maxSize: 320)
         let fits = packet.add(record.encoded)
         #expect(fits)
         guard case .message(let message) = Message.decode(packet.bytes, versions: 1...1) else {
@@ -133,24 +138,27 @@ struct CodingTests {
             return
         }
         #expect(message.records[0].info.name == String(repeating: "ü", count: 31))
-        #expect(message.records[0].accusers.count == 4)
+        #expect(message.records[0].suspectedBy.count == 4)
         let read = message.records[0].info
-        #expect(read.keys == record.info.keys && read.traits == 3 && read.privacy == 9 && read.extra.count == 32)
+        #expect(
+            read.keys == record.info.keys && read.extendedFlags == 3 && read.protectedPathsHash == 9
+                && read.unknownFields.count == 32)
     }
 
     @Test("what a member says of its keys stands behind what older versions know, and they hand it on")
     func heldKeys() throws {
         var record = Self.record()
         let before = record.encoded
-        record.info.keys = HeldKeys(generation: 1, newest: 2, oldest: 3, floor: 4, sealsWithNewest: true)
+        record.info.keys = MemberKeyState(
+            generation: 1, newestHint: 2, oldestHint: 3, lastDropGeneration: 4, sealsWithNewest: true)
         let keys: [UInt8] = [0, 0, 0, 1, 0, 0, 0, 2, 0, 0, 0, 3, 0, 0, 0, 4, 1]
         #expect(record.encoded == [before[0] + 17] + before.dropFirst() + keys)
         var reader = ByteReader(record.encoded)
-        #expect(try Record(from: &reader) == record)
+        #expect(try MemberRecord(from: &reader) == record)
         // A few bytes of another kind are no keys.
         var other = ByteReader([before[0] + 3] + before.dropFirst() + [1, 2, 3])
-        let read = try #require(try Record(from: &other))
-        #expect(read.info.keys == nil && read.info.traits == 1 && read.info.extra == [2, 3])
+        let read = try #require(try MemberRecord(from: &other))
+        #expect(read.info.keys == nil && read.info.extendedFlags == 1 && read.info.unknownFields == [2, 3])
     }
 
     @Test(
@@ -159,8 +167,8 @@ struct CodingTests {
     func mutations(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         var configuration = SWIM.Configuration.lan
-        configuration.memberLimit = 16
-        let session = Session(node: Self.other, boot: 1, salt: 1)
+        configuration.maxMembers = 16
+        let session = Session(node: Self.other, bootCounter: 1, salt: 1)
         var swim = SWIM(
             session: session, info: MemberInfo(name: "a"), configuration: configuration, known: [], seeds: [],
             random: SeededGenerator(seed: seed), at: .zero)
@@ -175,7 +183,7 @@ struct CodingTests {
             payload.removeLast(Int.random(in: 0...3, using: &random))
             let sender = Session(
                 node: NodeID(high: 0, low: UInt64.random(in: 0...40, using: &random)),
-                boot: UInt64.random(in: 0...3, using: &random), salt: 0)
+                bootCounter: UInt64.random(in: 0...3, using: &random), salt: 0)
             now = now.advanced(by: .milliseconds(5))
             _ = swim.receive(payload, from: address, sender: sender, at: now)
             if swim.nextDeadline <= now { _ = swim.deadlineReached(at: now) }

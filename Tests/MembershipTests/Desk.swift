@@ -4,10 +4,10 @@ import Wire
 
 /// One instance on a desk, and what it takes to talk to it by hand.
 extension RuleTests {
-    static let own = Session(node: NodeID(high: 0, low: 100), boot: 3, salt: 30)
+    static let own = Session(node: NodeID(high: 0, low: 100), bootCounter: 3, salt: 30)
 
     static func session(_ low: UInt64, boot: UInt64 = 1, salt: UInt64 = 1) -> Session {
-        Session(node: NodeID(high: 0, low: low), boot: boot, salt: salt)
+        Session(node: NodeID(high: 0, low: low), bootCounter: boot, salt: salt)
     }
 
     static func address(_ number: UInt32) -> SocketAddress { SocketAddress(ip: .v4(number), port: 7373) }
@@ -32,9 +32,9 @@ extension RuleTests {
         }
 
         mutating func hear(
-            _ body: Message.Body, _ records: [Record] = [], from sender: Session, at number: UInt32? = nil
+            _ body: Message.Body, _ records: [MemberRecord] = [], from sender: Session, at number: UInt32? = nil
         ) -> [SWIM.Action] {
-            var packet = Packet(body, version: 1, limit: 1100)
+            var packet = PacketBuilder(body, version: 1, maxSize: 1100)
             for record in records { _ = packet.add(record.encoded) }
             let source = RuleTests.address(number ?? UInt32(sender.node.low))
             return swim.receive(packet.bytes, from: source, sender: sender, at: now)
@@ -58,13 +58,15 @@ extension RuleTests {
     static func record(
         _ low: UInt64, _ state: Member.State = .alive, boot: UInt64 = 1, salt: UInt64 = 1, counter: UInt32 = 0,
         accusers: [NodeID] = [], address: SocketAddress? = nil
-    ) -> Record {
-        Record(
-            session: session(low, boot: boot, salt: salt), counter: counter, state: state, accusers: accusers,
+    ) -> MemberRecord {
+        MemberRecord(
+            session: session(low, boot: boot, salt: salt), counter: counter, state: state, suspectedBy: accusers,
             address: address, info: MemberInfo(name: "n\(low)"))
     }
 
-    static func ownRecord(_ state: Member.State, counter: UInt32 = 0, boot: UInt64 = 3, salt: UInt64 = 30) -> Record {
+    static func ownRecord(_ state: Member.State, counter: UInt32 = 0, boot: UInt64 = 3, salt: UInt64 = 30)
+        -> MemberRecord
+    {
         record(100, state, boot: boot, salt: salt, counter: counter)
     }
 

@@ -63,11 +63,11 @@ struct FailureTests {
         #expect(network.changes.contains { $0.member.state == .suspect })
         #expect(network.deaths.isEmpty)
         #expect((network.member(2, seenBy: 0)?.incarnation.counter ?? 0) > 0)
-        #expect((network.hosts[2].swim?.localHealth ?? 0) > 0)
+        #expect((network.hosts[2].swim?.localHealthScore ?? 0) > 0)
         network.setLatency(200...2000, of: 2)
         network.run(for: .seconds(30))
         #expect(network.isWhole())
-        #expect(network.hosts[2].swim?.localHealth == 0)
+        #expect(network.hosts[2].swim?.localHealthScore == 0)
     }
 
     @Test(

@@ -7,7 +7,7 @@ import Wire
 struct ForgettingTests {
     private static func record(
         _ low: UInt64, _ state: Member.State = .alive, named name: String, boot: UInt64 = 1, counter: UInt32 = 0
-    ) -> Record {
+    ) -> MemberRecord {
         var record = RuleTests.record(low, state, boot: boot, counter: counter, address: RuleTests.address(UInt32(low)))
         record.info.name = name
         return record

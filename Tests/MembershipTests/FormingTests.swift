@@ -47,13 +47,13 @@ struct FormingTests {
         network.run(for: .seconds(1))
         var sizes: [Int] = []
         network.perform(7) { swim, now in
-            let stranger = Session(node: NodeID(high: 99, low: 99), boot: 1, salt: 1)
-            let actions = swim.proven(stranger, from: TestNetwork.address(99), at: now)
+            let stranger = Session(node: NodeID(high: 99, low: 99), bootCounter: 1, salt: 1)
+            let actions = swim.handleVerifiedPeer(stranger, from: TestNetwork.address(99), at: now)
             sizes = actions.compactMap { if case .send(let payload, _) = $0 { payload.count } else { nil } }
             return actions
         }
         #expect(sizes.count > 3)
-        #expect(sizes.allSatisfy { $0 <= SWIM.Configuration.lan.payloadLimit })
+        #expect(sizes.allSatisfy { $0 <= SWIM.Configuration.lan.maxPayloadSize })
     }
 
     @Test("who meets a crowd exchanges everything with some of them at a time, and with each not twice in a row")
@@ -62,7 +62,7 @@ struct FormingTests {
         _ = desk.wait(.milliseconds(300))
         func met(_ low: UInt64) -> Bool {
             let stranger = RuleTests.session(low)
-            return !desk.swim.proven(stranger, from: RuleTests.address(UInt32(low)), at: desk.now).isEmpty
+            return !desk.swim.handleVerifiedPeer(stranger, from: RuleTests.address(UInt32(low)), at: desk.now).isEmpty
         }
         // Twenty records in each.
         #expect((1...30).count { met($0) } == 5)

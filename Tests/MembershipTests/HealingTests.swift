@@ -73,7 +73,7 @@ struct HealingTests {
     func update() {
         var network = TestNetwork(5)
         network.run(for: .seconds(3))
-        let info = MemberInfo(name: "renamed", httpPort: 8080, draining: true, release: 7)
+        let info = MemberInfo(name: "renamed", httpPort: 8080, isDraining: true, release: 7)
         network.perform(3) { $0.update(info, at: $1) }
         let time = network.run(atMost: .seconds(1)) { network in
             (0..<5).allSatisfy { network.member(3, seenBy: $0)?.info == info }

@@ -13,20 +13,21 @@ struct SuspicionTests {
         ])
     func timeout(confirmations: Int, expected: Int, milliseconds: Int64) {
         let timeout = SuspicionTimeout.duration(
-            confirmations: confirmations, expected: expected, shortest: .milliseconds(600), longest: .milliseconds(1800)
+            confirmations: confirmations, expected: expected, minTimeout: .milliseconds(600),
+            maxTimeout: .milliseconds(1800)
         )
         #expect(timeout.wholeNanoseconds / 1_000_000 == milliseconds)
     }
 
     @Test("larger clusters give more time", arguments: [(1, 600), (3, 600), (7, 600), (8, 800), (15, 800), (50, 1200)])
     func shortest(members: Int, milliseconds: Int) {
-        #expect(SuspicionTimeout.shortest(.milliseconds(600), members: members) == .milliseconds(milliseconds))
+        #expect(SuspicionTimeout.minimum(.milliseconds(600), members: members) == .milliseconds(milliseconds))
     }
 
     @Test("only different accusers confirm, and only so many are kept")
     func accusers() {
         let nodes = (0..<20).map { NodeID(high: 0, low: $0) }
-        var suspicion = Suspicion(start: .zero, accusers: [nodes[0], nodes[0]])
+        var suspicion = Suspicion(start: .zero, suspectedBy: [nodes[0], nodes[0]])
         #expect(suspicion.confirmations == 0)
         let isNews = nodes.map { suspicion.add($0) }
         #expect(isNews == [false] + Array(repeating: true, count: 7) + Array(repeating: false, count: 12))
@@ -37,15 +38,15 @@ struct SuspicionTests {
 struct AwarenessTests {
     @Test("health stays between 0 and the worst, and stretches timeouts")
     func bounds() {
-        var awareness = Awareness(worst: 7)
-        awareness.recover()
-        #expect(awareness.stretch(.milliseconds(100)) == .milliseconds(100))
-        awareness.worsen(by: 3)
-        #expect(awareness.stretch(.milliseconds(100)) == .milliseconds(400))
-        awareness.worsen(by: 9)
-        #expect(awareness.health == 7)
-        awareness.recover()
-        #expect(awareness.health == 6)
+        var awareness = LocalHealthMultiplier(maxScore: 7)
+        awareness.decrement()
+        #expect(awareness.scale(.milliseconds(100)) == .milliseconds(100))
+        awareness.increment(by: 3)
+        #expect(awareness.scale(.milliseconds(100)) == .milliseconds(400))
+        awareness.increment(by: 9)
+        #expect(awareness.score == 7)
+        awareness.decrement()
+        #expect(awareness.score == 6)
     }
 }
 
@@ -81,10 +82,10 @@ struct ProbeListTests {
 struct DisseminationTests {
     static let nodes = (0..<5).map { NodeID(high: 0, low: $0) }
 
-    private func fill(_ news: inout Dissemination, size: Int, limit: Int = 3) -> [NodeID] {
-        var packet = Packet(.gossip, version: 1, limit: 4 + size * 100)
+    private func fill(_ news: inout GossipQueue, size: Int, limit: Int = 3) -> [NodeID] {
+        var packet = PacketBuilder(.gossip, version: 1, maxSize: 4 + size * 100)
         var sent: [NodeID] = []
-        news.fill(&packet, limit: limit) { node in
+        news.fill(&packet, maxTransmissions: limit) { node in
             sent.append(node)
             return [UInt8](repeating: 1, count: 100)
         }
@@ -93,7 +94,7 @@ struct DisseminationTests {
 
     @Test("the least often sent goes first, the newest among equals, and nothing more often than the limit")
     func order() {
-        var news = Dissemination()
+        var news = GossipQueue()
         for node in Self.nodes[..<3] { news.add(node) }
         #expect(fill(&news, size: 2) == [Self.nodes[2], Self.nodes[1]])
         #expect(fill(&news, size: 1) == [Self.nodes[0]])
@@ -105,11 +106,11 @@ struct DisseminationTests {
 
     @Test("a small record goes along though large ones have no room, and a long queue is not gone through")
     func longQueue() {
-        var news = Dissemination()
+        var news = GossipQueue()
         for low in 0..<100 { news.add(NodeID(high: 1, low: UInt64(low))) }
-        var packet = Packet(.gossip, version: 1, limit: 4 + 150)
+        var packet = PacketBuilder(.gossip, version: 1, maxSize: 4 + 150)
         var asked = 0
-        news.fill(&packet, limit: 3) { _ in
+        news.fill(&packet, maxTransmissions: 3) { _ in
             asked += 1
             return [UInt8](repeating: 1, count: asked == 3 ? 20 : 100)
         }
@@ -119,7 +120,7 @@ struct DisseminationTests {
 
     @Test("newer news about a node starts from the beginning")
     func replacement() {
-        var news = Dissemination()
+        var news = GossipQueue()
         news.add(Self.nodes[0])
         _ = fill(&news, size: 1, limit: 2)
         news.add(Self.nodes[0])
@@ -134,18 +135,18 @@ struct CallsTests {
     @Test("pauses double up to the longest, give or take a quarter, for ever")
     func backOff() {
         var random = SeededGenerator(seed: 1)
-        var calls = Calls()
-        calls.begin(.everyone, first: .zero, pause: .milliseconds(100), longestPause: .seconds(10))
+        var calls = HelloSchedule()
+        calls.schedule(.broadcast, first: .zero, interval: .milliseconds(100), maxInterval: .seconds(10))
         var now = Instant.zero
         for round in 0..<40 {
-            let due = calls.due(at: now, using: &random)
-            #expect(due == [.everyone])
+            let due = calls.takeDue(at: now, using: &random)
+            #expect(due == [.broadcast])
             let pause = now.duration(to: calls.nextDeadline ?? now)
             let expected = min(Duration.milliseconds(100) * (1 << min(round, 20)), .seconds(10))
             #expect(pause >= expected * 3 / 4 && pause <= expected * 5 / 4)
             now = now.advanced(by: pause)
         }
-        calls.end(.everyone)
+        calls.cancel(.broadcast)
         #expect(calls.nextDeadline == nil)
     }
 }
@@ -167,7 +168,7 @@ struct KnownPeerTests {
     func forgotten(name: String) {
         let peer = KnownPeer(
             id: Self.id, lastAddress: SocketAddress(ip: .v4(1), port: 1), name: name,
-            forgotten: Incarnation(boot: 7, salt: .max, counter: 2))
+            forgottenIncarnation: Incarnation(bootCounter: 7, salt: .max, counter: 2))
         #expect(KnownPeer(line: peer.line) == peer)
         #expect(NodeID(peer.line.prefix { $0 != " " }) == nil)
     }
@@ -190,15 +191,15 @@ struct KnownPeerTests {
 
     @Test("nothing is written while nothing changes, and not more often than the spacing")
     func rateLimit() {
-        var memory = PeerMemory([], except: Self.id, limit: 10)
-        var roster = Roster()
+        var memory = KnownPeerCache([], except: Self.id, limit: 10)
+        var roster = PeerTable()
         func add(_ low: UInt64) {
             var record = CodingTests.record(address: SocketAddress(ip: .v4(1), port: 1))
-            record.session = Session(node: NodeID(high: 0, low: low), boot: 1, salt: 1)
+            record.session = Session(node: NodeID(high: 0, low: low), bootCounter: 1, salt: 1)
             roster.set(Peer(record: record, since: .zero))
         }
-        func note(_ now: Instant) { memory.noteChange(at: now, delay: .seconds(1), spacing: .seconds(60)) }
-        func stored(_ now: Instant) -> Int? { memory.store(roster, limit: 10, at: now)?.count }
+        func note(_ now: Instant) { memory.scheduleStore(at: now, delay: .seconds(1), minInterval: .seconds(60)) }
+        func stored(_ now: Instant) -> Int? { memory.takeListToStore(roster, limit: 10, at: now)?.count }
         let second = Instant(nanoseconds: 1_000_000_000)
         note(.zero)
         #expect(memory.deadline == second)

@@ -31,7 +31,7 @@ struct RuleTests {
         ])
     func overrides(row: Override) {
         var desk = Desk(members: 1...1)
-        func third(_ part: (state: Member.State, counter: UInt32, boot: UInt64)) -> Record {
+        func third(_ part: (state: Member.State, counter: UInt32, boot: UInt64)) -> MemberRecord {
             Self.record(2, part.state, boot: part.boot, counter: part.counter, address: Self.address(2))
         }
         _ = desk.hear(.gossip, [third(row.held)], from: Self.session(1))
@@ -39,7 +39,8 @@ struct RuleTests {
         let actions = desk.hear(.gossip, [third(row.heard)], from: Self.session(1))
         let expected = row.wins ? row.heard : row.held
         #expect(desk.member(2)?.state == expected.state)
-        #expect(desk.member(2)?.incarnation == Incarnation(boot: expected.boot, salt: 1, counter: expected.counter))
+        #expect(
+            desk.member(2)?.incarnation == Incarnation(bootCounter: expected.boot, salt: 1, counter: expected.counter))
         #expect(Self.ignored(actions) == (row.wins ? [] : [.outdated]))
     }
 
@@ -61,8 +62,8 @@ struct RuleTests {
         #expect(answer?.to == Self.address(1))
         #expect(
             answer?.message.records.first
-                == Record(session: Self.own, counter: 7, state: .alive, info: MemberInfo(name: "own")))
-        #expect(desk.swim.localHealth == 1)
+                == MemberRecord(session: Self.own, counter: 7, state: .alive, info: MemberInfo(name: "own")))
+        #expect(desk.swim.localHealthScore == 1)
     }
 
     @Test("an old accusation is answered with the statement that refuted it, and not again")
@@ -72,7 +73,7 @@ struct RuleTests {
         let ping = Message.Body.ping(sequence: 0, target: Self.own.node)
         let actions = desk.hear(ping, [Self.ownRecord(.suspect)], from: Self.session(1))
         #expect(Self.messages(actions).first?.message.records.first?.counter == 1)
-        #expect(desk.swim.localHealth == 1)
+        #expect(desk.swim.localHealthScore == 1)
     }
 
     @Test("two machines with one ID do not quarrel: the higher run wins, and it is counted")
@@ -145,7 +146,7 @@ struct RuleTests {
         }
         #expect(Set(requests.compactMap(\.1)) == [Self.address(1), Self.address(3)])
         #expect(desk.member(2)?.state == .suspect)
-        #expect(desk.swim.localHealth == 0)
+        #expect(desk.swim.localHealthScore == 0)
     }
 
     @Test("a suspect is told so by the next ping")
@@ -167,12 +168,12 @@ struct RuleTests {
         let asked = Self.messages(desk.wait(.milliseconds(250))).contains { $0.message.body.kind == 0x10 }
         #expect(asked)
         let before = desk.swim.members.map(\.state)
-        let health = desk.swim.localHealth
+        let health = desk.swim.localHealthScore
         desk.now = desk.now.advanced(by: .seconds(30))
         if datagramFirst { _ = desk.hear(.gossip, from: Self.session(3)) }
         let actions = desk.swim.deadlineReached(at: desk.now)
         #expect(desk.swim.members.map(\.state) == before)
-        #expect(desk.swim.localHealth == health + 1)
+        #expect(desk.swim.localHealthScore == health + 1)
         #expect(!actions.isEmpty)
         _ = desk.wait(.seconds(10))
         #expect(desk.member(2)?.state == .dead, "silence after the pause counts")
@@ -181,7 +182,7 @@ struct RuleTests {
     @Test("a helper pings, passes the answer on, and says no in time")
     func relay() {
         var desk = Desk(members: 1...2)
-        let request = Message.Body.pingRequest(sequence: 70, target: Self.session(2).node, patience: 80)
+        let request = Message.Body.pingRequest(sequence: 70, target: Self.session(2).node, timeoutMilliseconds: 80)
         let asked = Self.messages(desk.hear(request, from: Self.session(1)))
         guard case .ping(let sequence, _)? = asked.first?.message.body else {
             Issue.record("no ping")
@@ -235,7 +236,7 @@ struct RuleTests {
         #expect(Self.ignored(desk.hear(.hello, from: Self.session(100, boot: 3, salt: 1))) == [.duplicateIdentity])
         #expect(Self.ignored(desk.hear(.hello, from: Self.session(1, boot: 0))) == [.olderSession])
         #expect(Self.ignored(desk.hear(.gossip, [Self.record(8)], from: one)) == [.noAddress])
-        let request = Message.Body.pingRequest(sequence: 1, target: elsewhere, patience: 1)
+        let request = Message.Body.pingRequest(sequence: 1, target: elsewhere, timeoutMilliseconds: 1)
         #expect(Self.ignored(desk.hear(request, from: one)) == [.unknownTarget])
         #expect(Self.ignored(desk.hear(request, from: Self.session(9))) == [.notAMember])
         #expect(
@@ -265,7 +266,7 @@ struct RuleTests {
         #expect((23...41).contains(late.count { $0 == nil }))
         #expect((23...41).contains(late.count { $0 == Self.address(6) }))
         #expect((7...14).contains(late.count { $0 == Self.address(5) }))
-        desk.swim.callAnew(at: desk.now)
+        desk.swim.restartDiscovery(at: desk.now)
         let again = helloTargets(desk.wait(.seconds(1)))
         for target in [Self.address(5), Self.address(6), nil] {
             #expect((3...5).contains(again.count { $0 == target }), "as at the start")
@@ -275,11 +276,13 @@ struct RuleTests {
     @Test("a peer that has just been proven is told everything at once, and asked for the same")
     func proven() {
         var desk = Desk(members: 1...1)
-        let actions = desk.swim.proven(Self.session(2), from: Self.address(2), at: desk.now)
+        let actions = desk.swim.handleVerifiedPeer(Self.session(2), from: Self.address(2), at: desk.now)
         let sent = Self.messages(actions)
         #expect(sent.map(\.message.body) == [.sync(wantsReply: true)])
         #expect(sent.first?.to == Self.address(2))
         #expect(sent.first?.message.records.map(\.node) == [Self.own.node, Self.session(1).node])
-        #expect(desk.swim.proven(Self.session(1), from: Self.address(1), at: desk.now).isEmpty, "a member needs none")
+        #expect(
+            desk.swim.handleVerifiedPeer(Self.session(1), from: Self.address(1), at: desk.now).isEmpty,
+            "a member needs none")
     }
 }

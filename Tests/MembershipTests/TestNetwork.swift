@@ -65,7 +65,7 @@ struct TestNetwork {
         for index in 0..<count {
             hosts.append(
                 Host(
-                    session: Session(node: NodeID(high: UInt64(index), low: 7), boot: 0, salt: 0),
+                    session: Session(node: NodeID(high: UInt64(index), low: 7), bootCounter: 0, salt: 0),
                     address: Self.address(index)))
             if starting { start(index) }
         }
@@ -79,13 +79,13 @@ struct TestNetwork {
 
     mutating func start(_ index: Int, seeds: [SocketAddress] = []) {
         let node = hosts[index].session.node
-        let session = Session(node: node, boot: hosts[index].session.boot + 1, salt: random.next())
+        let session = Session(node: node, bootCounter: hosts[index].session.bootCounter + 1, salt: random.next())
         hosts[index].session = session
         hosts[index].proven = []
         var configuration = configuration
         configuration.versions = versions[index] ?? configuration.versions
         hosts[index].swim = SWIM(
-            session: session, info: MemberInfo(name: "pi\(index)", httpPort: 80, serving: true),
+            session: session, info: MemberInfo(name: "pi\(index)", httpPort: 80, isServing: true),
             configuration: configuration, known: hosts[index].stored, seeds: seeds,
             random: SeededGenerator(seed: random.next()), at: now)
         note(index)
@@ -138,8 +138,8 @@ struct TestNetwork {
     var deaths: [Change] { changes.filter { $0.member.state == .dead } }
 
     /// What `observer` finds wrong with its ways to others, by their numbers.
-    func faults(seenBy observer: Int) -> [Int: WayFault] {
-        let found = hosts[observer].swim?.wayFaults(at: now) ?? []
+    func faults(seenBy observer: Int) -> [Int: PathFault] {
+        let found = hosts[observer].swim?.pathFaults(at: now) ?? []
         return Dictionary(
             uniqueKeysWithValues: found.map { found in
                 (hosts.firstIndex { $0.session.node == found.node } ?? -1, found.fault)
@@ -223,7 +223,7 @@ struct TestNetwork {
         case .challenge: send(.answer, from: index, to: source)
         case .answer:
             hosts[index].proven.insert(sender)
-            perform(index) { $0.proven(sender, from: source, at: $1) }
+            perform(index) { $0.handleVerifiedPeer(sender, from: source, at: $1) }
         case .payload(let payload):
             if sender.node == hosts[index].session.node || hosts[index].proven.contains(sender) {
                 perform(index) { $0.receive(payload, from: source, sender: sender, at: $1) }

@@ -12,7 +12,7 @@ struct VersionTests {
         var desk = Rules.Desk(versions: 2...4)
         var record = Rules.record(1)
         record.info.versions = versions
-        var packet = Packet(.hello, version: 2, limit: 1100)
+        var packet = PacketBuilder(.hello, version: 2, maxSize: 1100)
         _ = packet.add(record.encoded)
         _ = desk.swim.receive(packet.bytes, from: Rules.address(1), sender: record.session, at: desk.now)
         return desk
@@ -77,8 +77,8 @@ struct VersionTests {
         for index in 0..<2 { network.start(index) }
         network.run(for: .seconds(30))
         #expect(network.state(of: 1, seenBy: 0) == nil && network.state(of: 0, seenBy: 1) == nil)
-        #expect(network.hosts[0].swim?.otherVersions.map(\.isNewer) == [true])
-        #expect(network.hosts[1].swim?.otherVersions.map(\.isNewer) == [false])
+        #expect(network.hosts[0].swim?.versionMismatches.map(\.isNewer) == [true])
+        #expect(network.hosts[1].swim?.versionMismatches.map(\.isNewer) == [false])
     }
 
     @Test("messages of other versions are ignored, and it is known whose they were: each node's last, of eight nodes")
@@ -88,17 +88,17 @@ struct VersionTests {
             desk.swim.receive(
                 [0x14, version, 0, 0], from: Rules.address(UInt32(low)), sender: Rules.session(low), at: desk.now)
         }
-        #expect(desk.swim.otherVersions.isEmpty)
+        #expect(desk.swim.versionMismatches.isEmpty)
         #expect(hear(7, from: 2) == [.ignored(.protocolVersion)])
-        let other = try #require(desk.swim.otherVersions.last)
+        let other = try #require(desk.swim.versionMismatches.last)
         #expect(other.version == 7 && other.isNewer && other.sender == Rules.session(2))
-        #expect(other.source == Rules.address(2) && other.at == desk.now)
+        #expect(other.source == Rules.address(2) && other.receivedAt == desk.now)
         _ = hear(0, from: 1)
         _ = hear(6, from: 2)
-        #expect(desk.swim.otherVersions.map(\.version) == [0, 6])
-        #expect(desk.swim.otherVersions.map(\.isNewer) == [false, true])
+        #expect(desk.swim.versionMismatches.map(\.version) == [0, 6])
+        #expect(desk.swim.versionMismatches.map(\.isNewer) == [false, true])
         for low in 3...20 { _ = hear(9, from: UInt64(low)) }
-        #expect(desk.swim.otherVersions.map(\.sender.node.low) == Array(13...20))
+        #expect(desk.swim.versionMismatches.map(\.sender.node.low) == Array(13...20))
     }
 }
 
@@ -113,7 +113,7 @@ extension RuleTests.Desk {
             for case .send(let payload, RuleTests.address(1)) in done {
                 guard case .message(let message) = Message.decode(payload, versions: 2...4) else { continue }
                 switch message.body {
-                case .ping(let sequence, _), .stretch(let sequence): actions += hear(.ack(sequence: sequence))
+                case .ping(let sequence, _), .mtuProbe(let sequence): actions += hear(.ack(sequence: sequence))
                 default: break
                 }
             }
@@ -122,7 +122,7 @@ extension RuleTests.Desk {
     }
 
     private mutating func hear(_ body: Message.Body) -> [SWIM.Action] {
-        let packet = Packet(body, version: 2, limit: 1100)
+        let packet = PacketBuilder(body, version: 2, maxSize: 1100)
         return swim.receive(packet.bytes, from: RuleTests.address(1), sender: RuleTests.session(1), at: now)
     }
 }

@@ -26,7 +26,7 @@ struct Bench {
         return ClusterKey(using: &random)
     }()
     /// The node's own ID stands in the middle, so that a test can give it peers before and after it.
-    static let session = Session(node: NodeID(high: 100, low: 0), boot: 5, salt: 5)
+    static let session = Session(node: NodeID(high: 100, low: 0), bootCounter: 5, salt: 5)
 
     private(set) var now = Instant(nanoseconds: 1_000_000_000)
     private(set) var node: Node
@@ -43,19 +43,19 @@ struct Bench {
         node = Node(
             configuration
                 ?? Node.Configuration(
-                    name: "node", httpPort: 80, sealingKeys: SealingKeys(Self.key), floating: [Self.floating],
+                    name: "node", httpPort: 80, sealingKeys: SealingKeys(Self.key), floatingAddresses: [Self.floating],
                     priority: priority, interval: 2),
             session: Self.session, linkSecret: Array(repeating: 1, count: 32), known: known,
             random: SeededGenerator(seed: 1), at: now)
         peers = numbers.map { number in
-            let session = Session(node: NodeID(high: number, low: 0), boot: 1, salt: 1)
+            let session = Session(node: NodeID(high: number, low: 0), bootCounter: 1, salt: 1)
             return Peer(
                 session: session, address: SocketAddress(ip: .v4(0x0A00_0000 + UInt32(number)), port: 7373),
                 link: SealedLink(
                     session: session, sealingKeys: SealingKeys(Self.key),
                     secret: Array(repeating: UInt8(number), count: 32)),
                 swim: SWIM(
-                    session: session, info: MemberInfo(name: "peer\(number)", serving: true), configuration: .lan,
+                    session: session, info: MemberInfo(name: "peer\(number)", isServing: true), configuration: .lan,
                     known: [], seeds: [], random: SeededGenerator(seed: number), at: begin))
         }
         call { node, now in node.update(health: health, release: 1, at: now) }
@@ -127,9 +127,9 @@ struct Bench {
             } else {
                 peers[index].heard.append(payload)
             }
-        case .proven(let sender, let reply):
+        case .verified(let sender, let reply):
             if let reply { deliver(reply, from: peers[index].address) }
-            carryOut(peers[index].swim.proven(sender, from: Self.ownAddress, at: now), index)
+            carryOut(peers[index].swim.handleVerifiedPeer(sender, from: Self.ownAddress, at: now), index)
         case .reply(let reply), .duplicateIdentity(_, .some(let reply)):
             deliver(reply, from: peers[index].address)
         case .duplicateIdentity, .dropped: break
@@ -152,8 +152,8 @@ struct Bench {
 
     var snapshot: NodeSnapshot { node.snapshot }
     var signal: Signal { node.snapshot.signal }
-    var state: RouterState? { node.snapshot.floating.first?.state }
-    var history: [NodeSnapshot.Transition] { node.snapshot.floating.first?.history ?? [] }
+    var state: RouterState? { node.snapshot.floatingAddresses.first?.state }
+    var history: [NodeSnapshot.Transition] { node.snapshot.floatingAddresses.first?.history ?? [] }
 
     func ignored(_ reason: String) -> UInt64 {
         node.snapshot.ignored.sorted.first { $0.reason == reason }?.count ?? 0
@@ -168,10 +168,10 @@ struct Bench {
 
 extension [Action] {
     /// The signals that were shown, in their order.
-    var shown: [Signal] { compactMap { if case .show(let signal) = $0 { signal } else { nil } } }
+    var shown: [Signal] { compactMap { if case .showSignal(let signal) = $0 { signal } else { nil } } }
     var releases: Int { count { if case .release = $0 { true } else { false } } }
     var claims: Int { count { if case .claim = $0 { true } else { false } } }
     var announcements: Int { count { if case .announce = $0 { true } else { false } } }
-    var events: [Event] { compactMap { if case .tell(let event) = $0 { event } else { nil } } }
+    var events: [Event] { compactMap { if case .log(let event) = $0 { event } else { nil } } }
     var sends: Int { count { if case .send = $0 { true } else { false } } }
 }

@@ -18,7 +18,7 @@ struct DiagnosisTests {
     func well() {
         var bench = together()
         bench.run(for: .seconds(30))
-        #expect(bench.snapshot.troubles.isEmpty && bench.take().knocks.isEmpty)
+        #expect(bench.snapshot.problems.isEmpty && bench.take().knocks.isEmpty)
     }
 
     @Test(
@@ -29,25 +29,25 @@ struct DiagnosisTests {
                 ": its machine is on, but bramble isn't running there. To see why, run `journalctl -u bramble` there"
             ),
             (.unreachable, ": its machine is off, unplugged or on another network"), (.silent, ""), (nil, ""),
-        ] as [(Knock?, String)])
-    func dead(_ answer: Knock?, _ words: String) throws {
+        ] as [(TCPProbeResult?, String)])
+    func dead(_ answer: TCPProbeResult?, _ words: String) throws {
         var bench = together()
         bench.peers[0].isSilent = true
         bench.run(for: .seconds(4))
         let peer = LifelinePeer(node: id(bench), address: bench.peers[0].address)
         #expect(bench.take().knocks == [.member(peer)], "and not at the gateway's: the other member is there")
-        bench.call { node, now in node.knocked(.member(peer), answer, at: now) }
+        bench.call { node, now in node.tcpProbeCompleted(.member(peer), answer, at: now) }
         bench.run(for: .seconds(1))
         // Silence says no more than that nobody was asked.
-        #expect(bench.snapshot.troubles.map(\.trouble) == [.dead(id(bench), answer == .silent ? nil : answer)])
-        #expect(bench.snapshot.troubles.first?.text == "member peer1 doesn't answer" + words)
+        #expect(bench.snapshot.problems.map(\.problem) == [.dead(id(bench), answer == .silent ? nil : answer)])
+        #expect(bench.snapshot.problems.first?.text == "member peer1 doesn't answer" + words)
         #expect(bench.signal == .leaderOfFewer)
         bench.run(for: .seconds(31))
         #expect(bench.take().knocks == [.member(peer)], "again and again")
         bench.peers[0].isSilent = false
         bench.run(for: .seconds(60))
-        #expect(bench.snapshot.troubles.isEmpty && bench.signal == .leader)
-        let over = bench.take().events.first { if case .troubleOver = $0 { true } else { false } }
+        #expect(bench.snapshot.problems.isEmpty && bench.signal == .leader)
+        let over = bench.take().events.first { if case .problemResolved = $0 { true } else { false } }
         let text = try #require(over?.text)
         #expect(text.hasPrefix("no longer the case: member peer1 doesn't answer"))
         #expect(!text.contains("To see why"), "there is nothing left to do")
@@ -59,12 +59,12 @@ struct DiagnosisTests {
         let datagram = try bench.peers[0].link.seal([0x14, version, 0, 0])
         bench.deliver(datagram, from: bench.peers[0].address)
         bench.run(for: .seconds(2))
-        #expect(bench.snapshot.troubles.map(\.trouble) == [.version(id(bench), isNewer: version == 9)])
-        let text = try #require(bench.snapshot.troubles.first?.text)
+        #expect(bench.snapshot.problems.map(\.problem) == [.versionMismatch(id(bench), isNewer: version == 9)])
+        let text = try #require(bench.snapshot.problems.first?.text)
         #expect(text.contains("peer1") && text.contains(version == 9 ? "on this node" : "there"))
         #expect(bench.signal == .otherVersion)
         bench.run(for: .seconds(61))
-        #expect(bench.snapshot.troubles.isEmpty)
+        #expect(bench.snapshot.problems.isEmpty)
     }
 
     @Test(
@@ -72,8 +72,8 @@ struct DiagnosisTests {
         arguments: [
             (false, .accepted, .blocked, "or bramble hangs there"), (true, .answered, .blocked, "answers over TCP"),
             (true, .accepted, .leaderOfFewer, "hangs: its machine answers"),
-        ] as [(Bool, Knock, Signal, String)])
-    func blocked(answersKnocks: Bool, _ answer: Knock, _ signal: Signal, _ words: String) throws {
+        ] as [(Bool, TCPProbeResult, Signal, String)])
+    func blocked(answersKnocks: Bool, _ answer: TCPProbeResult, _ signal: Signal, _ words: String) throws {
         var bench = Bench(peers: [1])
         bench.peers[0].tell(answersKnocks: answersKnocks, at: bench.now)
         bench.run(for: .seconds(3))
@@ -81,12 +81,12 @@ struct DiagnosisTests {
         bench.peers[0].isSilent = true
         bench.run(for: .seconds(4))
         let peer = LifelinePeer(node: id(bench), address: bench.peers[0].address)
-        bench.call { node, now in node.knocked(.member(peer), answer, at: now) }
+        bench.call { node, now in node.tcpProbeCompleted(.member(peer), answer, at: now) }
         bench.run(for: .seconds(1))
         let isHung = signal != .blocked
         #expect(
-            bench.snapshot.troubles.map(\.trouble)
-                == [isHung ? .hung(id(bench)) : .blocked(id(bench), hasAnswered: answer == .answered)])
+            bench.snapshot.problems.map(\.problem)
+                == [isHung ? .hung(id(bench)) : .udpBlocked(id(bench), hasAnswered: answer == .answered)])
         #expect(bench.signal == signal)
         let told = bench.take().events.filter { $0.level == .warning && $0.text.contains(words) }
         #expect(told.count == 1 && told.allSatisfy { $0.text.contains("blocks UDP") == !isHung })
@@ -98,7 +98,7 @@ struct DiagnosisTests {
         var bench = Bench(
             peers: [1],
             configuration: Node.Configuration(
-                name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floating: [Bench.floating],
+                name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floatingAddresses: [Bench.floating],
                 interval: 100))
         bench.run(for: .seconds(3))
         bench.peers[0].isSilent = true
@@ -108,7 +108,7 @@ struct DiagnosisTests {
             bench.run(for: .seconds(1))
             for case .member(peer) in bench.take().knocks {
                 knocks += 1
-                bench.call { node, now in node.knocked(.member(peer), .accepted, at: now) }
+                bench.call { node, now in node.tcpProbeCompleted(.member(peer), .accepted, at: now) }
             }
         }
         #expect((6...10).contains(knocks))
@@ -123,7 +123,7 @@ struct DiagnosisTests {
         bench.run(for: .seconds(3))
         for index in bench.peers.indices { bench.peers[index].isSilent = true }
         bench.run(for: .seconds(10))
-        let dead = bench.snapshot.troubles.filter { $0.trouble.name == "member_dead" }.map(\.text)
+        let dead = bench.snapshot.problems.filter { $0.problem.name == "member_dead" }.map(\.text)
         #expect(dead.count == 4)
         for (text, name) in zip(dead, ["node-2", "node-10", "pi (", "pi ("]) {
             #expect(text.hasPrefix("member \(name)"))
@@ -132,17 +132,18 @@ struct DiagnosisTests {
 
     @Test(
         "who hears nobody asks the gateway, and is isolated only if nobody is there",
-        arguments: [(nil, true), (.unreachable, true), (.refused, false), (.silent, false)] as [(Knock?, Bool)])
-    func gateway(_ answer: Knock?, _ isIsolated: Bool) {
+        arguments: [(nil, true), (.unreachable, true), (.refused, false), (.silent, false)] as [(TCPProbeResult?, Bool)]
+    )
+    func gateway(_ answer: TCPProbeResult?, _ isIsolated: Bool) {
         var bench = together()
         for index in bench.peers.indices { bench.peers[index].isSilent = true }
         bench.run(for: .seconds(5))
         #expect(bench.signal == .isolated, "as long as nothing else is known")
         #expect(bench.take().knocks.contains(.gateway))
-        bench.call { node, now in node.knocked(.gateway, answer, at: now) }
+        bench.call { node, now in node.tcpProbeCompleted(.gateway, answer, at: now) }
         bench.run(for: .seconds(1))
         #expect(bench.signal == (isIsolated ? .isolated : .leaderOfFewer))
-        #expect(bench.snapshot.troubles.contains { $0.trouble == .isolated } == isIsolated)
+        #expect(bench.snapshot.problems.contains { $0.problem == .isolated } == isIsolated)
     }
 
     @Test(
@@ -154,13 +155,13 @@ struct DiagnosisTests {
         let count = 7
         for number in 0..<count { try bench.hearStranger(from: UInt32(number % 6 + 1)) }
         bench.run(for: .seconds(1))
-        let found = try #require(bench.snapshot.troubles.first)
-        #expect(found.trouble == .unreadable(.otherKey))
+        let found = try #require(bench.snapshot.problems.first)
+        #expect(found.problem == .unreadable(.otherKey))
         #expect(found.text.contains("7 datagrams from 10.9.9.1, ") && !found.text.contains("10.9.9.5"))
         #expect(bench.signal == (peers.isEmpty ? .otherKey : .leader))
         #expect(bench.take().events.map(\.level).allSatisfy { $0 != .warning })
         bench.run(for: .seconds(70))
-        #expect(bench.snapshot.troubles.isEmpty)
+        #expect(bench.snapshot.problems.isEmpty)
     }
 
     @Test("a single datagram without the key that names another version changes no light and tells nobody")
@@ -169,13 +170,13 @@ struct DiagnosisTests {
         let before = bench.signal
         bench.deliver(Array("BRM".utf8) + [2], from: SocketAddress(ip: .v4(0x0A09_0901), port: 7373))
         bench.run(for: .seconds(5))
-        #expect(bench.signal == before && bench.snapshot.troubles.isEmpty)
+        #expect(bench.signal == before && bench.snapshot.problems.isEmpty)
         for _ in 0..<10 {
             bench.deliver(Array("BRM".utf8) + [2], from: SocketAddress(ip: .v4(0x0A09_0901), port: 7373))
             bench.run(for: .seconds(1))
         }
         #expect(bench.signal == before, "nor do many, as long as members are there")
-        #expect(bench.snapshot.troubles.map(\.trouble) == [.unreadable(.otherVersion)])
+        #expect(bench.snapshot.problems.map(\.problem) == [.unreadable(.otherVersion)])
     }
 
     @Test("of two, the one whose peer's process died is not called isolated first")
@@ -187,7 +188,7 @@ struct DiagnosisTests {
         for _ in 0..<60 {
             bench.run(for: .milliseconds(100))
             if bench.take().knocks.contains(.member(peer)) {
-                bench.call { node, now in node.knocked(.member(peer), .refused, at: now) }
+                bench.call { node, now in node.tcpProbeCompleted(.member(peer), .refused, at: now) }
             }
             signals.append(bench.signal)
         }
@@ -201,7 +202,7 @@ struct DiagnosisTests {
         bench.peers[0].isSilent = true
         bench.run(for: .seconds(4))
         let peer = LifelinePeer(node: id(bench), address: bench.peers[0].address)
-        bench.call { node, now in node.knocked(.member(peer), .refused, at: now) }
+        bench.call { node, now in node.tcpProbeCompleted(.member(peer), .refused, at: now) }
         bench.peers[1].isSilent = true
         bench.run(for: .seconds(6))
         #expect(bench.signal == .isolated)
@@ -213,14 +214,15 @@ struct DiagnosisTests {
         bench.peers[0].isSilent = true
         bench.run(for: .seconds(4))
         let peer = LifelinePeer(node: id(bench), address: bench.peers[0].address)
-        for answer in [Knock.refused, .silent, .refused, .silent] {
-            bench.call { node, now in node.knocked(.member(peer), answer, at: now) }
+        for answer in [TCPProbeResult.refused, .silent, .refused, .silent] {
+            bench.call { node, now in node.tcpProbeCompleted(.member(peer), answer, at: now) }
             bench.run(for: .seconds(2))
         }
         let events = bench.take().events
-        #expect(!events.contains { if case .troubleOver = $0 { true } else { false } })
+        #expect(!events.contains { if case .problemResolved = $0 { true } else { false } })
         #expect(
-            events.count { if case .trouble = $0 { true } else { false } } == 2, "that it is dead, and what is dead")
+            events.count { if case .problemDetected = $0 { true } else { false } } == 2,
+            "that it is dead, and what is dead")
     }
 
     @Test("what can't be read does not take the place of what is known: a dead member is told of beside it")
@@ -234,13 +236,13 @@ struct DiagnosisTests {
             for number in [1, 2] as [UInt32] { try bench.hearStranger(from: number, as: member) }
             bench.run(for: .seconds(1))
         }
-        let troubles = bench.snapshot.troubles
-        #expect(troubles.map(\.trouble) == [.parted(member, isDropped: false), .dead(member, nil)])
+        let troubles = bench.snapshot.problems
+        #expect(troubles.map(\.problem) == [.keyMismatch(member, isDropped: false), .dead(member, nil)])
         #expect(troubles.first?.text.contains("at 10.9.9.1, 10.9.9.2 uses a key") == true, "one node, told once")
         let peer = LifelinePeer(node: member, address: bench.peers[0].address)
-        bench.call { node, now in node.knocked(.member(peer), .accepted, at: now) }
+        bench.call { node, now in node.tcpProbeCompleted(.member(peer), .accepted, at: now) }
         bench.run(for: .seconds(1))
-        #expect(bench.snapshot.troubles.last?.text.contains("though bramble is running there") == true)
+        #expect(bench.snapshot.problems.last?.text.contains("though bramble is running there") == true)
     }
 
     @Test("a thousand addresses of strangers are one trouble, told once")
@@ -250,8 +252,8 @@ struct DiagnosisTests {
             try bench.hearStranger(from: UInt32(number))
             bench.run(for: .milliseconds(5))
         }
-        #expect(bench.snapshot.troubles.count == 1)
-        #expect(bench.take().events.count { if case .trouble = $0 { true } else { false } } == 1)
+        #expect(bench.snapshot.problems.count == 1)
+        #expect(bench.take().events.count { if case .problemDetected = $0 { true } else { false } } == 1)
     }
 
     @Test("a node of this cluster that is heard and never answers is told of")
@@ -263,8 +265,8 @@ struct DiagnosisTests {
             bench.deliver(try link.seal([0x16, 1, 0, 0]), from: mute.address)
             bench.run(for: .milliseconds(600))
         }
-        #expect(bench.snapshot.troubles.map(\.trouble) == [.unanswered])
-        #expect(bench.snapshot.troubles.first?.text.contains("10.0.0.7") == true)
+        #expect(bench.snapshot.problems.map(\.problem) == [.unanswered])
+        #expect(bench.snapshot.problems.first?.text.contains("10.0.0.7") == true)
         #expect(bench.signal == .oneWay)
     }
 
@@ -276,19 +278,21 @@ struct DiagnosisTests {
         bench.peers[0].isSilent = true
         bench.run(for: .seconds(30))
         #expect(bench.signal == .isolated)
-        #expect(bench.snapshot.troubles.isEmpty)
+        #expect(bench.snapshot.problems.isEmpty)
     }
 }
 
 extension [Action] {
-    fileprivate var knocks: [KnockTarget] { compactMap { if case .knock(let target) = $0 { target } else { nil } } }
+    fileprivate var knocks: [TCPProbeTarget] {
+        compactMap { if case .probeTCP(let target) = $0 { target } else { nil } }
+    }
 }
 
 extension Bench.Peer {
     /// Says this of itself from now on.
     fileprivate mutating func tell(name: String? = nil, answersKnocks: Bool = false, at now: Instant) {
-        var info = MemberInfo(name: name ?? "peer1", serving: true)
-        info.answersKnocks = answersKnocks
+        var info = MemberInfo(name: name ?? "peer1", isServing: true)
+        info.answersTCPProbes = answersKnocks
         _ = swim.update(info, at: now)
     }
 }
@@ -298,7 +302,7 @@ extension Bench {
     fileprivate mutating func hearStranger(from number: UInt32, as node: NodeID? = nil) throws {
         var random = SeededGenerator(seed: 99)
         var link = SealedLink(
-            session: Session(node: node ?? NodeID(high: 5, low: UInt64(number)), boot: 1, salt: 1),
+            session: Session(node: node ?? NodeID(high: 5, low: UInt64(number)), bootCounter: 1, salt: 1),
             sealingKeys: SealingKeys(ClusterKey(using: &random)), secret: Array(repeating: 9, count: 32))
         deliver(try link.seal([0x16, 1, 0, 0]), from: SocketAddress(ip: .v4(0x0A09_0900 + number), port: 7373))
     }

@@ -24,18 +24,18 @@ struct TestServer {
             let client = question.options.clientIdentifier
         else { return nil }
         heard.append(question)
-        switch question.kind {
+        switch question.messageType {
         case .discover:
             guard let address = leases[client] ?? pool.first else { return nil }
             return reply(.offer, question, address)
         case .request:
             let wanted = question.clientAddress == 0 ? question.options.requestedAddress : question.clientAddress
             guard let wanted, leases[client] == wanted || (leases[client] == nil && pool.contains(wanted)) else {
-                return reply(.refuse, question, 0)
+                return reply(.nak, question, 0)
             }
             leases[client] = wanted
             pool.removeAll { $0 == wanted }
-            return reply(.acknowledge, question, wanted)
+            return reply(.ack, question, wanted)
         case .decline:
             leases[client] = nil
             return nil
@@ -43,11 +43,11 @@ struct TestServer {
         }
     }
 
-    private func reply(_ kind: DHCPMessage.Kind, _ question: DHCPMessage, _ address: UInt32) -> [UInt8] {
+    private func reply(_ kind: DHCPMessage.MessageType, _ question: DHCPMessage, _ address: UInt32) -> [UInt8] {
         var message = DHCPMessage(
-            .reply, kind, transaction: question.transaction, hardwareAddress: question.hardwareAddress)
-        message.options.server = Self.address
-        if kind != .refuse {
+            .reply, kind, transactionID: question.transactionID, hardwareAddress: question.hardwareAddress)
+        message.options.serverIdentifier = Self.address
+        if kind != .nak {
             message.yourAddress = address
             message.options.leaseSeconds = seconds
             message.options.subnetMask = 0xFFFF_FF00
@@ -86,27 +86,27 @@ struct LeaseBench {
         key = ClusterKey(using: &random)
         places = (1...count).map { number in
             Place(
-                session: Session(node: NodeID(high: UInt64(number), low: 0), boot: 1, salt: UInt64(number)),
+                session: Session(node: NodeID(high: UInt64(number), low: 0), bootCounter: 1, salt: UInt64(number)),
                 address: SocketAddress(ip: .v4(0x0A00_0000 + UInt32(number)), port: 7373))
         }
         for index in places.indices { start(index) }
     }
 
     static func link(hardware: [UInt8]? = nil) -> LeaseLink {
-        LeaseLink(ownHardwareAddress: hardware, networks: [.init(address: 0x0A00_0001, prefix: 24)], taken: [])
+        LeaseLink(ownHardwareAddress: hardware, networks: [.init(address: 0x0A00_0001, prefix: 24)], localAddresses: [])
     }
 
     /// Starts a node, with what is on its disk.
     mutating func start(_ index: Int, link: LeaseLink = link()) {
-        let boot = (places[index].node?.session.boot ?? places[index].session.boot) + 1
+        let boot = (places[index].node?.session.bootCounter ?? places[index].session.bootCounter) + 1
         var configuration = Node.Configuration(
-            name: "n\(index)", httpPort: 80, sealingKeys: SealingKeys(key), floating: [], interval: 100,
+            name: "n\(index)", httpPort: 80, sealingKeys: SealingKeys(key), floatingAddresses: [], interval: 100,
             seeds: places.map(\.address).filter { $0 != places[index].address })
         configuration.leasedRouterID = 51
-        configuration.rememberedLease = places[index].stored
+        configuration.storedLease = places[index].stored
         // No two runs have one session.
         let session = Session(
-            node: places[index].session.node, boot: boot, salt: UInt64(now.nanoseconds) ^ UInt64(index))
+            node: places[index].session.node, bootCounter: boot, salt: UInt64(now.nanoseconds) ^ UInt64(index))
         places[index].node = Node(
             configuration, session: session, linkSecret: Array(repeating: UInt8(index), count: 32), known: [],
             random: SeededGenerator(seed: UInt64(index) + boot), at: now)
@@ -143,9 +143,9 @@ struct LeaseBench {
         case .send(let bytes, let destination): mail.append((index, destination, bytes))
         case .claim(let address): places[index].held.insert(address.ip)
         case .release(let address), .relinquish(let address): places[index].held.remove(address.ip)
-        case .tell(let event): places[index].events.append(event)
+        case .log(let event): places[index].events.append(event)
         case .storeLease(let record): places[index].stored = record
-        case .useAddresses(let addresses): probe(addresses, index)
+        case .setFloatingAddresses(let addresses): probe(addresses, index)
         case .sendDHCP(let request):
             places[index].asked += 1
             guard let answer = server.answer(request.message), !places[index].isDeaf else { return }
@@ -158,8 +158,8 @@ struct LeaseBench {
     private mutating func probe(_ addresses: [FloatingAddress], _ index: Int) {
         guard hasStranger else { return call(index) { $0.update(health: .healthy, release: 1, at: $1) } }
         for ip in addresses.map(\.ip) {
-            call(index) { $0.update(health: .healthy, obstacles: [ip: .starting], release: 1, at: $1) }
-            call(index) { $0.addressAnswered(ip, by: "a stranger", at: $1) }
+            call(index) { $0.update(health: .healthy, faults: [ip: .starting], release: 1, at: $1) }
+            call(index) { $0.addressProbeAnswered(ip, by: "a stranger", at: $1) }
         }
     }
 

@@ -15,8 +15,8 @@ struct LeaseRecordTests {
     private static func lease(_ address: UInt32 = 0x0A00_0064) -> DHCPLease {
         DHCPLease(
             address: address, prefix: 24, router: 0x0A00_0001, server: 0x0A00_00C8,
-            serverHardware: [2, 0, 0, 0, 0, 200], duration: .seconds(600), renewal: .seconds(300),
-            rebinding: .seconds(525), obtainedAt: now.advanced(by: .seconds(-70)))
+            serverHardwareAddress: [2, 0, 0, 0, 0, 200], duration: .seconds(600), renewalTime: .seconds(300),
+            rebindingTime: .seconds(525), obtainedAt: now.advanced(by: .seconds(-70)))
     }
 
     private static func record(
@@ -27,7 +27,7 @@ struct LeaseRecordTests {
 
     @Test("a message tells the lease by its age, as clocks differ")
     func message() throws {
-        let sent = LeaseMessage(record: try Self.record(9), search: .init(unanswered: 3, flaw: .taken(5)))
+        let sent = LeaseMessage(record: try Self.record(9), search: .init(unanswered: 3, offerProblem: .usedByNode(5)))
         let later = Instant(nanoseconds: 7_000_000_000_000)
         let read = try LeaseMessage(decoding: sent.encoded(at: Self.now), at: later)
         var expected = sent
@@ -37,16 +37,16 @@ struct LeaseRecordTests {
 
     @Test(
         "a message without a lease or a search is as good",
-        arguments: [nil, DHCPLease.Flaw.incomplete, .outside(8), .refused(9)])
-    func shortMessage(flaw: DHCPLease.Flaw?) throws {
+        arguments: [nil, DHCPLease.OfferError.incomplete, .outsideSubnet(8), .withdrawn(9)])
+    func shortMessage(flaw: DHCPLease.OfferError?) throws {
         let sent = LeaseMessage(
-            record: try Self.record(1, nil, live: false), search: flaw.map { .init(unanswered: 0, flaw: $0) })
+            record: try Self.record(1, nil, live: false), search: flaw.map { .init(unanswered: 0, offerProblem: $0) })
         #expect(try LeaseMessage(decoding: sent.encoded(at: Self.now), at: Self.now) == sent)
     }
 
     @Test("a message that is cut short or makes no sense is refused")
     func hostile() throws {
-        let whole = LeaseMessage(record: try Self.record(9), search: .init(unanswered: 3, flaw: nil)).encoded(
+        let whole = LeaseMessage(record: try Self.record(9), search: .init(unanswered: 3, offerProblem: nil)).encoded(
             at: Self.now)
         for count in 0..<whole.count {
             #expect(throws: DecodeError.self) { try LeaseMessage(decoding: Array(whole.prefix(count)), at: Self.now) }
@@ -68,7 +68,7 @@ struct LeaseRecordTests {
     func text(hasLease: Bool) throws {
         let record = try Self.record(12, hasLease ? Self.lease() : nil)
         let read = try #require(LeaseRecord(text: record.text))
-        #expect(!read.isLive && read.version == 12 && read.hasContent(of: record))
+        #expect(!read.isLive && read.version == 12 && read.hasSameContent(as: record))
         #expect(read.lease?.router == record.lease?.router)
     }
 

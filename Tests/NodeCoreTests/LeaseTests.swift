@@ -34,7 +34,7 @@ struct LeaseTests {
             #expect(bench.holders(Self.first).count == 1)
             #expect(bench.known.allSatisfy { $0 == Self.first })
             let renewal = try #require(bench.server.heard.last)
-            #expect(renewal.kind == .request && renewal.clientAddress == Self.first)
+            #expect(renewal.messageType == .request && renewal.clientAddress == Self.first)
             let next = try #require(bench.holders(Self.first).first)
             #expect(next != holder && bench.places[next].asked > 0)
         }
@@ -107,7 +107,8 @@ struct LeaseTests {
         bench.restart()
         bench.run(for: .seconds(7))
         let first = try #require(bench.server.heard.first)
-        #expect(first.kind == .request && first.options.requestedAddress == Self.first && first.clientAddress == 0)
+        #expect(
+            first.messageType == .request && first.options.requestedAddress == Self.first && first.clientAddress == 0)
         #expect(bench.holders(Self.first).count == 1)
     }
 
@@ -119,7 +120,7 @@ struct LeaseTests {
         bench.run(for: .seconds(20))
         #expect(bench.holders(Self.first).isEmpty)
         #expect(
-            bench.places.compactMap { $0.node?.snapshot.lease?.remembered }
+            bench.places.compactMap { $0.node?.snapshot.lease?.previousAddress }
                 == Array(repeating: .v4(Self.first), count: 3))
     }
 
@@ -162,10 +163,11 @@ struct LeaseTests {
         var bench = LeaseBench(2)
         bench.hasStranger = true
         bench.run(for: .seconds(8))
-        #expect(bench.server.heard.filter { $0.kind == .decline }.map(\.options.requestedAddress) == [Self.first])
+        #expect(
+            bench.server.heard.filter { $0.messageType == .decline }.map(\.options.requestedAddress) == [Self.first])
         bench.run(for: .seconds(60))
         #expect(
-            bench.server.heard.filter { $0.kind == .decline }.map(\.options.requestedAddress)
+            bench.server.heard.filter { $0.messageType == .decline }.map(\.options.requestedAddress)
                 == [Self.first, Self.second, Self.second + 1])
         #expect(bench.known == [Self.second + 2, Self.second + 2])
         #expect(bench.places.allSatisfy { $0.held.isEmpty })
@@ -235,9 +237,9 @@ struct LeaseTests {
         bench.server.pool = [0x0A00_0001]
         bench.run(for: .seconds(5))
         #expect(bench.known == [nil, nil])
-        #expect(bench.places.indices.flatMap { bench.leaseEvents($0) }.contains(.unusable(.taken(0x0A00_0001))))
+        #expect(bench.places.indices.flatMap { bench.leaseEvents($0) }.contains(.unusable(.usedByNode(0x0A00_0001))))
         for index in bench.places.indices {
-            guard case .searching(_, _, .taken(0x0A00_0001)) = bench.status(index) else {
+            guard case .searching(_, _, .usedByNode(0x0A00_0001)) = bench.status(index) else {
                 Issue.record("n\(index) does not know what is wrong")
                 continue
             }

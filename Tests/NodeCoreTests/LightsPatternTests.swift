@@ -4,12 +4,13 @@ import Wire
 
 @Suite("Patterns of lights")
 struct LightsPatternTests {
-    static let all: [Pattern] =
-        [.off, .steady, .slow, .fast, .heartbeat, .limp, .long, .wink, .doubleWink] + (1...12).map { .flashes($0) }
+    static let all: [BlinkPattern] =
+        [.off, .steady, .slow, .fast, .heartbeat, .tripleHeartbeat, .long, .wink, .doubleWink]
+        + (1...12).map { .flashes($0) }
 
     @Test("a slow blink is lit in the first half of each second")
     func slow() {
-        let levels = [0, 499, 500, 999, 1000, 1499, 1500].map { Pattern.slow.level(at: .milliseconds($0)) }
+        let levels = [0, 499, 500, 999, 1000, 1499, 1500].map { BlinkPattern.slow.level(at: .milliseconds($0)) }
         #expect(levels == [true, true, false, false, true, true, false])
     }
 
@@ -21,7 +22,7 @@ struct LightsPatternTests {
 
     @Test("a blink code has as many flashes as its number, and a pause longer than all between them", arguments: 1...12)
     func flashes(_ count: Int) {
-        let steps = Pattern.flashes(count).steps
+        let steps = BlinkPattern.flashes(count).steps
         #expect(steps.filter(\.isOn).count == count)
         let pauses = merged(steps).filter { !$0.isOn }.map(\.milliseconds)
         #expect(pauses.count == count)
@@ -29,7 +30,7 @@ struct LightsPatternTests {
     }
 
     @Test("every change that is foretold is one, and none lies between", arguments: all)
-    func changes(_ pattern: Pattern) throws {
+    func changes(_ pattern: BlinkPattern) throws {
         var now = Duration.zero
         for _ in 0..<50 {
             guard let next = pattern.nextChange(after: now) else {
@@ -48,7 +49,7 @@ struct LightsPatternTests {
         #expect(Set(Self.all.map(\.name)).count == Self.all.count)
     }
 
-    private func risesIn(_ span: Duration, of pattern: Pattern) -> Int {
+    private func risesIn(_ span: Duration, of pattern: BlinkPattern) -> Int {
         var rises = 0
         var now = Duration.zero
         while let next = pattern.nextChange(after: now), next <= span {
@@ -59,7 +60,7 @@ struct LightsPatternTests {
     }
 
     /// The steps, those with one level side by side taken together.
-    private func merged(_ steps: [Pattern.Step]) -> [(isOn: Bool, milliseconds: Int64)] {
+    private func merged(_ steps: [BlinkPattern.Step]) -> [(isOn: Bool, milliseconds: Int64)] {
         steps.reduce(into: []) { merged, step in
             if merged.last?.isOn == step.isOn {
                 merged[merged.count - 1].milliseconds += step.milliseconds

@@ -14,7 +14,7 @@ struct LightsSignalTests {
     @Test("no colour asks a person to tell more than three patterns apart")
     func fewPatterns() {
         let rows = SignalTable.rows.filter { $0.signal != .identify }
-        for colour in [\Lamps<Pattern>.green, \.yellow, \.red] {
+        for colour in [\Lamps<BlinkPattern>.green, \.yellow, \.red] {
             #expect(Set(rows.map { $0.lamps[keyPath: colour] }).subtracting([.off]).count <= 3)
         }
     }

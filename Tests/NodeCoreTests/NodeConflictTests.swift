@@ -12,7 +12,7 @@ struct NodeConflictTests {
         var bench = Bench(peers: [1])
         bench.run(for: .milliseconds(300))
         _ = bench.take()
-        bench.call { node, now in node.addressAnswered(Self.address, by: "02:00:00:00:00:99", at: now) }
+        bench.call { node, now in node.addressProbeAnswered(Self.address, by: "02:00:00:00:00:99", at: now) }
         #expect(bench.signal == .addressConflict)
         bench.run(for: .milliseconds(2900))
         #expect(bench.state == .initialize)
@@ -28,7 +28,7 @@ struct NodeConflictTests {
         var bench = Bench(peers: [1])
         bench.run(for: .milliseconds(300))
         bench.call { node, now in node.identify(nil, at: now)?.actions ?? [] }
-        bench.call { node, now in node.addressAnswered(Self.address, by: "02:00:00:00:00:99", at: now) }
+        bench.call { node, now in node.addressProbeAnswered(Self.address, by: "02:00:00:00:00:99", at: now) }
         #expect(bench.signal == .identify)
         #expect(bench.node.conflictedAddresses == [Self.address])
         bench.run(for: .milliseconds(3100))
@@ -40,7 +40,7 @@ struct NodeConflictTests {
         var bench = Bench(peers: [1])
         bench.run(for: .seconds(2))
         _ = bench.take()
-        bench.call { node, now in node.addressAnswered(Self.address, by: "02:00:00:00:00:99", at: now) }
+        bench.call { node, now in node.addressProbeAnswered(Self.address, by: "02:00:00:00:00:99", at: now) }
         #expect(bench.state == .active)
         #expect(bench.take().isEmpty)
     }

@@ -32,7 +32,7 @@ struct NodeDefenceTests {
         bench.run(for: .milliseconds(400))
         let actions = bench.take()
         #expect(actions.announcements == 1)
-        #expect(actions.events == [.addressDefended(Bench.floating, owner: Self.stranger)])
+        #expect(actions.events == [.addressDefended(Bench.floating, macAddress: Self.stranger)])
         #expect(bench.state == .active)
         #expect(bench.signal == .leader)
     }
@@ -48,11 +48,11 @@ struct NodeDefenceTests {
         let actions = bench.take()
         #expect(actions.releases == 1)
         #expect(actions.announcements == 0, "no fight")
-        #expect(actions.events.contains(.addressConflict(Bench.floating, owner: Self.stranger)))
+        #expect(actions.events.contains(.addressConflict(Bench.floating, macAddress: Self.stranger)))
         #expect(bench.history.last?.reason == .addressConflict)
         #expect(bench.signal == .addressConflict)
         #expect(bench.node.conflictedAddresses == [Self.ip])
-        #expect(bench.snapshot.floating.first?.stranger == Self.stranger)
+        #expect(bench.snapshot.floatingAddresses.first?.conflictingMAC == Self.stranger)
         #expect(reports(bench) > 0)
     }
 
@@ -63,7 +63,7 @@ struct NodeDefenceTests {
             claim(&bench)
             bench.run(for: .seconds(11))
             let events = bench.take().events
-            #expect(events == [.addressDefended(Bench.floating, owner: Self.stranger)])
+            #expect(events == [.addressDefended(Bench.floating, macAddress: Self.stranger)])
         }
         #expect(bench.state == .active)
     }
@@ -78,7 +78,7 @@ struct NodeDefenceTests {
         #expect(bench.state == .initialize)
         // The shell asks once a second, and is answered.
         for _ in 0..<5 {
-            bench.call { node, now in node.addressAnswered(Self.ip, by: Self.stranger, at: now) }
+            bench.call { node, now in node.addressProbeAnswered(Self.ip, by: Self.stranger, at: now) }
             bench.run(for: .seconds(1))
         }
         #expect(bench.state == .initialize)
@@ -146,7 +146,7 @@ struct NodeDefenceTests {
         try bench.say([0x24, 4, 10, 0, 0, 250, 17] + Array(Self.stranger.utf8))
         #expect(bench.state == .initialize)
         let events = bench.take().events
-        #expect(events.contains(.addressConflict(Bench.floating, owner: Self.stranger)))
+        #expect(events.contains(.addressConflict(Bench.floating, macAddress: Self.stranger)))
         bench.run(for: .seconds(4))
         #expect(bench.state == .active)
     }

@@ -17,7 +17,7 @@ struct NodeElectionTests {
         let actions = bench.take()
         #expect(actions.claims >= 6, "claimed, and renewed four times a second")
         #expect(actions.announcements >= 3)
-        #expect(bench.snapshot.floating.first?.holder == Bench.session.node)
+        #expect(bench.snapshot.floatingAddresses.first?.holder == Bench.session.node)
     }
 
     static let reasons: [Health.Reason] = [
@@ -42,7 +42,7 @@ struct NodeElectionTests {
         #expect(bench.history.last?.reason == (isLink ? .linkDown : .cannotServe))
         #expect(bench.peers[0].advertisements.last?[3] == 0, "the last advertisement has priority 0")
         #expect(
-            actions.events.contains(.health(Health([reason]))) == (reason != .starting),
+            actions.events.contains(.healthChanged(Health([reason]))) == (reason != .starting),
             "people are told, but not that a node starts")
         bench.run(for: .seconds(2))
         #expect(bench.state == .initialize)
@@ -66,7 +66,7 @@ struct NodeElectionTests {
         #expect(bench.take().isEmpty, "it was draining already")
         bench.run(for: .seconds(1))
         let seen = bench.peers[0].swim.members.first { $0.id == Bench.session.node }
-        #expect(seen?.info.draining == true)
+        #expect(seen?.info.isDraining == true)
         bench.call { node, now in node.setDraining(false, at: now) }
         bench.run(for: .milliseconds(100))
         #expect(bench.state == .active)
@@ -87,27 +87,29 @@ struct NodeElectionTests {
         var bench = Bench(peers: peers)
         bench.run(for: .seconds(3))
         #expect(bench.snapshot.members.count == peers.count + 1)
-        #expect(try bench.node.routers.first?.router.rank == rank(in: bench))
-        #expect(bench.snapshot.floating.first?.priority == 100)
+        #expect(try bench.node.routers.first?.vrrp.rank == rank(in: bench))
+        #expect(bench.snapshot.floatingAddresses.first?.priority == 100)
     }
 
     @Test("a higher priority comes before any weight", arguments: [(1, 2), (2, 1), (100, 254)] as [(UInt8, UInt8)])
     func priorities(_ own: UInt8, _ others: UInt8) throws {
         let members = (1...5 as ClosedRange<UInt64>).map { number in
-            var info = MemberInfo(name: "peer", serving: true)
+            var info = MemberInfo(name: "peer", isServing: true)
             info.priority = others
-            let session = Session(node: NodeID(high: number, low: 0), boot: 1, salt: 1)
+            let session = Session(node: NodeID(high: number, low: 0), bootCounter: 1, salt: 1)
             return Member(
                 session: session, address: nil, state: .alive,
-                incarnation: Incarnation(boot: 1, salt: 1, counter: 0), info: info, since: Instant(nanoseconds: 0))
+                incarnation: Incarnation(bootCounter: 1, salt: 1, counter: 0), info: info,
+                since: Instant(nanoseconds: 0))
         }
         let configuration = Node.Configuration(
-            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floating: [Bench.floating], priority: own)
+            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floatingAddresses: [Bench.floating],
+            priority: own)
         let router = try #require(
             FloatingRouter.routers(
-                of: configuration.floating, configuration: configuration, node: Bench.session.node
+                of: configuration.floatingAddresses, configuration: configuration, node: Bench.session.node
             ).first)
-        let company = Company(of: Bench.session.node, among: members)
+        let company = MembershipView(of: Bench.session.node, among: members)
         #expect(router.rank(of: Bench.session.node, in: company) == (own > others ? 0 : 5))
     }
 
@@ -115,7 +117,7 @@ struct NodeElectionTests {
     func orders() {
         let floating = (1...20).map { FloatingAddress(ip: .v4(0x0A00_0100 + UInt32($0)), virtualRouterID: UInt8($0)) }
         let configuration = Node.Configuration(
-            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floating: floating)
+            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floatingAddresses: floating)
         let routers = FloatingRouter.routers(of: floating, configuration: configuration, node: Bench.session.node)
         let firsts = routers.map { router in
             (1...3).max { router.weight(of: NodeID(high: $0, low: 0)) < router.weight(of: NodeID(high: $1, low: 0)) }
@@ -128,15 +130,15 @@ struct NodeElectionTests {
         var bench = Bench(peers: [200, 201, 202, 203])
         bench.run(for: .seconds(3))
         let all = try rank(in: bench)
-        #expect(all > 0 && bench.node.routers.first?.router.rank == all)
+        #expect(all > 0 && bench.node.routers.first?.vrrp.rank == all)
         let router = try #require(bench.node.routers.first)
         let heavy = try #require(
             bench.peers.firstIndex { router.weight(of: $0.session.node) > router.weight(of: Bench.session.node) })
         try bench.advertise(250, from: heavy)
-        #expect(bench.node.routers.first?.router.rank == all - 1, "the holder does not wait for itself")
+        #expect(bench.node.routers.first?.vrrp.rank == all - 1, "the holder does not wait for itself")
         for index in bench.peers.indices { bench.peers[index].isSilent = true }
         bench.run(for: .seconds(5))
-        #expect(bench.node.routers.first?.router.rank == 0)
+        #expect(bench.node.routers.first?.vrrp.rank == 0)
     }
 
     @Test("a Backup names the holder that it hears, and no one when it falls silent")
@@ -147,35 +149,35 @@ struct NodeElectionTests {
             try bench.advertise(100)
         }
         #expect(bench.state == .backup)
-        #expect(bench.snapshot.floating.first?.holder == bench.peers[0].session.node)
+        #expect(bench.snapshot.floatingAddresses.first?.holder == bench.peers[0].session.node)
         try bench.advertise(0)
-        #expect(bench.snapshot.floating.first?.holder == nil)
+        #expect(bench.snapshot.floatingAddresses.first?.holder == nil)
         bench.run(for: .milliseconds(100))
-        #expect(bench.snapshot.floating.first?.holder == Bench.session.node)
+        #expect(bench.snapshot.floatingAddresses.first?.holder == Bench.session.node)
     }
 
     @Test("an address that another program took off is put back by the leader alone")
     func stripped() {
         var bench = Bench()
-        bench.call { node, now in node.addressStripped(Bench.floating.ip, at: now) }
+        bench.call { node, now in node.addressRemoved(Bench.floating.ip, at: now) }
         bench.run(for: .seconds(2))
-        #expect(!bench.take().events.contains(.addressStripped(Bench.floating)))
-        bench.call { node, now in node.addressStripped(Bench.floating.ip, at: now) }
+        #expect(!bench.take().events.contains(.addressRemoved(Bench.floating)))
+        bench.call { node, now in node.addressRemoved(Bench.floating.ip, at: now) }
         let actions = bench.take()
         #expect(actions.claims == 1 && actions.announcements == 1)
-        #expect(actions.events == [.addressStripped(Bench.floating)])
+        #expect(actions.events == [.addressRemoved(Bench.floating)])
     }
 
     @Test("64 transitions are remembered, the newest last, and all are counted")
     func history() {
         var bench = Bench()
         bench.run(for: .seconds(1))
-        let before = bench.snapshot.floating.first?.transitions ?? 0
+        let before = bench.snapshot.floatingAddresses.first?.transitionCount ?? 0
         #expect(before == UInt64(bench.history.count))
         for round in 0..<100 {
             bench.call { node, now in node.setDraining(round.isMultiple(of: 2), at: now) }
         }
-        #expect(bench.snapshot.floating.first?.transitions == before + 100)
+        #expect(bench.snapshot.floatingAddresses.first?.transitionCount == before + 100)
         #expect(bench.history.count == 64)
         #expect(bench.history.last?.to == .backup && bench.history.last?.reason == .resumed)
         #expect(zip(bench.history, bench.history.dropFirst()).allSatisfy { $0.to == $1.from })

@@ -40,7 +40,7 @@ struct NodeHandoverTests {
         let actions = bench.take()
         #expect(actions.relinquished == [Bench.floating.ip] && actions.releases == 0)
         #expect(!bench.peers[0].heard.contains(Self.handedOver), "this node may be answering for it still")
-        bench.call { node, _ in node.relinquished(Bench.floating.ip) }
+        bench.call { node, _ in node.didRelinquish(Bench.floating.ip) }
         #expect(bench.peers[0].heard.last == Self.handedOver, "the successor is told")
         #expect(bench.peers[0].advertisements.allSatisfy { $0[3] != 0 }, "nobody is made to hurry")
         #expect(bench.state == .initialize)
@@ -52,7 +52,7 @@ struct NodeHandoverTests {
         var bench = leader(peers: [1, 2])
         bench.call { node, now in node.setDraining(true, at: now) }
         bench.run(for: .milliseconds(400))
-        for peer in bench.peers { #expect(peer.heard.count { $0 == Self.offer } == Handover.mostOffers) }
+        for peer in bench.peers { #expect(peer.heard.count { $0 == Self.offer } == Handover.maxOffers) }
         #expect(bench.state == .initialize && bench.take().releases == 1)
         #expect(bench.peers[0].advertisements.last?[3] == 0)
     }
@@ -99,13 +99,13 @@ struct NodeHandoverTests {
         try bench.say(Self.offer)
         var actions = bench.take()
         #expect(actions.adopted == [bench.peers[0].address] && actions.claims == 0, "it prepares itself, once")
-        bench.call { node, now in node.adopted(.v4(1), at: now) }
+        bench.call { node, now in node.didPrepareTakeover(.v4(1), at: now) }
         #expect(bench.state == .backup)
-        bench.call { node, now in node.adopted(Bench.floating.ip, at: now) }
+        bench.call { node, now in node.didPrepareTakeover(Bench.floating.ip, at: now) }
         #expect(bench.state == .active && bench.history.last?.reason == .tookOver)
         actions = bench.take()
         #expect(actions.adopted.isEmpty && actions.claims == 1)
-        bench.call { node, now in node.adopted(Bench.floating.ip, at: now) }
+        bench.call { node, now in node.didPrepareTakeover(Bench.floating.ip, at: now) }
         #expect(bench.take().claims == 0)
         try bench.advertise(250)
         #expect(bench.state == .active)
@@ -137,7 +137,7 @@ struct NodeHandoverTests {
         var bench = try backup()
         try bench.say(Self.offer)
         bench.call { node, now in node.setDraining(true, at: now) }
-        bench.call { node, now in node.adopted(Bench.floating.ip, at: now) }
+        bench.call { node, now in node.didPrepareTakeover(Bench.floating.ip, at: now) }
         bench.run(for: .milliseconds(50))
         #expect(bench.state == .initialize && bench.take().claims == 0)
     }
@@ -150,7 +150,7 @@ struct NodeHandoverTests {
         bench.run(for: .milliseconds(200))
         #expect(bench.state == .active)
         bench.peers[0].heard = []
-        bench.call { node, _ in node.relinquished(Bench.floating.ip) }
+        bench.call { node, _ in node.didRelinquish(Bench.floating.ip) }
         #expect(bench.peers[0].heard.isEmpty)
     }
 
@@ -204,7 +204,7 @@ struct NodeHandoverTests {
         }
         try bench.say(Self.offer)
         try bench.advertise(100, from: 1)
-        bench.call { node, now in node.adopted(Bench.floating.ip, at: now) }
+        bench.call { node, now in node.didPrepareTakeover(Bench.floating.ip, at: now) }
         #expect(bench.state == .backup)
     }
 
@@ -221,6 +221,6 @@ extension [Action] {
         compactMap { if case .relinquish(let address) = $0 { address.ip } else { nil } }
     }
     fileprivate var adopted: [SocketAddress] {
-        compactMap { if case .adopt(_, from: let address) = $0 { address } else { nil } }
+        compactMap { if case .prepareTakeover(_, from: let address) = $0 { address } else { nil } }
     }
 }

@@ -14,20 +14,23 @@ struct NodeHistoryTests {
             bench.call { node, now in node.setDraining(round.isMultiple(of: 2), at: now) }
             bench.run(for: .seconds(1))
         }
-        let floating = try #require(bench.snapshot.floating.first)
-        #expect(floating.history.count == 64 && floating.transitions >= 100)
+        let floating = try #require(bench.snapshot.floatingAddresses.first)
+        #expect(floating.history.count == 64 && floating.transitionCount >= 100)
         for (earlier, later) in zip(floating.history, floating.history.dropFirst()) {
             #expect(earlier.to == later.from && earlier.at <= later.at)
         }
-        #expect(floating.reasons.reduce(0) { $0 + $1.count } == floating.transitions)
-        #expect(floating.reasons.contains { $0.kind == .init(to: .initialize, reason: "draining") && $0.count == 50 })
+        #expect(floating.transitionCountsByKind.reduce(0) { $0 + $1.count } == floating.transitionCount)
+        #expect(
+            floating.transitionCountsByKind.contains {
+                $0.kind == .init(to: .initialize, reason: "draining") && $0.count == 50
+            })
     }
 
     @Test("a node that a person has put back says so, once, and one that comes back by itself does not")
     func resumed() throws {
         var bench = Bench()
         bench.run(for: .seconds(2))
-        let begins = { try #require(bench.snapshot.floating.first).history.filter { $0.from == .initialize } }
+        let begins = { try #require(bench.snapshot.floatingAddresses.first).history.filter { $0.from == .initialize } }
         bench.call { node, now in node.setDraining(true, at: now) }
         bench.run(for: .seconds(1))
         bench.call { node, now in node.setDraining(false, at: now) }
@@ -52,7 +55,7 @@ struct NodeHistoryTests {
         var random = SeededGenerator(seed: 9)
         let stranger = NodeID(using: &random)
         bench.call { node, now in
-            #expect(node.setDraining(true, of: stranger, at: now).hearing == .never)
+            #expect(node.setDraining(true, of: stranger, at: now).hearing == .undeliverable)
             return []
         }
     }

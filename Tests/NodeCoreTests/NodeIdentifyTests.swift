@@ -8,7 +8,8 @@ struct NodeIdentifyTests {
     /// A node that has met one peer; without a floating address, whose advertisements would make an hour long.
     private func bench() -> Bench {
         let configuration = Node.Configuration(
-            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floating: [], priority: 100, interval: 2)
+            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floatingAddresses: [], priority: 100,
+            interval: 2)
         var bench = Bench(peers: [1], configuration: configuration)
         bench.run(for: .seconds(2))
         _ = bench.take()
@@ -18,9 +19,9 @@ struct NodeIdentifyTests {
     /// What goes over the wire: kind, code, the node that is meant, body.
     private func command(_ code: UInt8, _ node: NodeID, _ body: [UInt8]) -> [UInt8] {
         var writer = ByteWriter()
-        writer.append([0x30, code])
-        writer.nodeID(node)
-        writer.append(body)
+        writer.writeBytes([0x30, code])
+        writer.writeNodeID(node)
+        writer.writeBytes(body)
         return writer.bytes
     }
 
@@ -110,13 +111,13 @@ struct NodeIdentifyTests {
         bench.run(for: .milliseconds(600))
         let asked = bench.peers[0].heard.filter { $0.first == 0x30 }
         #expect(asked.count == 3 && asked.allSatisfy { $0 == command(1, peer, [0, 60, 0, 0, 0, 1]) })
-        #expect(bench.node.identification(number)?.outcome == .asked && bench.signal != .identify)
+        #expect(bench.node.identifyRequest(number)?.outcome == .pending && bench.signal != .identify)
         // What is not for this wish, or not from that node, is no answer.
         try bench.say(command(5, Bench.session.node, [0, 0, 0, 9, 1]))
         try bench.say(command(5, peer, [0, 0, 0, 1, 1]))
-        #expect(bench.node.identification(number)?.outcome == .asked)
+        #expect(bench.node.identifyRequest(number)?.outcome == .pending)
         try bench.say(command(5, Bench.session.node, [0, 0, 0, 1, hasLights ? 1 : 0]))
-        #expect(bench.node.identification(number)?.outcome == .answered(hasLights: hasLights))
+        #expect(bench.node.identifyRequest(number)?.outcome == .acknowledged(hasLights: hasLights))
         bench.run(for: .seconds(5))
         #expect(bench.peers[0].heard.count { $0.first == 0x30 } == 3)
         let end = try #require(identify(&bench, peer, seconds: 0))
@@ -127,10 +128,10 @@ struct NodeIdentifyTests {
     func unanswered() throws {
         var bench = bench()
         let number = try #require(identify(&bench, bench.peers[0].session.node))
-        bench.run(for: Identification.patience - .milliseconds(1))
-        #expect(bench.node.identification(number)?.outcome == .asked)
+        bench.run(for: IdentifyRequest.timeout - .milliseconds(1))
+        #expect(bench.node.identifyRequest(number)?.outcome == .pending)
         bench.run(for: .milliseconds(1))
-        #expect(bench.node.identification(number)?.outcome == .unanswered)
+        #expect(bench.node.identifyRequest(number)?.outcome == .timedOut)
         let count = bench.peers[0].heard.count { $0.first == 0x30 }
         bench.run(for: .seconds(5))
         #expect(bench.peers[0].heard.count { $0.first == 0x30 } == count && count == 12)
@@ -142,15 +143,15 @@ struct NodeIdentifyTests {
         let peer = bench.peers[0].session.node
         let first = try #require(identify(&bench, peer, seconds: 60))
         let second = try #require(identify(&bench, peer, seconds: 0))
-        #expect(bench.node.identification(first)?.outcome == .overtaken)
+        #expect(bench.node.identifyRequest(first)?.outcome == .superseded)
         // The first one's answer comes after all.
         try bench.say(command(5, Bench.session.node, [0, 0, 0, 1, 1]))
-        #expect(bench.node.identification(first)?.outcome == .overtaken)
+        #expect(bench.node.identifyRequest(first)?.outcome == .superseded)
         let count = bench.peers[0].heard.count
         bench.run(for: .milliseconds(600))
         let told = bench.peers[0].heard.dropFirst(count).filter { $0.first == 0x30 }
         #expect(told.count == 2 && told.allSatisfy { $0 == command(4, peer, [0, 0, 0, 2]) })
-        #expect(bench.node.identification(second)?.outcome == .asked)
+        #expect(bench.node.identifyRequest(second)?.outcome == .pending)
     }
 
     @Test("an older wish of the same sender that comes late is passed over, and one of another node is not")
@@ -176,7 +177,7 @@ struct NodeIdentifyTests {
         let peer = bench.peers[0].session.node
         let numbers = (0..<20).compactMap { _ in identify(&bench, peer) }
         #expect(Set(numbers).count == 20)
-        #expect(bench.node.identification(numbers[0]) == nil && bench.node.identification(numbers[19]) != nil)
+        #expect(bench.node.identifyRequest(numbers[0]) == nil && bench.node.identifyRequest(numbers[19]) != nil)
     }
 
     @Test("it is refused for a member that is dead, has left, or is not known", arguments: [true, false])

@@ -21,12 +21,13 @@ private struct Meeting {
         us = try #require(PairingIdentity(bytes: Array(repeating: 1, count: 32)))
         them = try #require(PairingIdentity(bytes: Array(repeating: 2, count: 32)))
         var configuration = Node.Configuration(
-            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floating: [Bench.floating], interval: 100)
+            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floatingAddresses: [Bench.floating],
+            interval: 100)
         var nonces = SeededGenerator(seed: 23)
         let nonce = PairingNonce(using: &nonces)
         configuration.pairing = PairingSetup(
-            identity: us, record: PairingRecord(group: 5, key: Bench.key, standing: .closed, isEstablished: true),
-            nonces: { nonce })
+            identity: us, record: PairingRecord(group: 5, key: Bench.key, state: .closed, isEstablished: true),
+            makeNonce: { nonce })
         configuration.keyRing = ring
         bench = Bench(peers: (1..<UInt64(1 + members)).map { $0 }, configuration: configuration)
         bench.run(for: .seconds(2))
@@ -34,12 +35,12 @@ private struct Meeting {
     }
 
     /// A person has the node ask the other cluster to admit it, and what comes of it.
-    mutating func ask(_ other: String? = nil) -> PairingRefusal? {
-        var refusal: PairingRefusal?
+    mutating func ask(_ other: String? = nil) -> PairingError? {
+        var refusal: PairingError?
         let fingerprint = other ?? them.publicKey.fingerprint
         bench.call { node, now in
-            do throws(PairingRefusal) {
-                return try node.askForAdmission(by: fingerprint, at: now)
+            do throws(PairingError) {
+                return try node.requestAdmission(by: fingerprint, at: now)
             } catch {
                 refusal = error
                 return []
@@ -52,14 +53,14 @@ private struct Meeting {
     mutating func offer(_ key: ClusterKey, generation: UInt32 = 0) throws -> [Action] {
         bench.run(for: .milliseconds(10))
         let announced = bench.take().compactMap { action -> PairingNonce? in
-            guard case .send(let bytes, .everyone) = action, let message = try? PairingMessage(decoding: bytes) else {
+            guard case .send(let bytes, .broadcast) = action, let message = try? PairingMessage(decoding: bytes) else {
                 return nil
             }
             return message.nonce
         }
         let offer = PairingOffer(group: 7, key: key, generation: generation, isAdmission: true, isEstablished: true)
-        let datagram = them.offer(
-            offer, to: us.publicKey, announced: try #require(announced.last), nonce: PairingNonce(using: &random))
+        let datagram = them.sealOffer(
+            offer, to: us.publicKey, announcedNonce: try #require(announced.last), nonce: PairingNonce(using: &random))
         bench.deliver(try #require(datagram), from: Self.stranger)
         return bench.take()
     }
@@ -124,7 +125,7 @@ struct NodeJoiningTests {
         #expect(meeting.ask() == nil)
         var wanted = try meeting.offer(Self.other)
         #expect(wanted.rings.isEmpty && !wanted.isAccepted)
-        let aside = wanted.firstIndex { if case .setKeysAside = $0 { true } else { false } }
+        let aside = wanted.firstIndex { if case .archiveKeys = $0 { true } else { false } }
         let stored = wanted.firstIndex { if case .storePairing = $0 { true } else { false } }
         #expect(try #require(aside) < (try #require(stored)))
         let record = try #require(wanted.records.first)
@@ -200,28 +201,30 @@ struct NodeJoiningTests {
         #expect(meeting.ask() == nil)
         let wanted = try meeting.offer(Self.other)
         #expect(wanted.rings.isEmpty && wanted.records.isEmpty && !wanted.isAccepted)
-        #expect(wanted.pairingEvents == [.offersDroppedKey])
+        #expect(wanted.pairingEvents == [.droppedKeyOffered])
         #expect(meeting.bench.snapshot.keyRing.newest.key == Bench.key)
     }
 
     @Test("what is kept of pairing follows a key that the configuration names")
     func configured() throws {
         var meeting = try Meeting(members: 0)
-        let wanted = meeting.call { node, now in node.rotate(to: SealingKeys(Self.other), at: now) + node.fixPairing() }
+        let wanted = meeting.call { node, now in
+            node.rotate(to: SealingKeys(Self.other), at: now) + node.pinConfiguredKey()
+        }
         let record = try #require(wanted.records.last)
-        #expect(record.key == Self.other && record.isConfigured && record.standing == .closed)
-        #expect(meeting.call { node, _ in node.fixPairing() }.records.isEmpty, "nothing has changed")
+        #expect(record.key == Self.other && record.isConfigured && record.state == .closed)
+        #expect(meeting.call { node, _ in node.pinConfiguredKey() }.records.isEmpty, "nothing has changed")
     }
     @Test("a node asks neither itself nor one of its own group to let it in")
     func ownFingerprint() throws {
         var meeting = try Meeting(members: 0)
-        #expect(meeting.ask(meeting.us.publicKey.fingerprint) == .isHere)
+        #expect(meeting.ask(meeting.us.publicKey.fingerprint) == .alreadyInGroup)
         let friend = try #require(PairingIdentity(bytes: Array(repeating: 3, count: 32)))
         let announcement = PairingMessage(
             sender: friend.publicKey, nonce: PairingNonce(using: &meeting.random),
             body: .announce(.init(group: 5, isOpen: true, name: "friend")))
         meeting.bench.deliver(announcement.encoded, from: SocketAddress(ip: .v4(0x0A00_00C9), port: 7373))
-        #expect(meeting.ask(friend.publicKey.fingerprint) == .isHere)
+        #expect(meeting.ask(friend.publicKey.fingerprint) == .alreadyInGroup)
         #expect(meeting.ask() == nil)
     }
 
@@ -230,7 +233,7 @@ struct NodeJoiningTests {
         var meeting = try Meeting(members: 0)
         let wanted = meeting.call { node, now in (try? node.rotateKey(to: Meeting.keys[1], at: now)) ?? [] }
         #expect(wanted.rings.count == 1 && meeting.ask() == nil)
-        #expect(try meeting.offer(Self.other).contains { if case .setKeysAside = $0 { true } else { false } })
+        #expect(try meeting.offer(Self.other).contains { if case .archiveKeys = $0 { true } else { false } })
     }
 
     @Test("a drop by force does not undo a join that waits for the disk")

@@ -31,10 +31,11 @@ struct NodeKeyTests {
         #expect(bench.snapshot.keyRing.newest.key == Bench.key && !bench.snapshot.keysArePending)
         bench.call { node, now in (try? node.rotateKey(to: Self.fresh, at: now)) ?? [] }
         bench.call { node, now in node.keysStored(ring, at: now) }
-        #expect(bench.snapshot.keyRing == ring && bench.snapshot.keysAreSettled)
+        #expect(bench.snapshot.keyRing == ring && bench.snapshot.keysAreConverged)
         #expect(
             Self.events(bench.take()) == [
-                .began(Self.fresh.fingerprint), .received(Self.fresh.fingerprint), .sealing(Self.fresh.fingerprint),
+                .rotationStarted(Self.fresh.fingerprint), .received(Self.fresh.fingerprint),
+                .activated(Self.fresh.fingerprint),
             ])
         bench.call { node, now in (try? node.dropOldKeys(at: now)) ?? [] }
         let dropped = try #require(Self.stores(bench.take()).first)
@@ -47,11 +48,11 @@ struct NodeKeyTests {
     func refusals() throws {
         var alone = Bench()
         alone.run(for: .seconds(1))
-        var refused: KeyRefusal?
-        func ask(_ bench: inout Bench, _ change: (inout Node, Instant) throws(KeyRefusal) -> [Action]) {
+        var refused: KeyRotationError?
+        func ask(_ bench: inout Bench, _ change: (inout Node, Instant) throws(KeyRotationError) -> [Action]) {
             refused = nil
             bench.call { node, now in
-                do throws(KeyRefusal) {
+                do throws(KeyRotationError) {
                     return try change(&node, now)
                 } catch {
                     refused = error
@@ -59,17 +60,17 @@ struct NodeKeyTests {
                 }
             }
         }
-        ask(&alone) { (node, now) throws(KeyRefusal) in try node.dropOldKeys(at: now) }
+        ask(&alone) { (node, now) throws(KeyRotationError) in try node.dropOldKeys(at: now) }
         #expect(refused == .nothingToDrop)
-        ask(&alone) { (node, now) throws(KeyRefusal) in try node.rotateKey(to: Self.fresh, at: now) }
+        ask(&alone) { (node, now) throws(KeyRotationError) in try node.rotateKey(to: Self.fresh, at: now) }
         #expect(refused == nil)
-        ask(&alone) { (node, now) throws(KeyRefusal) in try node.rotateKey(to: Bench.key, at: now) }
-        #expect(refused == .underWay([]), "the disk has not got the first one yet")
+        ask(&alone) { (node, now) throws(KeyRotationError) in try node.rotateKey(to: Bench.key, at: now) }
+        #expect(refused == .rotationInProgress([]), "the disk has not got the first one yet")
         // The peers of the bench say nothing of keys, as an older version does.
         var bench = Bench(peers: [1])
         bench.run(for: .seconds(1))
-        ask(&bench) { (node, now) throws(KeyRefusal) in try node.rotateKey(to: Self.fresh, at: now) }
-        #expect(refused == .tooOld(["peer1"]))
+        ask(&bench) { (node, now) throws(KeyRotationError) in try node.rotateKey(to: Self.fresh, at: now) }
+        #expect(refused == .unsupportedMembers(["peer1"]))
     }
 
     @Test("no more than four keys are made; dropping makes room")
@@ -107,9 +108,10 @@ struct NodeKeyTests {
     @Test("a run begins with the ring that an earlier one kept")
     func keptRing() {
         var configuration = Node.Configuration(
-            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floating: [Bench.floating], interval: 2)
+            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floatingAddresses: [Bench.floating],
+            interval: 2)
         configuration.keyRing = KeyRing(
-            [KeyRing.Entry(Self.fresh, generation: 1), KeyRing.Entry(Bench.key, generation: 0)], floor: 0)
+            [KeyRing.Entry(Self.fresh, generation: 1), KeyRing.Entry(Bench.key, generation: 0)], dropGeneration: 0)
         let bench = Bench(configuration: configuration)
         #expect(bench.snapshot.keyFingerprint == Self.fresh.fingerprint)
     }

@@ -24,7 +24,7 @@ struct NodeLifeTests {
         bench.call { node, now in node.setDraining(true, at: now) }
         bench.call { node, now in node.identify(nil, at: now)?.actions ?? [] }
         bench.call { node, now in node.deadlineReached(at: now.advanced(by: .seconds(9))) }
-        bench.call { node, now in node.addressStripped(Bench.floating.ip, at: now) }
+        bench.call { node, now in node.addressRemoved(Bench.floating.ip, at: now) }
         try bench.advertise(200)
         bench.run(for: .seconds(10))
         #expect(bench.take().isEmpty)

@@ -36,7 +36,7 @@ struct NodeLifelineTests {
         _ = bench.take()
         bench.peers[0].heard = []
         let id = peer(bench)
-        bench.call { node, now in node.lifelineBroke(id, at: now) }
+        bench.call { node, now in node.lifelineClosed(id, at: now) }
         #expect(bench.peers[0].heard == [[0x21]], "it is asked")
         bench.run(for: .milliseconds(1))
         bench.call { node, now in node.lifelineRefused(id, at: now) }
@@ -50,7 +50,7 @@ struct NodeLifelineTests {
     func answers() throws {
         var bench = try backup()
         let id = peer(bench)
-        bench.call { node, now in node.lifelineBroke(id, at: now) }
+        bench.call { node, now in node.lifelineClosed(id, at: now) }
         bench.call { node, now in node.lifelineRefused(id, at: now) }
         bench.run(for: .milliseconds(2))
         try bench.advertise(200)
@@ -62,7 +62,7 @@ struct NodeLifelineTests {
     func breaks() throws {
         var bench = try backup()
         let id = peer(bench)
-        bench.call { node, now in node.lifelineBroke(id, at: now) }
+        bench.call { node, now in node.lifelineClosed(id, at: now) }
         bench.run(for: .milliseconds(50))
         #expect(bench.state == .backup)
         bench.run(for: .milliseconds(50))
@@ -76,8 +76,8 @@ struct NodeLifelineTests {
         _ = bench.take()
         bench.run(for: .milliseconds(40))
         #expect(Set(bench.take().asked) == [id])
-        if answers { bench.call { node, now in node.gaveSignOfLife(id, at: now) } }
-        bench.call { node, now in node.gaveSignOfLife(NodeID(high: 77, low: 7), at: now) }
+        if answers { bench.call { node, now in node.livenessProbeSucceeded(id, at: now) } }
+        bench.call { node, now in node.livenessProbeSucceeded(NodeID(high: 77, low: 7), at: now) }
         bench.run(for: .milliseconds(20))
         #expect(bench.state == (answers ? .backup : .active))
         bench.run(for: .milliseconds(50))
@@ -92,8 +92,8 @@ struct NodeLifelineTests {
         let id = peer(bench)
         bench.run(for: .milliseconds(40))
         #expect(Set(bench.take().asked) == [id])
-        if !canAsk { bench.call { node, now in node.cannotAskForSignOfLife(id, at: now) } }
-        bench.call { node, now in node.cannotAskForSignOfLife(NodeID(high: 77, low: 7), at: now) }
+        if !canAsk { bench.call { node, now in node.livenessProbeUnavailable(id, at: now) } }
+        bench.call { node, now in node.livenessProbeUnavailable(NodeID(high: 77, low: 7), at: now) }
         bench.run(for: .milliseconds(20))
         #expect(bench.state == (canAsk ? .active : .backup))
         bench.run(for: .milliseconds(20))
@@ -110,7 +110,7 @@ struct NodeLifelineTests {
             bench.run(for: .milliseconds(20))
         }
         #expect(bench.state == .backup)
-        bench.call { node, now in node.lifelineBroke(NodeID(high: 77, low: 7), at: now) }
+        bench.call { node, now in node.lifelineClosed(NodeID(high: 77, low: 7), at: now) }
         bench.call { node, now in node.lifelineRefused(NodeID(high: 77, low: 7), at: now) }
         bench.run(for: .milliseconds(20))
         #expect(bench.state == .backup)
@@ -132,10 +132,10 @@ struct NodeLifelineTests {
 
 extension [Action] {
     fileprivate var asked: [NodeID] {
-        compactMap { if case .askForSignOfLife(let node) = $0 { node } else { nil } }
+        compactMap { if case .probeLiveness(let node) = $0 { node } else { nil } }
     }
 
     fileprivate var lifelines: [[LifelinePeer]] {
-        compactMap { if case .lifelines(let peers) = $0 { peers } else { nil } }
+        compactMap { if case .setLifelines(let peers) = $0 { peers } else { nil } }
     }
 }

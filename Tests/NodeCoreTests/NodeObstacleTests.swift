@@ -13,10 +13,10 @@ struct NodeObstacleTests {
         var node = Node(
             Node.Configuration(
                 name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key),
-                floating: [Bench.floating, Self.second]),
+                floatingAddresses: [Bench.floating, Self.second]),
             session: Bench.session, linkSecret: Array(repeating: 1, count: 32), known: [],
             random: SeededGenerator(seed: 1), at: .zero)
-        let actions = node.update(health: .healthy, obstacles: obstacles, release: 1, at: .zero)
+        let actions = node.update(health: .healthy, faults: obstacles, release: 1, at: .zero)
         var now = Instant.zero
         run(&node, for: .seconds(2), from: &now)
         return (node, now, actions)
@@ -31,18 +31,18 @@ struct NodeObstacleTests {
         now = end
     }
 
-    private func states(_ node: Node) -> [RouterState] { node.snapshot.floating.map(\.state) }
+    private func states(_ node: Node) -> [RouterState] { node.snapshot.floatingAddresses.map(\.state) }
 
     @Test("leaves the other address to be held, and the node healthy")
     func one() throws {
         var (node, now, actions) = try node([Self.second.ip: Self.outside])
         #expect(states(node) == [.active, .initialize])
         #expect(node.snapshot.health.isServing && node.snapshot.signal != .cannotServe)
-        #expect(node.snapshot.floating.map(\.obstacle) == [nil, Self.outside])
-        #expect(actions.events.contains(.obstacle(Self.second, Self.outside)))
+        #expect(node.snapshot.floatingAddresses.map(\.fault) == [nil, Self.outside])
+        #expect(actions.events.contains(.addressFault(Self.second, Self.outside)))
 
         let freed = node.update(health: .healthy, release: 1, at: now)
-        #expect(freed.events.contains(.obstacle(Self.second, nil)))
+        #expect(freed.events.contains(.addressFault(Self.second, nil)))
         run(&node, for: .seconds(1), from: &now)
         #expect(states(node) == [.active, .active])
     }
@@ -61,10 +61,10 @@ struct NodeObstacleTests {
         var (node, now, _) = try node([:])
         #expect(states(node) == [.active, .active])
         let obstacle = isLink ? Health.Reason.linkDown("eth1 has no link") : Self.outside
-        let actions = node.update(health: .healthy, obstacles: [Bench.floating.ip: obstacle], release: 1, at: now)
+        let actions = node.update(health: .healthy, faults: [Bench.floating.ip: obstacle], release: 1, at: now)
         #expect(states(node) == [.initialize, .active])
         #expect(actions.releases == 1)
-        #expect(node.snapshot.floating.first?.history.last?.reason == (isLink ? .linkDown : .cannotServe))
+        #expect(node.snapshot.floatingAddresses.first?.history.last?.reason == (isLink ? .linkDown : .cannotServe))
         run(&node, for: .seconds(2), from: &now)
         #expect(states(node) == [.initialize, .active])
     }
@@ -74,7 +74,7 @@ struct NodeObstacleTests {
         var (node, now, _) = try node([Bench.floating.ip: Self.outside, Self.second.ip: Self.outside])
         #expect(node.snapshot.signal == .cannotServe)
         #expect(node.snapshot.health.isServing, "the site is served all the same")
-        _ = node.update(health: .healthy, obstacles: [Self.second.ip: Self.outside], release: 1, at: now)
+        _ = node.update(health: .healthy, faults: [Self.second.ip: Self.outside], release: 1, at: now)
         #expect(node.snapshot.signal != .cannotServe)
         run(&node, for: .seconds(1), from: &now)
         #expect(states(node) == [.active, .initialize])
@@ -85,6 +85,6 @@ struct NodeObstacleTests {
         let (node, _, actions) = try node([Bench.floating.ip: .starting, Self.second.ip: .starting])
         #expect(states(node) == [.initialize, .initialize])
         #expect(node.snapshot.signal != .cannotServe)
-        #expect(!actions.events.contains { if case .obstacle = $0 { true } else { false } })
+        #expect(!actions.events.contains { if case .addressFault = $0 { true } else { false } })
     }
 }

@@ -8,14 +8,15 @@ struct NodePairingTests {
     /// A node that gathers or whose key is in its file, and a member.
     private static func bench(isOpen: Bool = false, known: [KnownPeer] = []) throws -> Bench {
         var configuration = Node.Configuration(
-            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floating: [Bench.floating], interval: 2)
+            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floatingAddresses: [Bench.floating],
+            interval: 2)
         let identity = try #require(PairingIdentity(bytes: [UInt8](repeating: 7, count: 32)))
         let nonces: @Sendable () -> PairingNonce = { Self.nonce }
-        let record = PairingRecord(group: 7, key: Bench.key, standing: .open)
+        let record = PairingRecord(group: 7, key: Bench.key, state: .open)
         configuration.pairing =
             isOpen
-            ? PairingSetup(identity: identity, record: record, nonces: nonces)
-            : PairingSetup(identity: identity, key: Bench.key, nonces: nonces)
+            ? PairingSetup(identity: identity, record: record, makeNonce: nonces)
+            : PairingSetup(identity: identity, key: Bench.key, makeNonce: nonces)
         return Bench(peers: [1], configuration: configuration, known: known)
     }
 
@@ -48,13 +49,13 @@ struct NodePairingTests {
         var bench = try Self.bench(isOpen: !byPerson)
         bench.run(for: .seconds(2))
         if byPerson { bench.call { node, now in (try? node.openPairing(at: now)) ?? [] } }
-        #expect(bench.snapshot.pairing?.standing == .open)
-        #expect(bench.snapshot.pairing?.found == 2, "members count")
+        #expect(bench.snapshot.pairing?.state == .open)
+        #expect(bench.snapshot.pairing?.groupSize == 2, "members count")
         try bench.say([0x41, 0])
-        #expect(bench.snapshot.pairing?.standing == (byPerson ? .open : .closed))
+        #expect(bench.snapshot.pairing?.state == (byPerson ? .open : .closed))
         // What a person says on one node holds for all.
         try bench.say([0x41, 1])
-        #expect(bench.snapshot.pairing?.standing == .closed)
+        #expect(bench.snapshot.pairing?.state == .closed)
     }
 
     @Test("who is told to gather no more tells all members that a person has said so")
@@ -73,7 +74,7 @@ struct NodePairingTests {
         bench.run(for: .seconds(2))
         let announced = Self.announced(bench.take())
         #expect(!announced.isEmpty)
-        #expect(announced.allSatisfy { $0.asks && !$0.isEstablished })
+        #expect(announced.allSatisfy { $0.requestsAdmission && !$0.isEstablished })
     }
 
     @Test("who was taken in shows itself in the new group when its disk knows of it")
@@ -104,7 +105,7 @@ struct NodePairingTests {
 
     private static func announced(_ actions: [Action]) -> [PairingMessage.Announcement] {
         actions.compactMap { action in
-            guard case .send(let bytes, .everyone) = action,
+            guard case .send(let bytes, .broadcast) = action,
                 case .announce(let announcement)? = (try? PairingMessage(decoding: bytes))?.body
             else { return nil }
             return announcement

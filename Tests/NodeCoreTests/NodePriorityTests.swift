@@ -9,13 +9,13 @@ struct NodePriorityTests {
     func loses() {
         var bench = Bench()
         for (loss, priority) in [(UInt8(30), UInt8(70)), (0, 100), (255, 1), (100, 1), (99, 1), (98, 2)] {
-            bench.call { node, now in node.setPriorityLoss(loss, at: now) }
-            #expect(bench.snapshot.floating.first?.priority == priority)
+            bench.call { node, now in node.setPriorityPenalty(loss, at: now) }
+            #expect(bench.snapshot.floatingAddresses.first?.priority == priority)
         }
     }
 
     private static func health(lacksData: Bool) -> Health {
-        Health([], wantsAttention: lacksData, lacksData: lacksData)
+        Health([], needsAttention: lacksData, lacksData: lacksData)
     }
 
     @Test("a leader that lacks its data has the lowest priority, and hands over to a node that has its own")
@@ -23,14 +23,14 @@ struct NodePriorityTests {
         var bench = Bench(peers: [1])
         bench.run(for: .seconds(2))
         bench.call { node, now in node.update(health: Self.health(lacksData: true), release: 1, at: now) }
-        #expect(bench.snapshot.floating.first?.priority == 1)
+        #expect(bench.snapshot.floatingAddresses.first?.priority == 1)
         #expect(bench.state == .active)
         bench.run(for: .seconds(6))
         #expect(bench.peers[0].heard.contains([0x22, 51, 4]), "the other is asked to take over")
         try bench.advertise(100)
         #expect(bench.state == .backup)
         bench.call { node, now in node.update(health: Self.health(lacksData: false), release: 1, at: now) }
-        #expect(bench.snapshot.floating.first?.priority == 100)
+        #expect(bench.snapshot.floatingAddresses.first?.priority == 100)
     }
 
     @Test("alone it leads on")

@@ -11,8 +11,8 @@ struct NodeServiceTests {
     /// A node that starts with these shared records on its disk, and this beside them.
     private func started(kept: [UInt8]?, wasDraining: Bool) -> Bench {
         var configuration = Node.Configuration(
-            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floating: [Bench.floating])
-        configuration.keptSite = kept
+            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floatingAddresses: [Bench.floating])
+        configuration.storedSiteState = kept
         var bench = Bench(configuration: configuration)
         bench.call { node, now in node.restoreDraining(wasDraining, at: now) }
         return bench
@@ -22,7 +22,7 @@ struct NodeServiceTests {
     private func kept(after draining: Bool?) -> [UInt8] {
         var bench = started(kept: nil, wasDraining: false)
         for word in draining.map({ [!$0, $0] }) ?? [] { bench.call { node, now in node.setDraining(word, at: now) } }
-        return bench.node.keptSite
+        return bench.node.storedSiteState
     }
 
     @Test("what an earlier version has left on the disk counts, as long as nobody has said anything since")
@@ -47,7 +47,7 @@ struct NodeServiceTests {
         _ = bench.take()
         bench.call { node, now in node.setDraining(true, at: now) }
         let actions = bench.take()
-        let told = try #require(actions.firstIndex { if case .tell(.draining(true)) = $0 { true } else { false } })
+        let told = try #require(actions.firstIndex { if case .log(.draining(true)) = $0 { true } else { false } })
         let stored = try #require(actions.firstIndex { if case .storeSite = $0 { true } else { false } })
         #expect(told < stored)
     }

@@ -100,11 +100,11 @@ struct NodeSignalTests {
         _ = bench.take()
         for wantsAttention in [true, false] {
             bench.call { node, now in
-                node.update(health: Health([], wantsAttention: wantsAttention), release: 1, at: now)
+                node.update(health: Health([], needsAttention: wantsAttention), release: 1, at: now)
             }
             bench.run(for: .seconds(1))
             #expect(bench.node.snapshot.health.isServing)
-            #expect(bench.node.snapshot.floating.allSatisfy { $0.state == .active })
+            #expect(bench.node.snapshot.floatingAddresses.allSatisfy { $0.state == .active })
         }
         #expect(bench.take().shown == [.attention, .leader])
     }
@@ -120,13 +120,13 @@ struct NodeSignalTests {
         #expect(events.contains { if case .duplicateIdentity(_, keepsIdentity: true) = $0 { true } else { false } })
         bench.run(for: .milliseconds(9900))
         #expect(bench.signal == .duplicateIdentity)
-        let troubles = bench.snapshot.troubles
-        #expect(troubles.map(\.trouble) == [.duplicate] && troubles[0].text.contains("another node at 10.0.0."))
-        #expect(!bench.take().events.contains { if case .trouble = $0 { true } else { false } }, "told once")
+        let troubles = bench.snapshot.problems
+        #expect(troubles.map(\.problem) == [.duplicateIdentity] && troubles[0].text.contains("another node at 10.0.0."))
+        #expect(!bench.take().events.contains { if case .problemDetected = $0 { true } else { false } }, "told once")
         bench.run(for: .milliseconds(200))
         #expect(bench.signal == .alone)
         bench.run(for: .seconds(1))
-        #expect(bench.snapshot.troubles.isEmpty)
+        #expect(bench.snapshot.problems.isEmpty)
         #expect(bench.state == .active)
     }
 
@@ -138,7 +138,7 @@ struct NodeSignalTests {
         bench.meetDouble(boot: boot)
         let actions = bench.take()
         #expect(actions.releases == 1)
-        #expect(actions.contains { if case .takeNewIdentity = $0 { true } else { false } })
+        #expect(actions.contains { if case .restartWithNewID = $0 { true } else { false } })
         bench.run(for: .seconds(2))
         #expect(bench.take().isEmpty, "it does nothing under the old one")
     }
@@ -146,7 +146,7 @@ struct NodeSignalTests {
     @Test("a node that has just started says that visitors get nothing yet")
     func access() {
         var bench = Bench()
-        #expect(bench.snapshot.siteAccess == .unsure)
+        #expect(bench.snapshot.siteAccess == .awaitingPeers)
         bench.run(for: .seconds(2))
         #expect(bench.snapshot.siteAccess == .open)
     }
@@ -165,7 +165,7 @@ extension Bench {
     mutating func meetDouble(boot: UInt64) {
         let address = SocketAddress(ip: .v4(0x0A00_0063), port: 7373)
         var double = SealedLink(
-            session: Session(node: Self.session.node, boot: boot, salt: 6), sealingKeys: SealingKeys(Self.key),
+            session: Session(node: Self.session.node, bootCounter: boot, salt: 6), sealingKeys: SealingKeys(Self.key),
             secret: Array(repeating: 9, count: 32))
         var next = try? double.seal([0x16])
         while let datagram = next {

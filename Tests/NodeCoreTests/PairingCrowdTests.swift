@@ -5,7 +5,7 @@ import Wire
 @Suite("Pairing when strangers crowd out others")
 struct PairingCrowdTests {
     /// A group of two that is complete, and a third node that asks.
-    private static func asked() throws -> (network: PairingNetwork, asking: PairingKey) {
+    private static func asked() throws -> (network: PairingNetwork, asking: PairingPublicKey) {
         var network = try PairingNetwork(3, seed: 2, starting: false)
         network.start(0)
         network.start(1)
@@ -27,8 +27,8 @@ struct PairingCrowdTests {
             }
         }
         copy()
-        #expect(network.hosts[0].pairing?.asking.map(\.key) == [key])
-        #expect(network.hosts[0].pairing?.asking.first?.address == PairingNetwork.address(2))
+        #expect(network.hosts[0].pairing?.awaitingAdmission.map(\.key) == [key])
+        #expect(network.hosts[0].pairing?.awaitingAdmission.first?.address == PairingNetwork.address(2))
         // The first offer gets lost.
         network.isCut = { from, _ in from == 0 }
         network.perform(0) { $0.admit(key.fingerprint, at: $1) }
@@ -49,7 +49,7 @@ struct PairingCrowdTests {
         let key = network.hosts[2].identity.publicKey
         var stranger = try Stranger(seed: 3)
         for address in 0..<4 {
-            let body = PairingMessage.Announcement(group: 1, isOpen: false, asks: true, name: "x")
+            let body = PairingMessage.Announcement(group: 1, isOpen: false, requestsAdmission: true, name: "x")
             network.inject(stranger.announcement(body, as: key), from: 10 + address, to: 0)
         }
         network.start(2)
@@ -66,21 +66,21 @@ struct PairingCrowdTests {
         func flood(_ numbers: Range<UInt64>) throws {
             for number in numbers {
                 var stranger = try Stranger(seed: number)
-                let body = PairingMessage.Announcement(group: number, isOpen: false, asks: true, name: "x")
+                let body = PairingMessage.Announcement(group: number, isOpen: false, requestsAdmission: true, name: "x")
                 network.inject(
                     stranger.announcement(body), from: 10 + Int(number) % addresses, to: 0)
             }
         }
         try flood(0..<500)
-        #expect(network.hosts[0].pairing?.others.count == 64)
-        #expect(network.hosts[0].pairing?.asking.contains { $0.key == key } == true)
+        #expect(network.hosts[0].pairing?.recentCandidates.count == 64)
+        #expect(network.hosts[0].pairing?.awaitingAdmission.contains { $0.key == key } == true)
         network.perform(0) { $0.admit(key.fingerprint, at: $1) }
         for second in 0..<10 as Range<UInt64> {
             try flood(1000 + 100 * second..<1100 + 100 * second)
             network.run(for: .seconds(1))
         }
         #expect(network.groups.count == 1)
-        let told = network.hosts[0].events.count { if case .asks = $0 { true } else { false } }
+        let told = network.hosts[0].events.count { if case .admissionRequested = $0 { true } else { false } }
         #expect(told <= 3, "and the log is not flooded")
     }
 
@@ -108,7 +108,7 @@ struct PairingCrowdTests {
         }
         #expect(network.groups.count == 1)
         let key = network.hosts[second].identity.publicKey
-        #expect(network.hosts[first].pairing?.others.contains { $0.key == key } == true)
+        #expect(network.hosts[first].pairing?.recentCandidates.contains { $0.key == key } == true)
     }
 
     @Test("one that asks a group is let in though strangers offer it their keys all the time")
@@ -118,7 +118,7 @@ struct PairingCrowdTests {
         network.run(for: .seconds(190))
         network.isCut = { _, _ in false }
         let (key, hoped) = (network.hosts[0].identity.publicKey, network.hosts[1].identity.publicKey.fingerprint)
-        network.perform(0) { $0.askForAdmission(by: hoped, at: $1) }
+        network.perform(0) { $0.requestAdmission(by: hoped, at: $1) }
         network.run(for: .seconds(2))
         network.isCut = { from, _ in from == 1 }
         network.perform(1) { $0.admit(key.fingerprint, at: $1) }

@@ -15,10 +15,10 @@ struct PairingHostileTests {
                 group: network.hosts[0].record.group, isOpen: true, isEstablished: true, name: "x")
             network.inject(stranger.announcement(body), from: 9, to: 0)
             network.run(for: .seconds(3))
-            #expect(network.hosts[0].pairing?.found == 1)
+            #expect(network.hosts[0].pairing?.groupSize == 1)
         }
         network.run(for: .seconds(2))
-        #expect(network.hosts[0].record.standing == .alone)
+        #expect(network.hosts[0].record.state == .alone)
     }
 
     @Test("those that prove themselves are found and keep it open, but not for ever")
@@ -32,7 +32,7 @@ struct PairingHostileTests {
             let offer = try #require(network.sent.last)
             network.inject(try #require(try stranger.acceptance(of: offer, group: group)), from: 9, to: 0)
             network.run(for: .seconds(101))
-            #expect(network.hosts[0].record.standing == (number < 17 ? .open : .closed))
+            #expect(network.hosts[0].record.state == (number < 17 ? .open : .closed))
         }
     }
 
@@ -47,7 +47,7 @@ struct PairingHostileTests {
         let nonce = try PairingMessage(decoding: offer).nonce
         let own = network.hosts[0].identity.publicKey
         let forged = try #require(
-            other.identity.acceptance(of: group, from: own, offered: nonce, nonce: other.nonce()))
+            other.identity.sealAcceptance(of: group, from: own, offerNonce: nonce, nonce: other.nonce()))
         var asStranger = try PairingMessage(decoding: forged)
         asStranger.sender = stranger.key
         network.inject(forged, from: 9, to: 0)
@@ -56,7 +56,7 @@ struct PairingHostileTests {
         #expect(network.hosts[0].pairing?.ignored[.forged] == 1)
         network.inject(asStranger.encoded, from: 9, to: 0)
         #expect(network.hosts[0].pairing?.ignored[.notForUs] == 2, "one offer is worth one computation")
-        #expect(network.hosts[0].pairing?.found == 1)
+        #expect(network.hosts[0].pairing?.groupSize == 1)
     }
 
     // MARK: - What is forged
@@ -149,13 +149,13 @@ struct PairingHostileTests {
         switch victim {
         case .fixed:
             network.perform(0) { pairing, _ in
-                pairing.fix(pairing.record.key)
+                pairing.pin(pairing.record.key)
                 return []
             }
         case .closed, .alone: network.run(for: .seconds(300))
         case .openedAgain:
             network.run(for: .seconds(300))
-            network.perform(0) { $0.openAgain(at: $1) }
+            network.perform(0) { $0.reopen(at: $1) }
         case .restarted:
             // It goes nowhere: its company may be complete by now.
             network.stop(0)
@@ -201,7 +201,7 @@ struct PairingHostileTests {
             #expect(network.groups.count == 1 && network.clusterKeys.count == 1)
         }
         network.run(for: .seconds(200))
-        #expect(network.hosts.allSatisfy { $0.record.standing == .closed })
+        #expect(network.hosts.allSatisfy { $0.record.state == .closed })
         #expect(network.groups.count == 1 && network.clusterKeys.count == 1)
     }
 
@@ -213,7 +213,7 @@ struct PairingHostileTests {
         network.run(for: .seconds(2))
         network.start(1)
         let start = network.now
-        while network.hosts.contains(where: { $0.pairing?.found != 2 }) { network.run(for: .milliseconds(1)) }
+        while network.hosts.contains(where: { $0.pairing?.groupSize != 2 }) { network.run(for: .milliseconds(1)) }
         #expect(network.now < start.advanced(by: .seconds(2)))
         network.run(for: .seconds(seconds))
         let before = network.hosts[0].record

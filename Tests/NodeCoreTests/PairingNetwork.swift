@@ -50,13 +50,13 @@ struct PairingNetwork {
         let nonces = Nonces(seed: seed)
         hosts[index].pairing = Pairing(
             identity: hosts[index].identity, record: hosts[index].record, name: "pi\(index)",
-            random: SeededGenerator(seed: seed), nonces: { nonces.next() }, at: now)
+            random: SeededGenerator(seed: seed), makeNonce: { nonces.next() }, at: now)
     }
 
     /// Whether this one's disk takes what it is given.
     mutating func setDisk(_ canStore: Bool, of index: Int) {
         hosts[index].canStore = canStore
-        if canStore { hosts[index].pairing?.recordIsStored() }
+        if canStore { hosts[index].pairing?.markRecordStored() }
     }
 
     mutating func stop(_ index: Int) { hosts[index].pairing = nil }
@@ -68,7 +68,7 @@ struct PairingNetwork {
             let present = hosts.indices.count { $0 != index && areMembers($0, index) }
             hosts[index].met = max(hosts[index].met, present)
             let ever = hosts[index].met
-            change(index) { pairing, now in pairing.met(members: ever, present: present, at: now) }
+            change(index) { pairing, now in pairing.updateMemberCounts(total: ever, present: present, at: now) }
         }
     }
 
@@ -83,27 +83,27 @@ struct PairingNetwork {
         hosts[index].pairing = pairing
         for action in actions {
             switch action {
-            case .send(let bytes, let address), .confirm(let bytes, let address):
+            case .send(let bytes, let address), .sendAfterStore(let bytes, let address):
                 let to = hosts.indices.first { Self.address($0) == address }
                 if let to { send(bytes, index, to) } else { sent.append(bytes) }
             case .broadcast(let bytes): for other in hosts.indices where other != index { send(bytes, index, other) }
             case .store(let record):
                 hosts[index].record = record
-                if hosts[index].canStore { hosts[index].pairing?.recordIsStored() }
+                if hosts[index].canStore { hosts[index].pairing?.markRecordStored() }
             case .useKey(let offer, let bringsMembers):
                 hosts[index].keys.append(offer.key)
                 hosts[index].broughtMembers.append(bringsMembers)
-            case .sayComplete(let address):
+            case .sendComplete(let address):
                 for other in hosts.indices where other != index && hasGossip && areMembers(index, other) {
                     if address == nil || address == Self.address(other) { queue.append((now, other, index, [])) }
                 }
-            case .tell(let event): hosts[index].events.append(event)
+            case .log(let event): hosts[index].events.append(event)
             }
         }
     }
 
     mutating func inject(_ bytes: [UInt8], from: Int, to: Int) {
-        guard !bytes.isEmpty else { return perform(to) { pairing, now in pairing.groupIsComplete(at: now) } }
+        guard !bytes.isEmpty else { return perform(to) { pairing, now in pairing.handleGroupComplete(at: now) } }
         perform(to) { pairing, now in pairing.receive(bytes, from: Self.address(from), at: now) }
     }
 
@@ -170,30 +170,30 @@ struct Stranger {
         identity = try #require(PairingIdentity(bytes: secret))
     }
 
-    var key: PairingKey { identity.publicKey }
+    var key: PairingPublicKey { identity.publicKey }
 
     mutating func nonce() -> PairingNonce { PairingNonce(using: &random) }
 
     mutating func clusterKey() -> ClusterKey { ClusterKey(using: &random) }
 
     /// Presents itself, or says that it is the owner of another key.
-    mutating func announcement(_ body: PairingMessage.Announcement, as key: PairingKey? = nil) -> [UInt8] {
+    mutating func announcement(_ body: PairingMessage.Announcement, as key: PairingPublicKey? = nil) -> [UInt8] {
         PairingMessage(sender: key ?? self.key, nonce: nonce(), body: .announce(body)).encoded
     }
 
     /// Offers a key of its own.
     mutating func offer(
-        group: UInt64, isAdmission: Bool, isEstablished: Bool, to receiver: PairingKey, announced: PairingNonce
+        group: UInt64, isAdmission: Bool, isEstablished: Bool, to receiver: PairingPublicKey, announced: PairingNonce
     ) throws -> [UInt8] {
         let offer = PairingOffer(
             group: group, key: clusterKey(), generation: 0, isAdmission: isAdmission, isEstablished: isEstablished)
-        return try #require(identity.offer(offer, to: receiver, announced: announced, nonce: nonce()))
+        return try #require(identity.sealOffer(offer, to: receiver, announcedNonce: announced, nonce: nonce()))
     }
 
     /// Takes what is offered to it; nil if that is for somebody else.
     mutating func acceptance(of datagram: [UInt8], group: UInt64) throws -> [UInt8]? {
         let message = try PairingMessage(decoding: datagram)
         guard case .offer(key, _, _) = message.body else { return nil }
-        return identity.acceptance(of: group, from: message.sender, offered: message.nonce, nonce: nonce())
+        return identity.sealAcceptance(of: group, from: message.sender, offerNonce: message.nonce, nonce: nonce())
     }
 }

@@ -19,11 +19,11 @@ struct PairingTests {
         network.run(for: .seconds(100))
         #expect(network.groups == [try #require(lowest)] && network.clusterKeys.count == 1)
         for host in network.hosts {
-            #expect(host.pairing?.found == count)
+            #expect(host.pairing?.groupSize == count)
             #expect(host.keys.last ?? host.record.key == network.hosts[0].record.key)
         }
         network.run(for: .seconds(300))
-        #expect(network.hosts.allSatisfy { $0.record.standing == .closed })
+        #expect(network.hosts.allSatisfy { $0.record.state == .closed })
     }
 
     @Test("three that start at the same instant, of which one dies half-way, leave two with one key", arguments: 1...20)
@@ -51,22 +51,22 @@ struct PairingTests {
         network.start(3)
         network.run(for: .seconds(3))
         #expect(network.hosts[2].record.group != group)
-        network.perform(1) { $0.openAgain(at: $1) }
+        network.perform(1) { $0.reopen(at: $1) }
         network.run(for: .seconds(20))
         #expect(network.groups == [group])
         // The other member is complete and says so: who has come stays open only so long that others can follow.
-        #expect(network.hosts.map(\.record.standing) == [.closed, .open, .closed, .closed])
+        #expect(network.hosts.map(\.record.state) == [.closed, .open, .closed, .closed])
         network.run(for: .seconds(400))
-        #expect(network.hosts.allSatisfy { $0.record.standing == .closed })
+        #expect(network.hosts.allSatisfy { $0.record.state == .closed })
     }
 
     @Test("a node that finds nobody stays alone, and asks")
     func alone() throws {
         var network = try PairingNetwork(1, seed: 1)
         network.run(for: .seconds(179))
-        #expect(network.hosts[0].record.standing == .open)
+        #expect(network.hosts[0].record.state == .open)
         network.run(for: .seconds(2))
-        #expect(network.hosts[0].record.standing == .alone)
+        #expect(network.hosts[0].record.state == .alone)
         #expect(network.hosts[0].events == [.closed(isAlone: true)] && network.hosts[0].keys.isEmpty)
     }
 
@@ -76,12 +76,12 @@ struct PairingTests {
         network.start(0)
         network.start(1)
         network.run(for: .seconds(200))
-        #expect(network.hosts[0].record.standing == .closed)
+        #expect(network.hosts[0].record.state == .closed)
         network.start(2)
         network.run(for: .seconds(30))
         let key = network.hosts[2].identity.publicKey
         #expect(network.groups.count == 2)
-        #expect(network.hosts[0].pairing?.asking.map(\.key) == [key])
+        #expect(network.hosts[0].pairing?.awaitingAdmission.map(\.key) == [key])
         #expect(network.hosts[0].events.last?.text.contains("bramble admit \(key.fingerprint)") == true)
         network.perform(0) { $0.admit("0000-not-there", at: $1) }
         network.run(for: .seconds(5))
@@ -89,8 +89,8 @@ struct PairingTests {
         network.perform(0) { $0.admit(key.fingerprint, at: $1) }
         network.run(for: .seconds(5))
         #expect(network.groups.count == 1 && network.clusterKeys.count == 1)
-        #expect(network.hosts[2].record.standing == .closed)
-        #expect(network.hosts[0].pairing?.asking.isEmpty == true)
+        #expect(network.hosts[2].record.state == .closed)
+        #expect(network.hosts[0].pairing?.awaitingAdmission.isEmpty == true)
     }
 
     @Test("two groups that closed apart stay apart, until one asks and the other admits it")
@@ -105,11 +105,11 @@ struct PairingTests {
         #expect(Set(network.hosts[0...4].map(\.record.group)).count == 3)
         let key = network.hosts[1].identity.publicKey
         let admitting = network.hosts[0].identity.publicKey.fingerprint
-        network.perform(1) { $0.askForAdmission(by: admitting, at: $1) }
+        network.perform(1) { $0.requestAdmission(by: admitting, at: $1) }
         network.run(for: .seconds(6))
-        #expect(network.hosts[0].pairing?.asking.contains { $0.key == key } == true)
+        #expect(network.hosts[0].pairing?.awaitingAdmission.contains { $0.key == key } == true)
         let own = network.hosts[1].record.group
-        #expect(network.hosts[4].pairing?.asking.contains { $0.key == key } == true)
+        #expect(network.hosts[4].pairing?.awaitingAdmission.contains { $0.key == key } == true)
         network.perform(4) { $0.admit(key.fingerprint, at: $1) }
         network.run(for: .seconds(10))
         #expect(network.hosts[1].record.group == own, "nobody admits it but the node that was named")
@@ -127,7 +127,7 @@ struct PairingTests {
         network.run(for: .seconds(200))
         let (complete, hoped) = (network.hosts[0].record.group, network.hosts[0].identity.publicKey.fingerprint)
         network.start(2)
-        network.perform(2) { $0.askForAdmission(by: hoped, at: $1) }
+        network.perform(2) { $0.requestAdmission(by: hoped, at: $1) }
         network.run(for: .seconds(2))
         var stranger = try Stranger(seed: seed)
         let announced = try #require(network.announced(by: 2).last)
@@ -152,14 +152,14 @@ struct PairingTests {
         network.isCut = { _, _ in false }
         network.run(for: .seconds(10))
         let lowest = network.groups.min()
-        #expect(network.hosts.allSatisfy { $0.record.standing == .alone })
+        #expect(network.hosts.allSatisfy { $0.record.state == .alone })
         for (index, other) in [(0, 1), (1, 0)] {
             let fingerprint = network.hosts[other].identity.publicKey.fingerprint
             network.perform(index) { $0.admit(fingerprint, at: $1) }
         }
         network.run(for: .seconds(20))
         #expect(network.groups == [try #require(lowest)] && network.clusterKeys.count == 1)
-        #expect(network.hosts.allSatisfy { $0.record.standing == .closed })
+        #expect(network.hosts.allSatisfy { $0.record.state == .closed })
     }
 
     @Test("one that was alone and has let somebody in is complete, though it never heard so")
@@ -173,10 +173,10 @@ struct PairingTests {
         network.isCut = { from, _ in from == 1 }
         network.perform(0) { $0.admit(fingerprint, at: $1) }
         network.run(for: .seconds(10))
-        #expect(network.groups.count == 1 && network.hosts.map(\.record.standing) == [.alone, .closed])
+        #expect(network.groups.count == 1 && network.hosts.map(\.record.state) == [.alone, .closed])
         network.isCut = { _, _ in false }
         network.perform(0) { _, _ in [] }
-        #expect(network.hosts.map(\.record.standing) == [.closed, .closed])
+        #expect(network.hosts.map(\.record.state) == [.closed, .closed])
     }
 
     @Test("a person's word holds for three minutes", arguments: [170, 190])
@@ -201,10 +201,10 @@ struct PairingTests {
         #expect(network.groups.count == 1)
         network.perform(1) { pairing, _ in pairing.closeNow() }
         network.run(for: .milliseconds(10))
-        #expect(network.hosts.allSatisfy { $0.record.standing == .closed })
-        network.perform(2) { $0.openAgain(at: $1) }
+        #expect(network.hosts.allSatisfy { $0.record.state == .closed })
+        network.perform(2) { $0.reopen(at: $1) }
         network.run(for: .seconds(100))
-        #expect(network.hosts.map(\.record.standing) == [.closed, .closed, .open])
+        #expect(network.hosts.map(\.record.state) == [.closed, .closed, .open])
     }
 
     @Test("one that missed that its group is complete hears of it, and goes to no other group")
@@ -216,10 +216,10 @@ struct PairingTests {
         network.isCut = { _, _ in true }
         network.perform(0) { pairing, _ in pairing.closeNow() }
         network.run(for: .seconds(2))
-        #expect(network.hosts[1].record.standing == .open)
+        #expect(network.hosts[1].record.state == .open)
         network.isCut = { _, _ in false }
         network.run(for: .seconds(3))
-        #expect(network.hosts[1].record.standing == .closed)
+        #expect(network.hosts[1].record.state == .closed)
     }
 
     @Test("one that restarts while it gathers waits for its company, and asks if none comes back", arguments: 1...6)
@@ -232,15 +232,15 @@ struct PairingTests {
         // The other goes to a cluster, which is complete soon.
         network.perform(2) { pairing, _ in pairing.closeNow() }
         network.run(for: .seconds(2))
-        network.perform(2) { $0.openAgain(at: $1) }
+        network.perform(2) { $0.reopen(at: $1) }
         network.isCut = { _, _ in false }
         network.run(for: .seconds(200))
         #expect(network.hosts[1].record.group == network.hosts[2].record.group)
         network.start(0)
         network.run(for: .seconds(170))
-        #expect(network.hosts[0].record.group == group && network.hosts[0].pairing?.asking.isEmpty == true)
+        #expect(network.hosts[0].record.group == group && network.hosts[0].pairing?.awaitingAdmission.isEmpty == true)
         network.run(for: .seconds(20))
-        #expect(network.hosts[0].record.standing == .alone)
+        #expect(network.hosts[0].record.state == .alone)
         let fingerprint = network.hosts[0].identity.publicKey.fingerprint
         network.perform(1) { $0.admit(fingerprint, at: $1) }
         network.run(for: .seconds(7))
@@ -256,10 +256,10 @@ struct PairingTests {
         network.start(0)
         if isLate { network.isCut = { _, _ in true } }
         network.run(for: .seconds(190))
-        #expect(network.hosts[0].record.standing == (isLate ? .alone : .closed))
+        #expect(network.hosts[0].record.state == (isLate ? .alone : .closed))
         network.isCut = { _, _ in false }
         network.run(for: .seconds(10))
-        #expect(network.hosts.allSatisfy { $0.record.standing == .closed } && network.clusterKeys.count == 1)
+        #expect(network.hosts.allSatisfy { $0.record.state == .closed } && network.clusterKeys.count == 1)
     }
 
     @Test("who has joined shows that to nobody, and lets nobody in, before it is on its disk", arguments: 1...4)
@@ -290,12 +290,12 @@ struct PairingTests {
         network.perform(2) { pairing, _ in pairing.closeNow() }
         network.run(for: .seconds(2))
         let (group, other) = (network.hosts[2].record.group, network.hosts[0].record.group)
-        network.perform(2) { $0.openAgain(at: $1) }
+        network.perform(2) { $0.reopen(at: $1) }
         // Of the two, only one ever hears anything of the cluster, of which a member says that it is complete.
         network.isCut = { ($0 == 1 && $1 > 1) || ($1 == 1 && $0 > 1) }
         network.run(for: .seconds(9))
         #expect(group != other && network.groups == [group])
         network.run(for: .seconds(200))
-        #expect(network.hosts.allSatisfy { $0.record.standing == .closed })
+        #expect(network.hosts.allSatisfy { $0.record.state == .closed })
     }
 }

@@ -7,8 +7,8 @@ struct QuietHoursTests {
     private let start = Instant(nanoseconds: 1_000_000_000)
 
     private func hours(_ begin: Int, _ end: Int, showsTrouble: Bool = false) throws -> QuietHours {
-        var hours = try #require(QuietHours(begin: begin * 60, end: end * 60))
-        hours.showsTrouble = showsTrouble
+        var hours = try #require(QuietHours(start: begin * 60, end: end * 60))
+        hours.showsFaults = showsTrouble
         return hours
     }
 
@@ -38,50 +38,50 @@ struct QuietHoursTests {
     }
 
     @Test("hours that no day has, or that end when they begin, are none", arguments: [(0, 0), (-1, 5), (5, 1440)])
-    func impossible(begin: Int, end: Int) { #expect(QuietHours(begin: begin, end: end) == nil) }
+    func impossible(begin: Int, end: Int) { #expect(QuietHours(start: begin, end: end) == nil) }
 
     @Test(
         "in quiet hours every signal is dark but identify; or trouble is shown, too", arguments: [false, true],
         Signal.allCases)
     func dark(showsTrouble: Bool, signal: Signal) throws {
         var controller = LightController(signal, at: start)
-        controller.keepQuiet(in: try hours(22, 7, showsTrouble: showsTrouble), at: start)
-        controller.note(minuteOfDay: 60, at: start)
+        controller.setQuietHours(to: try hours(22, 7, showsTrouble: showsTrouble), at: start)
+        controller.update(minuteOfDay: 60, at: start)
         let hasRed = SignalTable.row(signal).lamps.red != .off
         #expect(isLit(controller) == (signal == .identify || showsTrouble && hasRed))
-        #expect((controller.standing == .dark) == !isLit(controller))
-        controller.note(minuteOfDay: 720, at: start)
-        #expect(isLit(controller) && controller.standing == .lit)
+        #expect((controller.quietHoursStatus == .dark) == !isLit(controller))
+        controller.update(minuteOfDay: 720, at: start)
+        #expect(isLit(controller) && controller.quietHoursStatus == .lit)
     }
 
     @Test("as long as nobody has set the clock, no hour is quiet")
     func unknownTime() throws {
         var controller = LightController(.member, at: start)
-        controller.keepQuiet(in: try hours(22, 7), at: start)
-        #expect(isLit(controller) && controller.standing == .unknownTime)
-        controller.note(minuteOfDay: 60, at: start)
-        #expect(controller.standing == .dark)
-        controller.note(minuteOfDay: nil, at: start)
-        #expect(isLit(controller) && controller.standing == .unknownTime)
+        controller.setQuietHours(to: try hours(22, 7), at: start)
+        #expect(isLit(controller) && controller.quietHoursStatus == .unknownTime)
+        controller.update(minuteOfDay: 60, at: start)
+        #expect(controller.quietHoursStatus == .dark)
+        controller.update(minuteOfDay: nil, at: start)
+        #expect(isLit(controller) && controller.quietHoursStatus == .unknownTime)
     }
 
     @Test("a change of the hour, of the signal and of the hours themselves shows at once")
     func deadlines() throws {
         var controller = LightController(.member, at: start)
-        controller.keepQuiet(in: try hours(22, 7), at: start)
-        controller.note(minuteOfDay: 420, at: start)
+        controller.setQuietHours(to: try hours(22, 7), at: start)
+        controller.update(minuteOfDay: 420, at: start)
         #expect(controller.levels(at: start).lamps.green && controller.nextDeadline == nil)
         let later = start.advanced(by: .seconds(60))
-        controller.note(minuteOfDay: 421, at: later)
+        controller.update(minuteOfDay: 421, at: later)
         #expect(controller.nextDeadline == nil)
-        controller.note(minuteOfDay: 1320, at: later)
+        controller.update(minuteOfDay: 1320, at: later)
         #expect(controller.nextDeadline == later)
         #expect(!controller.levels(at: later).lamps.green && controller.nextDeadline == nil)
         controller.show(.identify, at: later)
         #expect(controller.nextDeadline == later && controller.levels(at: later).lamps.green)
         controller.show(.member, at: later)
         #expect(!controller.levels(at: later).lamps.green)
-        controller.keepQuiet(in: nil, at: later)
+        controller.setQuietHours(to: nil, at: later)
         #expect(controller.nextDeadline == later && controller.levels(at: later).lamps.green)
     }
 }

@@ -35,7 +35,8 @@ struct ReflectorTests {
         var heard: [[UInt8]] = []
         // A stranger to the node, who has the key: its first words, the challenge, the answers.
         var newcomer = SealedLink(
-            session: Session(node: NodeID(high: 50, low: 0), boot: 1, salt: 1), sealingKeys: SealingKeys(Bench.key),
+            session: Session(node: NodeID(high: 50, low: 0), bootCounter: 1, salt: 1),
+            sealingKeys: SealingKeys(Bench.key),
             secret: Array(repeating: 9, count: 32))
         let place = SocketAddress(ip: .v4(0x0A00_0032), port: 7373)
         bench.run(for: .seconds(2))
@@ -166,11 +167,11 @@ struct ReflectorTests {
         network.start(0)
         if standing == .closed || standing == .reopened || standing == .asking { network.start(1) }
         network.run(for: .seconds(standing == .open ? 6 : 250))
-        if standing == .reopened { network.perform(0) { $0.openAgain(at: $1) } }
+        if standing == .reopened { network.perform(0) { $0.reopen(at: $1) } }
         var stranger = try Stranger(seed: seed + 1)
         if standing == .asking {
             let hoped = stranger.key.fingerprint
-            network.perform(0) { $0.askForAdmission(by: hoped, at: $1) }
+            network.perform(0) { $0.requestAdmission(by: hoped, at: $1) }
         }
         network.run(for: .seconds(6))
         let own = network.hosts[0].identity.publicKey
@@ -183,7 +184,7 @@ struct ReflectorTests {
         func note(_ actions: [Pairing.Action]) {
             for action in actions {
                 switch action {
-                case .send(let bytes, let address), .confirm(let bytes, let address):
+                case .send(let bytes, let address), .sendAfterStore(let bytes, let address):
                     let count = flaw == .twice ? 2 : 1
                     ledger.went[address, default: 0] += bytes.count * count + (flaw == .longer ? 1 : 0)
                     kinds.insert(bytes[4])
@@ -191,7 +192,7 @@ struct ReflectorTests {
                 case .broadcast(let bytes):
                     if let message = try? PairingMessage(decoding: bytes) { announced.append(message.nonce) }
                 // The node sends it to members alone.
-                case .sayComplete, .store, .useKey, .tell: break
+                case .sendComplete, .store, .useKey, .log: break
                 }
             }
         }
@@ -210,20 +211,21 @@ struct ReflectorTests {
             default:
                 datagram = stranger.announcement(
                     .init(
-                        group: group, isOpen: flags & 1 != 0, isEstablished: flags & 2 != 0, asks: flags & 4 != 0,
+                        group: group, isOpen: flags & 1 != 0, isEstablished: flags & 2 != 0,
+                        requestsAdmission: flags & 4 != 0,
                         name: "x"))
             }
             if round % 7 == 0, standing != .asking { stranger = try Stranger(seed: seed + 2 + UInt64(round)) }
             let actions = pairing.receive(datagram, from: victim, at: now)
             let isAnswered = actions.contains {
                 switch $0 {
-                case .send, .confirm: true
+                case .send, .sendAfterStore: true
                 default: false
                 }
             }
             if isAnswered || !best { ledger.came[victim, default: 0] += datagram.count }
             note(actions)
-            if round % 10 == 0, !best, let other = pairing.others.randomElement(using: &random) {
+            if round % 10 == 0, !best, let other = pairing.recentCandidates.randomElement(using: &random) {
                 for _ in 0..<3 { note(pairing.admit(other.key.fingerprint, at: now) ?? []) }
             }
             now = now.advanced(by: pause)
@@ -257,7 +259,9 @@ struct ReflectorTests {
         network.run(for: .seconds(190))
         var stranger = try Stranger(seed: 2)
         for round in 1...3 {
-            network.inject(stranger.announcement(.init(group: 1, isOpen: false, asks: true, name: "x")), from: 9, to: 0)
+            network.inject(
+                stranger.announcement(.init(group: 1, isOpen: false, requestsAdmission: true, name: "x")), from: 9,
+                to: 0)
             for _ in 0..<10 {
                 network.perform(0) { $0.admit(stranger.key.fingerprint, at: $1) }
                 network.run(for: .seconds(1))

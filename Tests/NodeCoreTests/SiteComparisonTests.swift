@@ -10,11 +10,11 @@ struct SiteComparisonTests {
     private let start = Instant(nanoseconds: 1_000_000_000)
 
     private func odd(_ releases: [UInt64], leader: Int? = nil) -> [NodeID] {
-        var comparison = SiteComparison()
+        var comparison = ReleaseMismatchDetector()
         let all = Dictionary(uniqueKeysWithValues: zip(ids, releases))
         #expect(comparison.update(all, leader: leader.map { ids[$0] }, at: start) == [], "somebody may be copying it")
         return comparison.update(
-            all, leader: leader.map { ids[$0] }, at: start.advanced(by: SiteComparison.patience))
+            all, leader: leader.map { ids[$0] }, at: start.advanced(by: ReleaseMismatchDetector.gracePeriod))
     }
 
     @Test("those are named whose version is not that of most, or with two halves not the leader's")
@@ -29,9 +29,9 @@ struct SiteComparisonTests {
 
     @Test("who copies the site to one node after the other, within a minute, hears nothing")
     func copying() {
-        var comparison = SiteComparison()
-        let halfway = start.advanced(by: SiteComparison.patience / 2)
-        let later = start.advanced(by: SiteComparison.patience * 1.2)
+        var comparison = ReleaseMismatchDetector()
+        let halfway = start.advanced(by: ReleaseMismatchDetector.gracePeriod / 2)
+        let later = start.advanced(by: ReleaseMismatchDetector.gracePeriod * 1.2)
         #expect(comparison.update([ids[0]: 7, ids[1]: 8], leader: nil, at: start) == [])
         #expect(comparison.update([ids[0]: 8, ids[1]: 8], leader: nil, at: halfway) == [])
         #expect(comparison.update([ids[0]: 8, ids[1]: 9], leader: nil, at: later) == [])
@@ -43,19 +43,19 @@ struct SiteComparisonTests {
         bench.run(for: .seconds(3))
         bench.serve([1, 2])
         bench.run(for: .seconds(50))
-        #expect(bench.snapshot.troubles.isEmpty)
+        #expect(bench.snapshot.problems.isEmpty)
         bench.run(for: .seconds(15))
         let second = bench.peers[1].session.node
-        #expect(bench.snapshot.troubles.map(\.trouble) == [.site(second, isOwn: false)])
-        #expect(bench.snapshot.troubles.first?.text.hasPrefix("member peer2 serves a different version") == true)
+        #expect(bench.snapshot.problems.map(\.problem) == [.releaseMismatch(second, isOwn: false)])
+        #expect(bench.snapshot.problems.first?.text.hasPrefix("member peer2 serves a different version") == true)
         #expect(bench.signal == .leader)
         bench.serve([2, 2])
         bench.run(for: .seconds(3))
-        #expect(bench.snapshot.troubles.map(\.trouble) == [.site(Bench.session.node, isOwn: true)])
+        #expect(bench.snapshot.problems.map(\.problem) == [.releaseMismatch(Bench.session.node, isOwn: true)])
         #expect(bench.signal == .attention)
         bench.serve([1, 1])
         bench.run(for: .seconds(3))
-        #expect(bench.snapshot.troubles.isEmpty && bench.signal == .leader)
+        #expect(bench.snapshot.problems.isEmpty && bench.signal == .leader)
     }
 }
 
@@ -63,7 +63,7 @@ extension Bench {
     /// The peers serve these releases from now on; this node serves 1.
     fileprivate mutating func serve(_ releases: [UInt64]) {
         for (index, release) in releases.enumerated() {
-            let info = MemberInfo(name: "peer\(index + 1)", serving: true, release: release)
+            let info = MemberInfo(name: "peer\(index + 1)", isServing: true, release: release)
             _ = peers[index].swim.update(info, at: now)
         }
     }

@@ -20,7 +20,7 @@ struct StandardBench {
     init(mode: Node.Configuration.Mode = .standard, preempt: Bool = false, primary: Bool = true) {
         var configuration = Node.Configuration(
             name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key),
-            floating: [Self.address4, Self.address6, Self.second4, Self.linkLocal].map {
+            floatingAddresses: [Self.address4, Self.address6, Self.second4, Self.linkLocal].map {
                 FloatingAddress(ip: $0, virtualRouterID: 51)
             }, interval: 10, preempt: preempt)
         configuration.mode = mode
@@ -54,8 +54,8 @@ struct StandardBench {
     }
 
     func state(_ ip: IPAddress = address4) -> RouterState? { floating(ip)?.state }
-    func floating(_ ip: IPAddress = address4) -> NodeSnapshot.Floating? {
-        node.snapshot.floating.first { $0.address.ip == ip }
+    func floating(_ ip: IPAddress = address4) -> NodeSnapshot.AddressStatus? {
+        node.snapshot.floatingAddresses.first { $0.address.ip == ip }
     }
     func ignored(_ reason: String) -> UInt64 { node.snapshot.ignored.sorted.first { $0.reason == reason }?.count ?? 0 }
 
@@ -77,7 +77,7 @@ struct StandardModeTests {
     func disagreements() {
         var bench = StandardBench()
         bench.run(for: .seconds(2))
-        func told() -> Int { bench.take().count { if case .tell(.disagreement) = $0 { true } else { false } } }
+        func told() -> Int { bench.take().count { if case .log(.configurationMismatch) = $0 { true } else { false } } }
         _ = told()
         for _ in 0..<50 {
             bench.hear(200, from: .v4(1), interval: 20)
@@ -91,9 +91,9 @@ struct StandardModeTests {
         }
         #expect(told() == 2, "one's interval, the other's addresses; its interval is the first one's")
         for step in 0..<50 { bench.hear(200, from: .v4(1), interval: 20 + UInt16(step % 2)) }
-        #expect(told() <= Disagreements.mostTimes - 2, "who changes its word all the time fills no log")
+        #expect(told() <= MismatchLogLimiter.maxLogsPerEntry - 2, "who changes its word all the time fills no log")
         for source in 10..<1000 { bench.hear(200, from: .v4(UInt32(source)), interval: UInt16(source)) }
-        #expect(told() < Disagreements.most)
+        #expect(told() < MismatchLogLimiter.maxEntries)
     }
 
     @Test("all addresses of one IP version go together, and nothing of the election is sealed")
@@ -101,7 +101,7 @@ struct StandardModeTests {
         var bench = StandardBench()
         bench.run(for: .seconds(2))
         let actions = bench.take()
-        #expect(bench.node.snapshot.floating.allSatisfy { $0.state == .active })
+        #expect(bench.node.snapshot.floatingAddresses.allSatisfy { $0.state == .active })
         let lists = Set(actions.advertisements.map(\.addresses))
         // The link-local address first: RFC 9568 §5.2.9.
         #expect(
@@ -134,12 +134,12 @@ struct StandardModeTests {
         bench.run(for: .milliseconds(600))
         bench.hear(90)
         #expect(bench.state() == .backup)
-        #expect(bench.floating()?.outsider == .v4(0x0A00_0065) && bench.floating()?.holder == nil)
-        bench.call { node, now in node.addressAnswered(StandardBench.address4, by: "02:00:00:00:00:01", at: now) }
+        #expect(bench.floating()?.externalHolder == .v4(0x0A00_0065) && bench.floating()?.holder == nil)
+        bench.call { node, now in node.addressProbeAnswered(StandardBench.address4, by: "02:00:00:00:00:01", at: now) }
         #expect(bench.node.conflictedAddresses.isEmpty)
         _ = bench.take()
         bench.hear(0)
-        #expect(bench.floating()?.outsider == nil)
+        #expect(bench.floating()?.externalHolder == nil)
         bench.run(for: .milliseconds(62))
         #expect(bench.state() == .active, "it takes over after the skew of 61 ms")
         #expect(bench.take().advertisements.first?.priority == 100)
@@ -148,7 +148,8 @@ struct StandardModeTests {
     @Test("a member that leads is named as one, by the address that it advertises from")
     func member() {
         var configuration = Node.Configuration(
-            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floating: [Bench.floating], interval: 2)
+            name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floatingAddresses: [Bench.floating],
+            interval: 2)
         configuration.mode = .standard
         var bench = Bench(peers: [1], configuration: configuration)
         let primary = PrimaryAddresses(ipv4: Bench.ownAddress.ip)
@@ -158,10 +159,10 @@ struct StandardModeTests {
             virtualRouterID: 51, priority: 100, interval: 2, addresses: [Bench.floating.ip])
         let source = bench.peers[0].address.ip
         bench.call { node, now in node.receive(advertisement, from: source, at: now) }
-        #expect(bench.snapshot.floating.first?.holder == bench.peers[0].session.node)
-        let lifelines = bench.take().contains { if case .lifelines = $0 { true } else { false } }
+        #expect(bench.snapshot.floatingAddresses.first?.holder == bench.peers[0].session.node)
+        let lifelines = bench.take().contains { if case .setLifelines = $0 { true } else { false } }
         #expect(!lifelines, "others than nodes know of none, and all Backups wait by the RFC's rules")
-        #expect(bench.snapshot.floating.first?.outsider == nil)
+        #expect(bench.snapshot.floatingAddresses.first?.externalHolder == nil)
     }
 
     @Test("an outsider that falls silent is forgotten, and followed after Active_Down")
@@ -173,7 +174,7 @@ struct StandardModeTests {
         #expect(bench.state() == .backup)
         bench.run(for: .milliseconds(2))
         #expect(bench.state() == .active)
-        #expect(bench.floating()?.holder == Bench.session.node && bench.floating()?.outsider == nil)
+        #expect(bench.floating()?.holder == Bench.session.node && bench.floating()?.externalHolder == nil)
     }
 
     @Test(
@@ -216,7 +217,7 @@ struct StandardModeTests {
         var bench = StandardBench()
         bench.run(for: .milliseconds(550))
         bench.hear(254, from: StandardBench.own4)
-        #expect(bench.floating()?.outsider == nil && bench.floating()?.holder == nil)
+        #expect(bench.floating()?.externalHolder == nil && bench.floating()?.holder == nil)
         #expect(bench.ignored("advertisement: our own identity") == 1)
     }
 
@@ -236,7 +237,7 @@ struct StandardModeTests {
         standard.call { node, now in
             node.dispatch(
                 [0x20] + payload, from: Bench.ownAddress,
-                sender: Session(node: NodeID(high: 1, low: 1), boot: 1, salt: 1),
+                sender: Session(node: NodeID(high: 1, low: 1), bootCounter: 1, salt: 1),
                 at: now, into: &actions)
             return []
         }

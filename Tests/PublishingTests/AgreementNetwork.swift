@@ -11,7 +11,7 @@ struct AgreementNetwork {
         let sources: [NodeID]
     }
 
-    private(set) var nodes: [NodeID: SiteAgreement] = [:]
+    private(set) var nodes: [NodeID: SiteReplication] = [:]
     /// What each node is collecting now.
     private(set) var wishes: [NodeID: Wish] = [:]
     /// What each node shows to those who have the address.
@@ -22,7 +22,7 @@ struct AgreementNetwork {
     private(set) var collections = 0
     private(set) var now = Instant.zero
     /// What is still to be done, in its order.
-    private var wanted: [(node: NodeID, action: SiteAgreement.Action)] = []
+    private var wanted: [(node: NodeID, action: SiteReplication.Action)] = []
     private var isPerforming = false
     private var sessions: [NodeID: Session] = [:]
 
@@ -32,10 +32,10 @@ struct AgreementNetwork {
 
     /// A node with these releases on its disk.
     mutating func add(_ number: UInt64, holding releases: [ReleaseID]) {
-        let session = Session(node: node(number), boot: 1, salt: number)
+        let session = Session(node: node(number), bootCounter: 1, salt: number)
         sessions[session.node] = session
-        nodes[session.node] = SiteAgreement(session, keyMarks: [7], kept: nil, active: nil)
-        tell(number) { $0.hold(releases, at: $1) }
+        nodes[session.node] = SiteReplication(session, keyFingerprints: [7], persisted: nil, active: nil)
+        tell(number) { $0.setStoredReleases(releases, at: $1) }
         introduce()
     }
 
@@ -59,7 +59,7 @@ struct AgreementNetwork {
         }
     }
 
-    mutating func tell(_ number: UInt64, _ word: (inout SiteAgreement, Instant) -> [SiteAgreement.Action]) {
+    mutating func tell(_ number: UInt64, _ word: (inout SiteReplication, Instant) -> [SiteReplication.Action]) {
         change(node(number), word)
     }
 
@@ -73,7 +73,7 @@ struct AgreementNetwork {
     /// What the node was to collect has come.
     mutating func bring(to number: UInt64) {
         guard let wish = wishes.removeValue(forKey: node(number)) else { return }
-        tell(number) { $0.collected(wish.release, at: $1) }
+        tell(number) { $0.prefetchCompleted(wish.release, at: $1) }
         run(for: .seconds(1))
     }
 
@@ -87,7 +87,7 @@ struct AgreementNetwork {
     }
 
     private mutating func change(
-        _ node: NodeID, _ word: (inout SiteAgreement, Instant) -> [SiteAgreement.Action]
+        _ node: NodeID, _ word: (inout SiteReplication, Instant) -> [SiteReplication.Action]
     ) {
         guard var agreement = nodes[node] else { return }
         wanted += word(&agreement, now).map { (node, $0) }
@@ -101,7 +101,7 @@ struct AgreementNetwork {
         isPerforming = false
     }
 
-    private mutating func perform(_ action: SiteAgreement.Action, of node: NodeID) {
+    private mutating func perform(_ action: SiteReplication.Action, of node: NodeID) {
         switch action {
         case .send(let bytes, let other):
             guard let sender = sessions[node] else { return }
@@ -109,18 +109,18 @@ struct AgreementNetwork {
         case .fetch(let release, let sources, _):
             wishes[node] = nil
             guard !sources.isEmpty else {
-                return change(node) { $0.failed(release.edition.release, .unreachable, at: $1) }
+                return change(node) { $0.releaseFailed(release.edition.release, .unreachable, at: $1) }
             }
-            change(node) { $0.staged(release.edition.release, at: $1) }
-        case .collect(let release, let sources, _):
+            change(node) { $0.fetchCompleted(release.edition.release, at: $1) }
+        case .prefetch(let release, let sources, _):
             wishes[node] = Wish(release: release.edition.release, sources: sources)
             collections += 1
-        case .stopCollecting: wishes[node] = nil
-        case .activate(let release): change(node) { $0.activated(release.edition, at: $1) }
-        case .store(_, let number): change(node) { $0.stored(number, at: $1) }
-        case .showDrafts(let drafts): self.drafts[node] = drafts
+        case .cancelPrefetch: wishes[node] = nil
+        case .activate(let release): change(node) { $0.activationCompleted(release.edition, at: $1) }
+        case .persist(_, let number): change(node) { $0.persistCompleted(number, at: $1) }
+        case .serveDrafts(let drafts): self.drafts[node] = drafts
         case .serveHosts(let sites): hosts[node] = sites
-        case .clear, .tell: break
+        case .deleteReleases, .report: break
         }
     }
 }

@@ -49,7 +49,7 @@ struct CollectingTests {
     @Test("a release that can't be had is left alone for longer and longer, and the others come")
     func failure() {
         var network = withNewcomer()
-        network.tell(3) { $0.notCollected(release(2), .unreachable, at: $1) }
+        network.tell(3) { $0.prefetchFailed(release(2), .unreachable, at: $1) }
         #expect(network.wishes[node(3)]?.release == release(1))
         network.bring(to: 3)
         #expect(network.wishes.isEmpty)
@@ -59,7 +59,7 @@ struct CollectingTests {
             #expect(network.collections == before)
             network.run(for: .seconds(5))
             #expect(network.collections == before + 1)
-            network.tell(3) { $0.notCollected(release(2), .unreachable, at: $1) }
+            network.tell(3) { $0.prefetchFailed(release(2), .unreachable, at: $1) }
         }
     }
 
@@ -72,9 +72,10 @@ struct CollectingTests {
 
     @Test("before a node knows what is on its disk, it fetches nothing but the current release")
     func unknownDisk() {
-        var agreement = SiteAgreement(Session(node: node(1), boot: 1, salt: 1), keyMarks: [7], kept: nil, active: nil)
-        #expect(!agreement.collecting.knowsDisk)
-        _ = agreement.hold([], at: .zero)
-        #expect(agreement.collecting.knowsDisk)
+        var agreement = SiteReplication(
+            Session(node: node(1), bootCounter: 1, salt: 1), keyFingerprints: [7], persisted: nil, active: nil)
+        #expect(!agreement.prefetch.hasDiskInventory)
+        _ = agreement.setStoredReleases([], at: .zero)
+        #expect(agreement.prefetch.hasDiskInventory)
     }
 }

@@ -11,7 +11,7 @@ struct DraftTests {
     ) {
         network.tell(node) {
             let edition = Edition(number: 0, publisher: NodeID(high: 0, low: 0), release: release(number))
-            return $0.draft(
+            return $0.addDraft(
                 PublishedRelease(edition, time: knowingTime ? UInt64(number) : 0), key: DraftKey(UInt128(number)),
                 at: $1
             )
@@ -30,12 +30,12 @@ struct DraftTests {
     @Test("every node gets a draft, and nobody serves it")
     func spreading() {
         var network = withDraft()
-        #expect(network.drafts[node(1)]?.map(\.isHere) == [true])
-        #expect(network.drafts[node(2)]?.map(\.isHere) == [false])
+        #expect(network.drafts[node(1)]?.map(\.isOnDisk) == [true])
+        #expect(network.drafts[node(2)]?.map(\.isOnDisk) == [false])
         #expect(network.wishes[node(2)]?.release == release(7))
         network.bring(to: 2)
-        #expect(network.drafts[node(2)]?.map(\.isHere) == [true])
-        #expect(network.drafts[node(2)]?.first?.release.draft == DraftKey(7))
+        #expect(network.drafts[node(2)]?.map(\.isOnDisk) == [true])
+        #expect(network.drafts[node(2)]?.first?.release.draftKey == DraftKey(7))
         #expect(network.nodes.values.allSatisfy { $0.served?.release == release(1) })
     }
 
@@ -44,13 +44,13 @@ struct DraftTests {
         var network = withDraft()
         network.bring(to: 2)
         network.tell(2) { agreement, now in
-            guard let draft = agreement.list.releases.first(where: \.isDraft) else { return [] }
-            return agreement.goBack(to: draft, at: now).actions
+            guard let draft = agreement.releaseList.releases.first(where: \.isDraft) else { return [] }
+            return agreement.rollBack(to: draft, at: now).actions
         }
         network.run(for: .seconds(1))
         for agreement in network.nodes.values {
             #expect(agreement.served?.release == release(7) && agreement.served?.number == 2)
-            #expect(agreement.list.releases.map(\.edition.number) == [2, 1])
+            #expect(agreement.releaseList.releases.map(\.edition.number) == [2, 1])
         }
         let shown = network.drafts.values.joined()
         #expect(shown.isEmpty)
@@ -61,20 +61,20 @@ struct DraftTests {
         var network = withDraft()
         for number in 8...12 as ClosedRange<UInt8> { draft(number, on: 1, of: &network) }
         for agreement in network.nodes.values {
-            let drafts = agreement.list.releases.filter(\.isDraft).map(\.edition.release)
+            let drafts = agreement.releaseList.releases.filter(\.isDraft).map(\.edition.release)
             #expect(drafts == [release(12), release(11), release(10)])
         }
         network.tell(2) { $0.remove(release(12), at: $1) ?? [] }
         #expect(network.drafts[node(1)]?.count == 2)
         draft(12, on: 1, of: &network)
-        #expect(network.nodes[node(2)]?.list.releases.filter(\.isDraft).count == 3)
+        #expect(network.nodes[node(2)]?.releaseList.releases.filter(\.isDraft).count == 3)
     }
 
     @Test("a new one is kept also if the node doesn't know the time")
     func timeless() {
         var network = withDraft()
         for number in 8...12 as ClosedRange<UInt8> { draft(number, on: 1, of: &network, knowingTime: number < 11) }
-        let drafts = network.nodes[node(2)]?.list.releases.filter(\.isDraft).map(\.edition.release)
+        let drafts = network.nodes[node(2)]?.releaseList.releases.filter(\.isDraft).map(\.edition.release)
         #expect(drafts == [release(12), release(11), release(10)])
     }
 

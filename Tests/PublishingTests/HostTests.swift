@@ -13,11 +13,11 @@ struct HostTests {
     private func launch(_ number: UInt8, on node: UInt64, of network: inout AgreementNetwork, as host: HostName? = nil)
     {
         network.tell(node) {
-            _ = $0.collected(release(number), at: $1)
+            _ = $0.prefetchCompleted(release(number), at: $1)
             var new = PublishedRelease(
                 Edition(number: 0, publisher: NodeID(high: 0, low: 0), release: release(number)), time: UInt64(number))
             new.site = host ?? blog
-            return $0.launch(new, at: $1)
+            return $0.startRollout(new, at: $1)
         }
         network.run(for: .seconds(1))
     }
@@ -40,7 +40,7 @@ struct HostTests {
         #expect(served(by: network).values.allSatisfy { $0 == release(7) } && network.hosts.count == 3)
         #expect(network.nodes.values.allSatisfy { $0.served?.release == release(1) })
         #expect(network.nodes[node(2)]?.report.releases(of: blog).map(\.edition.number) == [1])
-        #expect(network.nodes[node(2)]?.list.releases.map(\.edition.number) == [1])
+        #expect(network.nodes[node(2)]?.releaseList.releases.map(\.edition.number) == [1])
     }
 
     @Test("a node that gets no further is left behind, and catches up")
@@ -49,9 +49,9 @@ struct HostTests {
         launch(7, on: 1, of: &network)
         network.run(for: .seconds(40))
         #expect(served(by: network)[node(1)] == release(7))
-        #expect(network.hosts[node(2)]?.map(\.isOld) == [true], "it knows the host, and has nothing to show there")
+        #expect(network.hosts[node(2)]?.map(\.isStale) == [true], "it knows the host, and has nothing to show there")
         network.bring(to: 2)
-        #expect(served(by: network)[node(2)] == release(7) && network.hosts[node(2)]?.map(\.isOld) == [false])
+        #expect(served(by: network)[node(2)] == release(7) && network.hosts[node(2)]?.map(\.isStale) == [false])
     }
 
     @Test("after a split, the site with the higher number is there on both sides")
@@ -66,7 +66,7 @@ struct HostTests {
         #expect(served(by: network) == [node(1): release(9), node(2): release(10)])
         network.introduce()
         network.run(for: .seconds(5))
-        #expect(network.hosts[node(2)]?.map(\.isOld) == [true])
+        #expect(network.hosts[node(2)]?.map(\.isStale) == [true])
         for _ in 0..<6 { for number in 1...2 as ClosedRange<UInt64> { network.bring(to: number) } }
         #expect(served(by: network) == [node(1): release(9), node(2): release(9)])
         #expect(network.nodes[node(1)]?.report.releases(of: blog).map(\.edition.number) == [3, 2, 2, 1])
@@ -79,9 +79,9 @@ struct HostTests {
         network.bring(to: 2)
         launch(8, on: 1, of: &network)
         network.run(for: .seconds(40))
-        #expect(network.hosts[node(2)]?.map(\.isOld) == [true])
+        #expect(network.hosts[node(2)]?.map(\.isStale) == [true])
         network.remove(1)
-        #expect(served(by: network)[node(2)] == release(7) && network.hosts[node(2)]?.map(\.isOld) == [false])
+        #expect(served(by: network)[node(2)] == release(7) && network.hosts[node(2)]?.map(\.isStale) == [false])
     }
 
     @Test("an old release can be the current one again, and a site can go")
@@ -141,25 +141,25 @@ struct HostTests {
         launch(7, on: 1, of: &network)
         network.tell(2) { $0.removeSite(of: blog, at: $1) ?? [] }
         network.run(for: .seconds(60))
-        #expect(served(by: network).isEmpty && network.nodes.values.allSatisfy { $0.launches.isEmpty })
+        #expect(served(by: network).isEmpty && network.nodes.values.allSatisfy { $0.rollouts.isEmpty })
     }
 
     @Test("one more than fit is refused, and what a node says of all of them fits into a datagram")
     func many() throws {
         var network = AgreementNetwork(2)
         network.publish(release(1), on: 1)
-        for number in 0..<HostedSites.most {
+        for number in 0..<HostedSites.maxSites {
             let host = try #require(HostName("s\(number).example.org"))
-            for version in 1...HostedSites.length {
+            for version in 1...HostedSites.maxReleases {
                 launch(UInt8(20 + 8 * number + version), on: 1, of: &network, as: host)
                 network.bring(to: 2)
             }
         }
         let agreement = try #require(network.nodes[node(2)])
         let known = try #require(HostName("s3.example.org"))
-        #expect(!agreement.report.hasRoom(for: blog) && agreement.report.hasRoom(for: known))
-        #expect(network.hosts[node(2)]?.count == HostedSites.most)
-        let message = SiteMessage.standing(agreement.standing, number: 1, heard: 1, wantsAnswer: true)
+        #expect(!agreement.report.hasCapacity(for: blog) && agreement.report.hasCapacity(for: known))
+        #expect(network.hosts[node(2)]?.count == HostedSites.maxSites)
+        let message = SiteMessage.status(agreement.localStatus, sequence: 1, ack: 1, wantsAck: true)
         #expect(message.encoded.count < 800)
     }
 }

@@ -7,31 +7,31 @@ import Wire
 struct IssuanceScheduleTests {
     private static let day: Int64 = 86400
     private static let start: Int64 = 1_800_000_000
-    private static let wish = CertificateWish(issuer: "https://ca/dir", names: ["a.example", "b.example"])
-    private static let failed = FailedName("b.example", .notFound, detail: "b.example: no answer")
-    private var agreement = SiteAgreement(
-        Session(node: node(1), boot: 1, salt: 1), keyMarks: [7], kept: nil, active: nil)
+    private static let wish = CertificateSpec(directoryURL: "https://ca/dir", names: ["a.example", "b.example"])
+    private static let failed = FailedName("b.example", .validationFailed, detail: "b.example: no answer")
+    private var agreement = SiteReplication(
+        Session(node: node(1), bootCounter: 1, salt: 1), keyFingerprints: [7], persisted: nil, active: nil)
 
     private var issuance: Issuance { Issuance(agreement.records) }
     private var schedule: IssuanceSchedule { IssuanceSchedule(issuance, for: Self.wish) }
 
     private mutating func issue(_ names: [String], on day: Int64) {
         let time = Self.start + day * Self.day
-        let issued = Issuance.Issued(
-            wish: Self.wish, period: time..<time + 90 * Self.day, chain: [UInt8(day)], key: [1], names: names)
-        let history = issuance.history(for: Self.wish).succeeding(at: time, names: names)
-        _ = agreement.share(history, issued, endsOrder: true, at: .zero)
+        let issued = Issuance.IssuedCertificate(
+            spec: Self.wish, validity: time..<time + 90 * Self.day, chain: [UInt8(day)], key: [1], names: names)
+        let history = issuance.history(for: Self.wish).recordingSuccess(at: time, names: names)
+        _ = agreement.replicate(history, issued, endsOrder: true, at: .zero)
     }
 
     private mutating func fail(on day: Int64) {
-        let history = schedule.history(after: [Self.failed], pause: nil, at: Self.start + day * Self.day)
-        _ = agreement.share(history, nil, endsOrder: true, at: .zero)
+        let history = schedule.history(after: [Self.failed], retryAfter: nil, at: Self.start + day * Self.day)
+        _ = agreement.replicate(history, nil, endsOrder: true, at: .zero)
     }
 
     private mutating func advise(_ days: Range<Int64>?, at time: Int64) {
         let window = days.map { Self.start + $0.lowerBound * Self.day..<Self.start + $0.upperBound * Self.day }
-        let advice = schedule.advice(window: window, retryAfter: 1, at: time)
-        _ = agreement.changeIssuanceHistory(for: Self.wish, at: .zero) { $0.renewal = advice }
+        let advice = schedule.updatedRenewalInfo(window: window, retryAfter: 1, at: time)
+        _ = agreement.updateIssuanceHistory(for: Self.wish, at: .zero) { $0.renewalInfo = advice }
     }
 
     @Test("a failed name is left out at once, retried with backoff, and costs the others no second certificate")
@@ -52,9 +52,9 @@ struct IssuanceScheduleTests {
         issue(Self.wish.names, on: 0)
         fail(on: 61)
         issue(["a.example"], on: 61)
-        #expect(issuance.former?.names == Self.wish.names && issuance.history?.failedNames == [Self.failed])
+        #expect(issuance.previous?.names == Self.wish.names && issuance.history?.failedNames == [Self.failed])
         issue(Self.wish.names, on: 62)
-        #expect(issuance.former == nil && issuance.history?.failedNames == [] && issuance.history?.failure == nil)
+        #expect(issuance.previous == nil && issuance.history?.failedNames == [] && issuance.history?.failure == nil)
     }
 
     @Test("the issuer's window decides, within limits, and stays in force while it doesn't answer")
@@ -75,8 +75,8 @@ struct IssuanceScheduleTests {
         issue(Self.wish.names, on: 0)
         advise(3..<4, at: now)
         #expect(schedule.nextTry(at: now) <= now)
-        _ = agreement.changeIssuanceHistory(for: Self.wish, at: .zero) {
-            $0 = $0.failing(.unreachable, "", pause: nil, at: now + 5)
+        _ = agreement.updateIssuanceHistory(for: Self.wish, at: .zero) {
+            $0 = $0.recordingFailure(.unreachable, "", retryAfter: nil, at: now + 5)
         }
         advise(3..<4, at: now + 60)
         #expect(schedule.nextTry(at: now + 60) == now + 305)

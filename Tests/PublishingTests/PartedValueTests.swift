@@ -13,16 +13,16 @@ struct PartedValueTests {
     func order() {
         var writer = SharedRecords()
         let (first, second) = (Self.value(4000, 1), Self.value(2500, 2))
-        let old = writer.set("a", toWhole: first, by: node(1))
-        let new = writer.set("a", toWhole: second, by: node(1))
-        #expect(old.count == 5 && writer.whole("a") == second)
+        let old = writer.set("a", toMultipart: first, by: node(1))
+        let new = writer.set("a", toMultipart: second, by: node(1))
+        #expect(old.count == 5 && writer.multipartValue("a") == second)
         var random = SeededGenerator(seed: 3)
         for _ in 0..<50 {
             var reader = SharedRecords()
             var seen: Set<[UInt8]?> = []
             for record in (old + new).shuffled(using: &random) {
                 reader.merge(record)
-                seen.insert(reader.whole("a"))
+                seen.insert(reader.multipartValue("a"))
             }
             #expect(reader == writer && seen.isSubset(of: [nil, first, second]))
         }
@@ -33,15 +33,15 @@ struct PartedValueTests {
     func concurrent() {
         for (left, right) in [(500, 5000), (5000, 500), (2000, 2000)] {
             var (one, other) = (SharedRecords(), SharedRecords())
-            let records = one.set("a", toWhole: Self.value(left, 1), by: node(1))
-            let others = other.set("a", toWhole: Self.value(right, 2), by: node(2))
+            let records = one.set("a", toMultipart: Self.value(left, 1), by: node(1))
+            let others = other.set("a", toMultipart: Self.value(right, 2), by: node(2))
             for record in others { one.merge(record) }
             for record in records { other.merge(record) }
-            #expect(one == other && one.whole("a") == Self.value(right, 2))
-            #expect(one.hasSurplusParts(of: "a") == (left > right))
-            let whole = one.whole("a")
-            _ = one.set("a", toWhole: whole, by: node(1))
-            #expect(one.whole("a") == whole && !one.hasSurplusParts(of: "a"))
+            #expect(one == other && one.multipartValue("a") == Self.value(right, 2))
+            #expect(one.hasOrphanedParts(of: "a") == (left > right))
+            let whole = one.multipartValue("a")
+            _ = one.set("a", toMultipart: whole, by: node(1))
+            #expect(one.multipartValue("a") == whole && !one.hasOrphanedParts(of: "a"))
         }
     }
 
@@ -49,21 +49,21 @@ struct PartedValueTests {
     func removal() {
         var records = SharedRecords()
         let value = Self.value(3000, 1)
-        #expect(records.set("a", toWhole: value, by: node(1)).count == 4)
-        #expect(records.set("a", toWhole: value, by: node(1)).isEmpty)
-        #expect(records.set("a", toWhole: nil, by: node(1)).count == 4)
-        #expect(records.whole("a") == nil && records.values(of: "a").isEmpty)
-        #expect(records.set("a", toWhole: nil, by: node(1)).isEmpty)
-        #expect(records.set("a", toWhole: [], by: node(1)).count == 1 && records.whole("a") == [])
+        #expect(records.set("a", toMultipart: value, by: node(1)).count == 4)
+        #expect(records.set("a", toMultipart: value, by: node(1)).isEmpty)
+        #expect(records.set("a", toMultipart: nil, by: node(1)).count == 4)
+        #expect(records.multipartValue("a") == nil && records.values(of: "a").isEmpty)
+        #expect(records.set("a", toMultipart: nil, by: node(1)).isEmpty)
+        #expect(records.set("a", toMultipart: [], by: node(1)).count == 1 && records.multipartValue("a") == [])
     }
 
     @Test("a value that is too long, or for which there is no room, changes nothing")
     func limits() {
         var records = SharedRecords()
-        #expect(records.set("a", toWhole: Self.value(40 * 891 + 1, 1), by: node(1)).isEmpty)
-        for number in 0..<SharedRecords.most - 2 { _ = records.set("b \(number)", to: [1], by: node(1)) }
-        #expect(records.set("a", toWhole: Self.value(2000, 1), by: node(1)).isEmpty)
-        #expect(records.count == SharedRecords.most - 2)
-        #expect(records.set("a", toWhole: Self.value(1000, 1), by: node(1)).count == 2)
+        #expect(records.set("a", toMultipart: Self.value(40 * 891 + 1, 1), by: node(1)).isEmpty)
+        for number in 0..<SharedRecords.maxCount - 2 { _ = records.set("b \(number)", to: [1], by: node(1)) }
+        #expect(records.set("a", toMultipart: Self.value(2000, 1), by: node(1)).isEmpty)
+        #expect(records.count == SharedRecords.maxCount - 2)
+        #expect(records.set("a", toMultipart: Self.value(1000, 1), by: node(1)).count == 2)
     }
 }

@@ -33,7 +33,7 @@ struct RecordTests {
         for _ in 0..<20 {
             var other = SharedRecords()
             for record in (all + all).shuffled(using: &random) { other.merge(record) }
-            #expect(other == writer && other.mark == writer.mark)
+            #expect(other == writer && other.digest == writer.digest)
         }
         #expect(writer["token a"] == [2] && writer["token b"] == nil)
         #expect(writer.values(of: "token").map(\.name) == ["token a"])
@@ -67,7 +67,7 @@ struct RecordTests {
             records.set(String(repeating: "a", count: 81), to: [1], by: node(1)),
         ]
         #expect(tooLarge == [nil, nil])
-        for number in 0..<SharedRecords.most { _ = records.set("a \(number)", to: [1], by: node(1)) }
+        for number in 0..<SharedRecords.maxCount { _ = records.set("a \(number)", to: [1], by: node(1)) }
         let (more, other) = (records.set("one more", to: [1], by: node(1)), records.set("a 7", to: [2], by: node(1)))
         #expect(more == nil && other != nil)
     }
@@ -79,8 +79,8 @@ struct RecordTests {
             let new = PublishedRelease(Edition(number: UInt64(number), publisher: node(1), release: release(number)))
             records.merge(try #require(ReleaseList.record(of: new)))
             let brought = PublishedRelease(Edition(number: 0, publisher: node(1), release: release(100 + number)))
-            records.merge(try #require(ReleaseList.record(of: brought.brought)))
-            records.shortenReleases()
+            records.merge(try #require(ReleaseList.record(of: brought.unnumbered)))
+            records.pruneReleases()
         }
         let list = ReleaseList(records)
         #expect(list.releases.map(\.edition.number) == (11...20).reversed() + Array(repeating: 0, count: 10))
@@ -90,20 +90,21 @@ struct RecordTests {
 
 @Suite("What is kept and sent of a site")
 struct SiteCodingTests {
-    private var standing: Standing {
+    private var standing: ReplicaStatus {
         let edition = Edition(number: 7, publisher: node(3), release: release(1))
         var lineage = Lineage()
-        lineage.begin(under: 5)
-        let own = OwnSite(
-            PublishedRelease(edition, time: 1, files: 2, bytes: 3, origin: "größe").brought, isPackaged: true)
-        return Standing(
-            lineage: lineage, records: 9, served: edition, goal: PublishedRelease(edition, origin: "folder public"),
-            progress: .missing(12), own: own, held: [1, 2], crowded: [3], hosted: [4])
+        lineage.establishOrigin(from: 5)
+        let own = LocalSite(
+            PublishedRelease(edition, time: 1, files: 2, bytes: 3, origin: "größe").unnumbered, isPackaged: true)
+        return ReplicaStatus(
+            lineage: lineage, recordsDigest: 9, served: edition,
+            target: PublishedRelease(edition, origin: "folder public"),
+            progress: .missing(12), localSite: own, storedPrefixes: [1, 2], noSpacePrefixes: [3], hostedPrefixes: [4])
     }
 
     @Test("a word is read as it was written, and every cut of it is refused")
     func standings() throws {
-        let message = SiteMessage.standing(standing, number: 4, heard: 3, wantsAnswer: true)
+        let message = SiteMessage.status(standing, sequence: 4, ack: 3, wantsAck: true)
         let bytes = message.encoded
         #expect(try SiteMessage(decoding: bytes[...]) == message)
         #expect(bytes.count < 1100)
@@ -113,14 +114,14 @@ struct SiteCodingTests {
             #expect(throws: DecodeError.self) { try SiteMessage(decoding: bytes[..<count]) }
         }
         var short = standing
-        short.horizon = nil
-        let withoutHorizon = SiteMessage.standing(short, number: 4, heard: 3, wantsAnswer: true)
+        short.tombstoneHorizon = nil
+        let withoutHorizon = SiteMessage.status(short, sequence: 4, ack: 3, wantsAck: true)
         #expect(try SiteMessage(decoding: bytes.dropLast(8)) == withoutHorizon)
-        (short.hosted, short.knowsHosts) = ([], false)
+        (short.hostedPrefixes, short.supportsHostedSites) = ([], false)
         for count in older {
-            let word = SiteMessage.standing(short, number: 4, heard: 3, wantsAnswer: true)
+            let word = SiteMessage.status(short, sequence: 4, ack: 3, wantsAck: true)
             #expect(try SiteMessage(decoding: bytes[..<count]) == word)
-            short.crowded = []
+            short.noSpacePrefixes = []
         }
         #expect(try SiteMessage(decoding: [99]) == nil)
     }
@@ -146,16 +147,16 @@ struct SiteCodingTests {
 
     @Test("a file that was damaged anywhere counts as none")
     func kept() throws {
-        var state = KeptSite()
-        (state.served, state.goal, state.folder) = (standing.served, standing.goal, release(2))
+        var state = PersistedSiteState()
+        (state.served, state.target, state.folderRelease) = (standing.served, standing.target, release(2))
         _ = state.records.set("token a", to: [1], by: node(1))
         let file = state.encoded
-        #expect(KeptSite(decoding: file) == state)
+        #expect(PersistedSiteState(decoding: file) == state)
         for index in file.indices {
             var damaged = file
             damaged[index] ^= 1
-            #expect(KeptSite(decoding: damaged) == nil)
-            #expect(KeptSite(decoding: Array(file[..<index])) == nil)
+            #expect(PersistedSiteState(decoding: damaged) == nil)
+            #expect(PersistedSiteState(decoding: Array(file[..<index])) == nil)
         }
     }
 }

@@ -19,17 +19,17 @@ struct RemovalTests {
     }
 
     private static func listed(on number: UInt64, _ network: AgreementNetwork) -> [ReleaseID] {
-        network.nodes[node(number)]?.list.releases.map(\.edition.release) ?? []
+        network.nodes[node(number)]?.releaseList.releases.map(\.edition.release) ?? []
     }
 
     @Test("their number is bounded, and all nodes forget the same ones")
     func bounded() {
         var network = AgreementNetwork(2)
-        Self.churn(1...Removals.limit + 20, in: &network)
+        Self.churn(1...Tombstones.limit + 20, in: &network)
         for agreement in network.nodes.values {
-            #expect(agreement.records.count == Removals.limit + 1 && !agreement.lacksRecords)
+            #expect(agreement.records.count == Tombstones.limit + 1 && !agreement.hasUnsyncedPeers)
         }
-        #expect(Self.listed(on: 2, network) == [Self.release(Removals.limit + 20)])
+        #expect(Self.listed(on: 2, network) == [Self.release(Tombstones.limit + 20)])
     }
 
     @Test("a node that has missed forgotten removals brings back no older release and no draft")
@@ -39,17 +39,17 @@ struct RemovalTests {
         let draft = PublishedRelease(Edition(number: 0, publisher: node(0), release: Self.release(900)))
         network.publish(Self.release(901), on: 1)
         network.publish(Self.release(902), on: 1)
-        network.tell(1) { $0.draft(draft, key: DraftKey(using: &random), at: $1).actions }
+        network.tell(1) { $0.addDraft(draft, key: DraftKey(using: &random), at: $1).actions }
         #expect(Self.listed(on: 2, network).count == 3)
         network.separate()
         for number in [900, 901] { network.tell(1) { $0.remove(Self.release(number), at: $1) ?? [] } }
-        Self.churn(1...Removals.limit + 5, in: &network)
+        Self.churn(1...Tombstones.limit + 5, in: &network)
         network.introduce()
         network.run(for: .seconds(5))
         for number: UInt64 in [1, 2] {
-            #expect(Self.listed(on: number, network) == [Self.release(Removals.limit + 5), Self.release(902)])
+            #expect(Self.listed(on: number, network) == [Self.release(Tombstones.limit + 5), Self.release(902)])
         }
-        #expect(network.nodes.values.allSatisfy { !$0.lacksRecords })
+        #expect(network.nodes.values.allSatisfy { !$0.hasUnsyncedPeers })
     }
 
     @Test("nor does it bring back a host's site that was removed")
@@ -58,30 +58,30 @@ struct RemovalTests {
         let host = try #require(HostName("blog.example.org"))
         var site = PublishedRelease(Edition(number: 0, publisher: node(0), release: Self.release(900)))
         site.site = host
-        network.tell(1) { $0.launch(site, at: $1) }
+        network.tell(1) { $0.startRollout(site, at: $1) }
         network.bring(to: 2)
         #expect(network.hosts[node(2)]?.count == 1)
         network.separate()
         network.tell(1) { $0.removeSite(of: host, at: $1) ?? [] }
-        Self.churn(1...Removals.limit + 5, in: &network)
+        Self.churn(1...Tombstones.limit + 5, in: &network)
         network.introduce()
         network.run(for: .seconds(5))
-        #expect(network.nodes.values.allSatisfy { !$0.hasHostedSites && !$0.lacksRecords })
+        #expect(network.nodes.values.allSatisfy { !$0.hasHostedSites && !$0.hasUnsyncedPeers })
     }
 
     @Test("records that an earlier version has filled make room for new releases")
     func full() {
-        var kept = KeptSite()
-        kept.keyMark = 7
-        for number in 1...SharedRecords.most {
+        var kept = PersistedSiteState()
+        kept.keyFingerprint = 7
+        for number in 1...SharedRecords.maxCount {
             let name = "release \(number) \(node(1)) \(Self.release(number).short)"
             if let record = SharedRecord(name, .init(count: 2, node: node(1)), nil) { kept.records.merge(record) }
         }
-        let session = Session(node: node(1), boot: 1, salt: 1)
-        var agreement = SiteAgreement(session, keyMarks: [7], kept: kept.encoded, active: nil)
-        _ = agreement.hold([], at: .zero)
-        _ = agreement.bring(
+        let session = Session(node: node(1), bootCounter: 1, salt: 1)
+        var agreement = SiteReplication(session, keyFingerprints: [7], persisted: kept.encoded, active: nil)
+        _ = agreement.setStoredReleases([], at: .zero)
+        _ = agreement.importReleases(
             [PublishedRelease(Edition(number: 0, publisher: node(0), release: Self.release(3000)))], at: .zero)
-        #expect(agreement.list.releases.count == 1 && agreement.records.count == Removals.limit + 1)
+        #expect(agreement.releaseList.releases.count == 1 && agreement.records.count == Tombstones.limit + 1)
     }
 }

@@ -5,9 +5,10 @@ import Wire
 
 @Suite("Tokens")
 struct TokenTests {
-    private static func agreement(_ number: UInt64) -> SiteAgreement {
-        SiteAgreement(
-            Session(node: node(number), boot: 1, salt: number), keyMarks: [7], kept: nil, active: nil)
+    private static func agreement(_ number: UInt64) -> SiteReplication {
+        SiteReplication(
+            Session(node: node(number), bootCounter: 1, salt: number), keyFingerprints: [7], persisted: nil, active: nil
+        )
     }
 
     private static func token(_ name: String, _ number: UInt8 = 1) throws -> UploadToken {
@@ -57,10 +58,10 @@ struct TokenTests {
             #expect(site.add(token, at: .zero) != nil)
             #expect(site.revokeToken("build \(number)", at: .zero) != nil)
         }
-        #expect(site.records.count <= TokenList.places)
-        for number in 0..<TokenList.places { #expect(site.add(try Self.token("\(number)"), at: .zero) != nil) }
+        #expect(site.records.count <= TokenList.slotCount)
+        for number in 0..<TokenList.slotCount { #expect(site.add(try Self.token("\(number)"), at: .zero) != nil) }
         #expect(site.add(try Self.token("one more"), at: .zero) == nil)
-        #expect(site.tokens.count == TokenList.places)
+        #expect(site.tokens.count == TokenList.slotCount)
     }
 
     @Test("a record that makes no sense is no token")

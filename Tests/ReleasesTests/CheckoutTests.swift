@@ -9,7 +9,7 @@ struct CheckoutTests {
 
     init() { directory = TemporaryDirectory() }
 
-    private static let none = FolderCheckout.Packaged(firstPages: [], files: [])
+    private static let none = FolderCheckout.Placeholder(indexPageHashes: [], files: [])
 
     private func write(_ content: String, to name: String) throws {
         let path = "\(directory.path)/\(name)"
@@ -31,14 +31,14 @@ struct CheckoutTests {
     /// Brings `folder` up to date with a release of these files.
     private func checkOut(
         _ files: [(path: String, base: String?, new: String?)], isForced: Bool = false,
-        packaged: FolderCheckout.Packaged = none
+        packaged: FolderCheckout.Placeholder = none
     ) throws -> FolderCheckout.Outcome {
         var checkout = try FolderCheckout(directory.path + "/folder", isForced: isForced, packaged: packaged)
         for file in files {
             try write(file.new ?? "", to: "content")
             let content = open(directory.path + "/content", O_RDONLY)
             defer { close(content) }
-            try checkout.take(file.path, base: object(file.base), new: object(file.new), file: content)
+            try checkout.updateFile(file.path, base: object(file.base), new: object(file.new), file: content)
         }
         return try checkout.finish()
     }
@@ -91,7 +91,7 @@ struct CheckoutTests {
         defer { close(content) }
         #expect(throws: CheckoutError.self) {
             var checkout = try FolderCheckout(directory.path + "/folder", isForced: false, packaged: Self.none)
-            try checkout.take("page", base: nil, new: object("whole"), file: content)
+            try checkout.updateFile("page", base: nil, new: object("whole"), file: content)
         }
         #expect(read("folder/page") == nil && read("folder/.bramble-checkout") == nil)
     }
@@ -101,7 +101,7 @@ struct CheckoutTests {
         mkdir(directory.path + "/folder", 0o755)
         for name in ["index.html", "live.js", "mine.html"] { try write("welcome", to: "folder/" + name) }
         let first = try #require(object("welcome"))
-        let packaged = FolderCheckout.Packaged(firstPages: [first], files: ["index.html", "live.js"])
+        let packaged = FolderCheckout.Placeholder(indexPageHashes: [first], files: ["index.html", "live.js"])
         let outcome = try checkOut([("index.html", nil, "1")], packaged: packaged)
         #expect(
             read("folder/index.html") == "1" && read("folder/live.js") == nil && read("folder/mine.html") == "welcome")

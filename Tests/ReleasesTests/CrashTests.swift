@@ -33,7 +33,7 @@ struct CrashTests {
     private func stepCount() throws -> Int {
         let directory = TemporaryDirectory()
         let recorder = Recorder()
-        let store = try ObjectStore(directory: directory["store"], fault: recorder.fault)
+        let store = try ObjectStore(directory: directory["store"], faultInjector: recorder.fault)
         try publish(old, to: store)
         recorder.reset()
         try publish(new, to: store)
@@ -49,7 +49,7 @@ struct CrashTests {
             let directory = TemporaryDirectory()
             let recorder = Recorder()
             do {
-                let store = try ObjectStore(directory: directory["store"], fault: recorder.fault)
+                let store = try ObjectStore(directory: directory["store"], faultInjector: recorder.fault)
                 try publish(old, to: store)
                 recorder.crash(after: step)
                 let result = Result { try publish(new, to: store) }
@@ -75,14 +75,14 @@ struct CrashTests {
     func makingTheStore() throws {
         let whole = Recorder()
         let first = TemporaryDirectory()
-        _ = try ObjectStore(directory: first["store"], fault: whole.fault)
+        _ = try ObjectStore(directory: first["store"], faultInjector: whole.fault)
         #expect(whole.steps.count > 5)
         for step in 0..<whole.steps.count {
             let directory = TemporaryDirectory()
             let recorder = Recorder()
             recorder.crash(after: step)
             #expect(throws: StoreError.self) {
-                try ObjectStore(directory: directory["store"], fault: recorder.fault)
+                try ObjectStore(directory: directory["store"], faultInjector: recorder.fault)
             }
             let store = try ObjectStore(directory: directory["store"])
             try store.probe()
@@ -94,7 +94,7 @@ struct CrashTests {
     func order() throws {
         let directory = TemporaryDirectory()
         let recorder = Recorder()
-        let store = try ObjectStore(directory: directory["store"], fault: recorder.fault)
+        let store = try ObjectStore(directory: directory["store"], faultInjector: recorder.fault)
         recorder.reset()
         try publish(new, to: store)
         var unsynced: Set<String> = []

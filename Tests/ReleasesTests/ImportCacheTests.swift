@@ -8,10 +8,10 @@ struct ImportCacheTests {
     let directory = TemporaryDirectory()
 
     /// Long after any file was written, so that each may be remembered.
-    private var later: Int64 { SiteImporter.wallClock() + 60_000_000_000 }
+    private var later: Int64 { SiteImporter.wallClockNanoseconds() + 60_000_000_000 }
 
-    private func store(_ fault: StoreFault? = nil) throws -> ObjectStore {
-        try ObjectStore(directory: directory["store"], fault: fault)
+    private func store(_ fault: StoreFaultInjector? = nil) throws -> ObjectStore {
+        try ObjectStore(directory: directory["store"], faultInjector: fault)
     }
 
     @Test("an unchanged tree is not read again, also by a store opened later, and nothing is written")
@@ -56,7 +56,7 @@ struct ImportCacheTests {
         directory.write("site/index.html", "one")
         let object = try SiteImporter.importLocked(at: directory["site"], into: store, now: later).manifest.files[0]
             .object
-        directory.remove("store/" + ObjectStore.file(of: object))
+        directory.remove("store/" + ObjectStore.relativePath(of: object))
         #expect(try SiteImporter.importLocked(at: directory["site"], into: store, now: later).filesRead == 1)
         #expect(try store.read(object) == Array("one".utf8))
     }
@@ -86,20 +86,20 @@ struct ImportCacheTests {
         }
         let store = try store()
         var first = ImportCache(from: store)
-        for number in 0..<5000 { first.remember(ObjectID(hashing: [UInt8(number % 256)]), of: stamp(number)) }
-        for number in [0, 999, 4999] { #expect(first.content(of: stamp(number)) != nil) }
+        for number in 0..<5000 { first.insert(ObjectID(hashing: [UInt8(number % 256)]), for: stamp(number)) }
+        for number in [0, 999, 4999] { #expect(first.lookUpObject(for: stamp(number)) != nil) }
         try first.save(to: store)
         var second = ImportCache(from: store)
         for number in 0..<5000 where number != 7 {
-            #expect(second.content(of: stamp(number)) == ObjectID(hashing: [UInt8(number % 256)]))
+            #expect(second.lookUpObject(for: stamp(number)) == ObjectID(hashing: [UInt8(number % 256)]))
         }
-        #expect(second.isChanged)
-        #expect(second.content(of: stamp(5000)) == nil)
-        second.remember(ObjectID(hashing: []), of: stamp(5000))
+        #expect(second.isDirty)
+        #expect(second.lookUpObject(for: stamp(5000)) == nil)
+        second.insert(ObjectID(hashing: []), for: stamp(5000))
         try second.save(to: store)
         var third = ImportCache(from: store)
-        #expect(third.content(of: stamp(7)) == nil)
-        for number in 0...5000 where number != 7 { #expect(third.content(of: stamp(number)) != nil) }
-        #expect(!third.isChanged)
+        #expect(third.lookUpObject(for: stamp(7)) == nil)
+        for number in 0...5000 where number != 7 { #expect(third.lookUpObject(for: stamp(number)) != nil) }
+        #expect(!third.isDirty)
     }
 }

@@ -6,7 +6,7 @@ import Testing
 struct InspectionTests {
     private let directory = TemporaryDirectory()
 
-    private func file(of id: ObjectID) -> String { "store/" + ObjectStore.file(of: id) }
+    private func file(of id: ObjectID) -> String { "store/" + ObjectStore.relativePath(of: id) }
 
     @Test("a damaged object is found and removed, and the release that lacks it is known")
     func damage() throws {
@@ -16,22 +16,22 @@ struct InspectionTests {
         let manifest = try store.importAndActivate(directory["site"]).manifest
         let big = try #require(manifest.entries["big.bin"]?.object)
         var read = 0
-        let whole = try store.inspect(big) { count in
+        let whole = try store.verify(big) { count in
             read += count
             return true
         }
-        #expect(whole == .right && read == 300_000)
-        #expect(try store.inspect(big) { _ in false } == .stopped)
-        #expect(try store.firstGap(in: manifest.id) == nil)
+        #expect(whole == .valid && read == 300_000)
+        #expect(try store.verify(big) { _ in false } == .cancelled)
+        #expect(try store.firstMissingPath(in: manifest.id) == nil)
         directory.write(file(of: big), [UInt8](repeating: 8, count: 300_000))
-        #expect(try store.inspect(big) { _ in true } == .damaged)
-        #expect(try store.inspect(big) { _ in true } == .missing)
-        #expect(try store.firstGap(in: manifest.id) == "big.bin")
-        #expect(try store.objects(beginningWith: big.bytes[0]).contains(big) == false)
+        #expect(try store.verify(big) { _ in true } == .corrupt)
+        #expect(try store.verify(big) { _ in true } == .missing)
+        #expect(try store.firstMissingPath(in: manifest.id) == "big.bin")
+        #expect(try store.objects(inShard: big.bytes[0]).contains(big) == false)
         // The folder has it yet.
-        #expect(try store.importAndKeep(directory["site"]).manifest == manifest)
-        #expect(try store.firstGap(in: manifest.id) == nil)
-        #expect(try store.objects(beginningWith: big.bytes[0]).contains(big))
+        #expect(try store.importAndSave(directory["site"]).manifest == manifest)
+        #expect(try store.firstMissingPath(in: manifest.id) == nil)
+        #expect(try store.objects(inShard: big.bytes[0]).contains(big))
     }
 
     @Test("a release takes what none before it has")
@@ -42,13 +42,13 @@ struct InspectionTests {
                 let content = [UInt8](path.utf8) + [UInt8](repeating: 1, count: count)
                 return Manifest.Entry(path: path, object: try store.put(content), size: UInt64(content.count))
             }
-            return try store.keep(Manifest(entries: entries))
+            return try store.save(Manifest(entries: entries))
         }
         let current = try release(["a": 10_000])
         let older = try release(["a": 10_000, "b": 5000])
         let oldest = try release(["b": 5000, "c": 1])
         let gone = try #require(ReleaseID(String(repeating: "0", count: 64)))
-        #expect(store.sizes(of: [older, oldest, gone], beside: [current]) == [8192, 4096, 0])
-        #expect(store.sizes(of: [oldest], beside: []) == [8192 + 4096])
+        #expect(store.diskUsage(of: [older, oldest, gone], excluding: [current]) == [8192, 4096, 0])
+        #expect(store.diskUsage(of: [oldest], excluding: []) == [8192 + 4096])
     }
 }

@@ -76,7 +76,7 @@ struct ManifestTests {
             ("bramble-manifest 1 entries 99999999999999999999\n", 1, .badHeader),
             ("bramble-manifest 1 entries 1\n", 1, .wrongCount),
             ("bramble-manifest 1 entries 0\n\(zeros) 0 a\n", 2, .wrongCount),
-            ("bramble-manifest 1 entries 1\n\(zeros) 0 a", 2, .badEnd),
+            ("bramble-manifest 1 entries 1\n\(zeros) 0 a", 2, .missingFinalNewline),
             ("bramble-manifest 1 entries 1\n\n", 2, .badLine),
             ("bramble-manifest 1 entries 1\n\(zeros) 0\n", 2, .badLine),
             ("bramble-manifest 1 entries 1\n\(zeros.dropLast()) 0 a\n", 2, .badHash),

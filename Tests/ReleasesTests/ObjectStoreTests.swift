@@ -32,7 +32,7 @@ struct ObjectStoreTests {
         let content = (0..<size).map { UInt8(truncatingIfNeeded: $0 &* 31 &+ $0 >> 8) }
         directory.write("file", content)
         let file = OwnedFile(open(directory["file"], O_RDONLY))
-        let stored = try store.put(contentsOf: file.number)
+        let stored = try store.put(contentsOf: file.fd)
         #expect(stored.id == ObjectID(hashing: content))
         #expect(stored.size == UInt64(size))
         #expect(try store.read(stored.id) == content)
@@ -42,13 +42,13 @@ struct ObjectStoreTests {
     @Test("the same content is stored once")
     func deduplicates() throws {
         let renamed = Recorder()
-        let store = try ObjectStore(directory: directory["store"], fault: renamed.fault)
+        let store = try ObjectStore(directory: directory["store"], faultInjector: renamed.fault)
         let id = try store.put(bytes("foo"))
         let before = renamed.count(of: .rename)
         #expect(try store.put(bytes("foo")) == id)
         directory.write("file", "foo")
         let file = OwnedFile(open(directory["file"], O_RDONLY))
-        #expect(try store.put(contentsOf: file.number).id == id)
+        #expect(try store.put(contentsOf: file.fd).id == id)
         #expect(renamed.count(of: .rename) == before)
     }
 
@@ -69,8 +69,8 @@ struct ObjectStoreTests {
     func damagedObject(content: String) throws {
         let store = try ObjectStore(directory: directory["store"])
         let id = try store.put(bytes("foo"))
-        directory.write("store/" + ObjectStore.file(of: id), content)
-        #expect(throws: StoreError.objectDamaged(id)) { try store.read(id) }
+        directory.write("store/" + ObjectStore.relativePath(of: id), content)
+        #expect(throws: StoreError.objectCorrupt(id)) { try store.read(id) }
         #expect(throws: StoreError.objectMissing(id)) { try store.read(id) }
         #expect(throws: StoreError.objectMissing(id)) { _ = try store.open(id).size }
         try store.put(bytes("foo"))
@@ -108,7 +108,7 @@ struct ObjectStoreTests {
     func history() throws {
         let store = try ObjectStore(directory: directory["store"])
         #expect(try store.active == nil)
-        let ids = try ["1", "2", "3"].map { try store.keep(manifest(store, $0)) }
+        let ids = try ["1", "2", "3"].map { try store.save(manifest(store, $0)) }
         for id in ids { try store.activate(id) }
         try store.activate(ids[1])
         #expect(try store.active == ids[1])
@@ -120,25 +120,25 @@ struct ObjectStoreTests {
     @Test("the history has an end")
     func historyIsBounded() throws {
         let store = try ObjectStore(directory: directory["store"])
-        for number in 0..<(ObjectStore.rememberedReleases + 3) {
-            try store.activate(try store.keep(manifest(store, "\(number)")))
+        for number in 0..<(ObjectStore.maxHistoryLength + 3) {
+            try store.activate(try store.save(manifest(store, "\(number)")))
         }
-        #expect(try store.history.count == ObjectStore.rememberedReleases)
+        #expect(try store.history.count == ObjectStore.maxHistoryLength)
         try store.probe()
     }
 
     @Test("a release that is not there or is damaged does not become active")
     func activateChecks() throws {
         let store = try ObjectStore(directory: directory["store"])
-        let good = try store.keep(manifest(store, "1"))
+        let good = try store.save(manifest(store, "1"))
         try store.activate(good)
         let other = try manifest(store, "2")
         #expect(throws: StoreError.releaseMissing(other.id)) { try store.activate(other.id) }
-        try store.keep(other)
+        try store.save(other)
         directory.write("store/releases/\(other.id)", "bramble-manifest 1 entries 0\n")
-        #expect(throws: StoreError.releaseDamaged(other.id)) { try store.activate(other.id) }
+        #expect(throws: StoreError.releaseCorrupt(other.id)) { try store.activate(other.id) }
         #expect(try store.active == good)
-        try store.keep(other)
+        try store.save(other)
         try store.activate(other.id)
         #expect(try store.active == other.id)
     }
@@ -146,9 +146,9 @@ struct ObjectStoreTests {
     @Test("a damaged active file is reported, and the next activation repairs it", arguments: ["", "x\n", "00"])
     func damagedActive(content: String) throws {
         let store = try ObjectStore(directory: directory["store"])
-        let id = try store.keep(manifest(store, "1"))
+        let id = try store.save(manifest(store, "1"))
         directory.write("store/active", content)
-        #expect(throws: StoreError.fileDamaged(path: directory["store/active"])) { try store.active }
+        #expect(throws: StoreError.fileCorrupt(path: directory["store/active"])) { try store.active }
         try store.activate(id)
         #expect(try store.active == id)
     }
@@ -157,35 +157,35 @@ struct ObjectStoreTests {
     func garbage() throws {
         let store = try ObjectStore(directory: directory["store"])
         let manifests = try ["one", "two", "three"].map { try manifest(store, $0) }
-        for manifest in manifests { try store.activate(store.keep(manifest)) }
+        for manifest in manifests { try store.activate(store.save(manifest)) }
         let removed = try store.removeUnreferenced(keeping: [manifests[0].id])
-        #expect(removed == RemovedContent(releases: 1, objects: 1, bytes: 3))
+        #expect(removed == GarbageCollectionStats(releases: 1, objects: 1, bytes: 3))
         #expect(try store.releases == [manifests[0].id, manifests[2].id].sorted())
         #expect(try store.read(manifests[2].entries[0].object) == bytes("three"))
         #expect(try !store.contains(manifests[1].entries[0].object))
-        #expect(try store.removeUnreferenced(keeping: [manifests[0].id]) == RemovedContent())
+        #expect(try store.removeUnreferenced(keeping: [manifests[0].id]) == GarbageCollectionStats())
     }
 
     @Test("nothing is removed while a release that stays is damaged")
     func garbageWithDamage() throws {
         let store = try ObjectStore(directory: directory["store"])
         let manifests = try ["one", "two"].map { try manifest(store, $0) }
-        for manifest in manifests { try store.activate(store.keep(manifest)) }
+        for manifest in manifests { try store.activate(store.save(manifest)) }
         directory.write("store/releases/\(manifests[1].id)", "x")
-        #expect(throws: StoreError.releaseDamaged(manifests[1].id)) { try store.removeUnreferenced(keeping: []) }
+        #expect(throws: StoreError.releaseCorrupt(manifests[1].id)) { try store.removeUnreferenced(keeping: []) }
         for manifest in manifests { #expect(try store.contains(manifest.entries[0].object)) }
     }
 
     @Test("the probe fails when the store is gone or unreadable")
     func probe() throws {
         let recorder = Recorder()
-        let store = try ObjectStore(directory: directory["store"], fault: recorder.fault)
+        let store = try ObjectStore(directory: directory["store"], faultInjector: recorder.fault)
         try store.probe()
         recorder.fail(every: .read, with: EIO)
         #expect(throws: StoreError.diskFailing(path: directory["store/format"])) { try store.probe() }
         recorder.fail(every: nil, with: 0)
         try store.probe()
         directory.remove("store/format")
-        #expect(throws: StoreError.fileDamaged(path: directory["store/format"])) { try store.probe() }
+        #expect(throws: StoreError.fileCorrupt(path: directory["store/format"])) { try store.probe() }
     }
 }

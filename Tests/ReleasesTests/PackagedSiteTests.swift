@@ -23,14 +23,14 @@ struct PackagedSiteTests {
     }
 
     @Test("today's page is on the list: whoever changes it adds its hash, and removes none")
-    func current() throws { #expect(PackagedSite.isAll(of: try manifest(try files()))) }
+    func current() throws { #expect(PackagedSite.isEntireContent(of: try manifest(try files()))) }
 
     @Test("a site is a person's as soon as anything in it is")
     func persons() throws {
         let packaged = try files()
-        #expect(!PackagedSite.isAll(of: try manifest(packaged + [("mine.html", [1])])))
+        #expect(!PackagedSite.isEntireContent(of: try manifest(packaged + [("mine.html", [1])])))
         let changed = packaged.map { $0.path == "index.html" ? ($0.path, $0.content + [10]) : ($0.path, $0.content) }
-        #expect(!PackagedSite.isAll(of: try manifest(changed)))
-        #expect(!PackagedSite.isAll(of: try manifest(packaged.filter { $0.path != "index.html" })))
+        #expect(!PackagedSite.isEntireContent(of: try manifest(changed)))
+        #expect(!PackagedSite.isEntireContent(of: try manifest(packaged.filter { $0.path != "index.html" })))
     }
 }

@@ -47,7 +47,7 @@ struct PublicationTests {
     @Test("publishing the same again changes nothing and writes nothing to the store")
     func unchanged() throws {
         let recorder = Recorder()
-        let store = try ObjectStore(directory: directory["store"], fault: recorder.fault)
+        let store = try ObjectStore(directory: directory["store"], faultInjector: recorder.fault)
         directory.write("site/index.html", "x")
         let first = try store.importAndActivate(directory["site"])
         recorder.reset()
@@ -82,14 +82,14 @@ struct PublicationTests {
         directory.write("site/index.html", "2")
         let second = try store.importAndActivate(directory["site"])
         #expect(second.warnings.isEmpty)
-        #expect(second.removed == RemovedContent(releases: 1, objects: 1, bytes: 1))
+        #expect(second.removed == GarbageCollectionStats(releases: 1, objects: 1, bytes: 1))
         #expect(try store.releases == [second.release])
     }
 
     @Test("old releases that can't be removed are a warning: the new one is active all the same")
     func removalFails() throws {
         let recorder = Recorder()
-        let store = try ObjectStore(directory: directory["store"], fault: recorder.fault)
+        let store = try ObjectStore(directory: directory["store"], faultInjector: recorder.fault)
         directory.write("site/index.html", "1")
         _ = try store.importAndActivate(directory["site"])
         directory.write("site/index.html", "2")

@@ -5,17 +5,17 @@ import Synchronization
 /// Writes down the steps of a store and makes them fail when asked.
 final class Recorder: Sendable {
     private struct State {
-        var steps: [(step: StoreStep, name: String)] = []
-        var failing: StoreStep?
+        var steps: [(step: StoreOperation, name: String)] = []
+        var failing: StoreOperation?
         var code: Int32 = 0
         /// Before which step the machine stops: that one and all after it fail.
         var crash = Int.max
-        var before: (@Sendable (StoreStep, String) -> Void)?
+        var before: (@Sendable (StoreOperation, String) -> Void)?
     }
 
     private let state = Mutex(State())
 
-    var fault: StoreFault {
+    var fault: StoreFaultInjector {
         { step, name in
             self.state.withLock { $0.before }?(step, name)
             return self.state.withLock { state in
@@ -27,15 +27,15 @@ final class Recorder: Sendable {
     }
 
     /// The steps so far.
-    var steps: [(step: StoreStep, name: String)] { state.withLock { $0.steps } }
+    var steps: [(step: StoreOperation, name: String)] { state.withLock { $0.steps } }
 
-    func count(of step: StoreStep) -> Int { steps.count { $0.step == step } }
+    func count(of step: StoreOperation) -> Int { steps.count { $0.step == step } }
 
     /// Forgets the steps so far.
     func reset() { state.withLock { $0.steps = [] } }
 
     /// Lets every step of this kind fail; nil ends it.
-    func fail(every step: StoreStep?, with code: Int32) {
+    func fail(every step: StoreOperation?, with code: Int32) {
         state.withLock {
             $0.failing = step
             $0.code = code
@@ -51,5 +51,5 @@ final class Recorder: Sendable {
     }
 
     /// Calls `body` before each step.
-    func before(_ body: @escaping @Sendable (StoreStep, String) -> Void) { state.withLock { $0.before = body } }
+    func before(_ body: @escaping @Sendable (StoreOperation, String) -> Void) { state.withLock { $0.before = body } }
 }

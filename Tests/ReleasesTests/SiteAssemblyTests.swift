@@ -9,26 +9,26 @@ struct SiteAssemblyTests {
 
     /// What becomes of the site's folder when somebody else opens the files.
     private func handOver(into store: ObjectStore) throws -> (site: ImportedSite, restarts: Int) {
-        var assembly = SiteAssembly(of: directory["site"], into: store)
+        var assembly = SiteAssembler(of: directory["site"], into: store)
         var items: [(descriptor: Int32, path: String)] = []
         var leftOut: [SkippedFile] = []
         var restarts = 0
-        try SiteFolder(at: directory["site"]).handOver { item in
+        try SiteFolder(at: directory["site"]).enumerateItems { item in
             switch item {
             // A descriptor is good for the time of the call only, so it is copied.
             case .file(let descriptor, let path): items.append((dup(descriptor), path))
-            case .leftOut(let file): leftOut.append(file)
-            case .startAgain:
+            case .skipped(let file): leftOut.append(file)
+            case .restart:
                 for item in items { close(item.descriptor) }
                 (items, leftOut, restarts) = ([], [], restarts + 1)
             }
             return true
         }
         for item in items {
-            try assembly.take(item.descriptor, at: item.path)
+            try assembly.addFile(item.descriptor, at: item.path)
             close(item.descriptor)
         }
-        for file in leftOut { try assembly.leaveOut(file) }
+        for file in leftOut { try assembly.recordSkipped(file) }
         return (try assembly.finish(), restarts)
     }
 
@@ -41,7 +41,7 @@ struct SiteAssemblyTests {
         mkfifo(directory["site/pipe"], 0o644)
         let (site, restarts) = try handOver(into: store)
         let direct = try SiteImporter.importSite(at: directory["site"], into: store)
-        #expect(site.manifest == direct.manifest && site.leftOut == direct.leftOut && restarts == 0)
+        #expect(site.manifest == direct.manifest && site.skippedFiles == direct.skippedFiles && restarts == 0)
         #expect(site.manifest.files.map(\.path) == ["a/b.html", "index.html", "link/b.html", "z"])
     }
 
@@ -55,16 +55,16 @@ struct SiteAssemblyTests {
         }
         let (site, restarts) = try handOver(into: store)
         #expect(site.manifest.files.map(\.path) == ["0/page"] && restarts == 1)
-        #expect(site.leftOut.others.count == 28)
+        #expect(site.skippedFiles.ignored.count == 28)
     }
 
     @Test("takes regular files only: to read from anything else might never end")
     func special() throws {
         let store = try ObjectStore(directory: directory["store"])
-        var assembly = SiteAssembly(of: "site", into: store)
+        var assembly = SiteAssembler(of: "site", into: store)
         var ends: [Int32] = [0, 0]
         #expect(pipe(&ends) == 0)
-        try assembly.take(ends[0], at: "pipe")
+        try assembly.addFile(ends[0], at: "pipe")
         #expect(fcntl(ends[0], F_GETFD) >= 0, "the descriptor stays the caller's")
         ends.forEach { close($0) }
         #expect(throws: ImportError.empty(directory: "site", skipped: 1)) { try assembly.finish() }

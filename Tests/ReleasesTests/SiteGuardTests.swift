@@ -21,17 +21,17 @@ struct SiteGuardTests {
     @Test("a site may not lose its first page, whatever its size")
     func firstPage() throws {
         let (with, without) = (try site("index.html", "a.html"), try site("a.html", "b.html", "sub/index.html"))
-        #expect(SiteGuard.objection(to: without, after: with) == .noIndexPage)
-        #expect(SiteGuard.objection(to: with, after: without) == nil)
-        #expect(SiteGuard.objection(to: without, after: without) == nil)
-        #expect(SiteGuard.objection(to: without, after: nil) == nil)
-        #expect(SiteGuard.objection(to: try site("index.htm"), after: with) == nil)
+        #expect(IncompleteSiteReason.detect(in: without, after: with) == .indexPageRemoved)
+        #expect(IncompleteSiteReason.detect(in: with, after: without) == nil)
+        #expect(IncompleteSiteReason.detect(in: without, after: without) == nil)
+        #expect(IncompleteSiteReason.detect(in: without, after: nil) == nil)
+        #expect(IncompleteSiteReason.detect(in: try site("index.htm"), after: with) == nil)
     }
 
     @Test("the first site of all needs a first page")
     func first() throws {
-        #expect(SiteGuard.objection(toFirst: try site("passwords.txt", "sub/index.html")) == .noFirstPage)
-        #expect(SiteGuard.objection(toFirst: try site("index.html")) == nil)
+        #expect(IncompleteSiteReason.detect(inFirst: try site("passwords.txt", "sub/index.html")) == .indexPageMissing)
+        #expect(IncompleteSiteReason.detect(inFirst: try site("index.html")) == nil)
     }
 
     @Test(
@@ -41,16 +41,16 @@ struct SiteGuardTests {
             (1000, 2000, false),
         ])
     func files(before: Int, now: Int, isRefused: Bool) throws {
-        let objection = SiteGuard.objection(to: try site(pages(now)), after: try site(pages(before)))
+        let objection = IncompleteSiteReason.detect(in: try site(pages(now)), after: try site(pages(before)))
         #expect(objection == (isRefused ? .fewerFiles(now: now, before: before) : nil))
     }
 
     @Test(
         "the text says what was found, and how to publish it anyway",
         arguments: [
-            SiteGuard.noIndexPage, .noFirstPage, .fewerFiles(now: 1, before: 120),
+            IncompleteSiteReason.indexPageRemoved, .indexPageMissing, .fewerFiles(now: 1, before: 120),
         ])
-    func text(objection: SiteGuard) {
+    func text(objection: IncompleteSiteReason) {
         #expect(objection.description.contains("--force") && objection.description.contains("wasn't published"))
     }
 }
@@ -58,7 +58,7 @@ struct SiteGuardTests {
 @Suite("Nobody undoes a newer release by accident")
 struct FolderUndoTests {
     private func undone(_ base: [String], _ folder: [String], _ current: [String]) throws -> [String] {
-        let undo = FolderUndo(publishing: try site(folder), since: try site(base), over: try site(current))
+        let undo = RevertedFiles(publishing: try site(folder), since: try site(base), over: try site(current))
         #expect(undo.count == undo.paths.count && undo.isEmpty == undo.paths.isEmpty)
         return undo.paths
     }
@@ -92,9 +92,9 @@ struct FolderUndoTests {
     @Test("the list is bounded and its length is not; odd names are spelt as they are")
     func bounded() throws {
         let names = (0..<500).map { "page-\($0)\n" }
-        let undo = FolderUndo(
+        let undo = RevertedFiles(
             publishing: try site(names), since: try site(names), over: try site(names.map { $0 + "=2" }))
-        #expect(undo.count == 500 && undo.paths.count == FolderUndo.longest)
+        #expect(undo.count == 500 && undo.paths.count == RevertedFiles.maxPaths)
         #expect(undo.paths.first == "page-0\n")
     }
 
@@ -103,7 +103,7 @@ struct FolderUndoTests {
         let (left, right) = (["a", "a\u{7f}b", "a\\", "z", "é"], ["a\u{1}", "a\\", "b", "\u{202e}"])
         var seen: [String] = []
         PathMerge.walk([try site(left).entries, try site(right).entries]) { path, objects in
-            let name = EscapedPath.text(of: path)
+            let name = EscapedPath.decodedPath(of: path)
             #expect((objects[0] != nil) == left.contains(name) && (objects[1] != nil) == right.contains(name))
             seen.append(name)
         }

@@ -7,8 +7,8 @@ import Testing
 struct SiteImporterTests {
     let directory = TemporaryDirectory()
 
-    private func store(_ fault: StoreFault? = nil) throws -> ObjectStore {
-        try ObjectStore(directory: directory["store"], fault: fault)
+    private func store(_ fault: StoreFaultInjector? = nil) throws -> ObjectStore {
+        try ObjectStore(directory: directory["store"], faultInjector: fault)
     }
 
     private func paths(_ site: ImportedSite) -> [String] { site.manifest.files.map(\.path) }
@@ -20,7 +20,7 @@ struct SiteImporterTests {
         directory.write("site/empty.txt", "")
         let site = try SiteImporter.importSite(at: directory["site"], into: store)
         #expect(paths(site) == ["a b/ü.txt", "css/site.css", "empty.txt", "index.html"])
-        #expect(site.leftOut == LeftOut())
+        #expect(site.skippedFiles == SkipSummary())
         #expect(site.warnings.isEmpty)
         for entry in site.manifest.files where entry.path != "empty.txt" {
             #expect(try store.read(entry.object) == Array(entry.path.utf8))
@@ -59,7 +59,7 @@ struct SiteImporterTests {
         let site = try SiteImporter.importSite(at: directory["site"], into: store())
         #expect(paths(site) == [".well-known/security.txt", "index.html"])
         #expect(
-            site.leftOut.others.files.map(\.description) == [
+            site.skippedFiles.ignored.files.map(\.description) == [
                 ".env (hidden)", "b\u{FFFD} (its name isn't UTF-8)",
                 "dangling (a broken link: No such file or directory)",
                 "link.txt (a link that leads out of the site)", "linked (a link that leads out of the site)",
@@ -67,17 +67,17 @@ struct SiteImporterTests {
                 "socket (not a regular file)",
             ])
         // .git and .DS_Store
-        #expect(site.leftOut.clutter == 2)
-        #expect(site.leftOut.faults.count == 0)
+        #expect(site.skippedFiles.clutterCount == 2)
+        #expect(site.skippedFiles.problems.count == 0)
     }
 
     @Test("of a long list of what is left out the beginning is kept, and the count")
     func longList() throws {
         directory.write("site/index.html", "x")
         for number in 100..<150 { symlink("/", directory["site/link-\(number)"]) }
-        let leftOut = try SiteImporter.importSite(at: directory["site"], into: store()).leftOut
-        #expect(leftOut.others.count == 50)
-        #expect(leftOut.others.files.map(\.path) == (100..<120).map { "link-\($0)" })
+        let leftOut = try SiteImporter.importSite(at: directory["site"], into: store()).skippedFiles
+        #expect(leftOut.ignored.count == 50)
+        #expect(leftOut.ignored.files.map(\.path) == (100..<120).map { "link-\($0)" })
     }
 
     @Test("the site's directory itself may be a link")
@@ -95,8 +95,8 @@ struct SiteImporterTests {
             #expect(throws: error) { try SiteImporter.importSite(at: path, into: store) }
             #expect(error.description.contains(path))
             #expect(error.description.contains(remedy))
-            #expect(error.text(isServing: true).hasSuffix(" The old site is still served."))
-            #expect(error.text(isServing: false).hasSuffix(" This node has no site to serve."))
+            #expect(error.message(isServing: true).hasSuffix(" The old site is still served."))
+            #expect(error.message(isServing: false).hasSuffix(" This node has no site to serve."))
         }
         refused(.missing(directory: path), "mkdir -p")
         directory.write("site", "x")
@@ -127,7 +127,7 @@ struct SiteImporterTests {
         chmod(directory.path, 0o777)
         let site = try System.unprivileged { try SiteImporter.importSite(at: directory["site"], into: store()) }
         #expect(paths(site) == ["index.html"])
-        #expect(site.leftOut.faults.files == [SkippedFile(path: name, reason: .unreadable(EACCES))])
+        #expect(site.skippedFiles.problems.files == [SkippedFile(path: name, reason: .unreadable(EACCES))])
     }
 
     @Test(
@@ -176,7 +176,7 @@ struct SiteImporterTests {
         directory.write("site/index.html", "x")
         let site = try SiteImporter.importSite(at: directory["site"], into: store())
         #expect(paths(site) == ["index.html"])
-        #expect(site.leftOut.faults.files == [SkippedFile(path: long, reason: .pathTooLong)])
+        #expect(site.skippedFiles.problems.files == [SkippedFile(path: long, reason: .pathTooLong)])
     }
 
     // Files that change.
@@ -234,7 +234,7 @@ struct SiteImporterTests {
         let site = try SiteImporter.importSite(at: directory["site"], into: store)
         #expect(paths(site) == ["sub/a.txt", "sub/b.txt"])
         #expect(try store.read(site.manifest.files[1].object) == Array("sub/b.txt".utf8))
-        #expect(site.leftOut.others.files == ["tub", "zub"].map { SkippedFile(path: $0, reason: .leadsOutside) })
+        #expect(site.skippedFiles.ignored.files == ["tub", "zub"].map { SkippedFile(path: $0, reason: .leadsOutside) })
     }
 
     @Test("a file that never stops growing is left out and reported; all that was stored is what its name says")
@@ -248,7 +248,7 @@ struct SiteImporterTests {
         }
         let site = try SiteImporter.importSite(at: directory["site"], into: store)
         #expect(paths(site) == ["index.html"])
-        #expect(site.leftOut.faults.files == [SkippedFile(path: "log.txt", reason: .changing)])
+        #expect(site.skippedFiles.problems.files == [SkippedFile(path: "log.txt", reason: .changing)])
         #expect(directory.list("store/tmp").isEmpty)
         for shard in directory.list("store/objects") {
             for rest in directory.list("store/objects/" + shard) {

@@ -8,14 +8,14 @@ struct SiteLinkTests {
     let directory = TemporaryDirectory()
 
     /// Imports the site and answers the contents by path.
-    private func imported() throws -> (files: [String: String], leftOut: LeftOut) {
+    private func imported() throws -> (files: [String: String], leftOut: SkipSummary) {
         let store = try ObjectStore(directory: directory["store"])
         let site = try SiteImporter.importSite(at: directory["site"], into: store)
         var files: [String: String] = [:]
         for entry in site.manifest.files {
             files[entry.path] = String(decoding: try store.read(entry.object), as: UTF8.self)
         }
-        return (files, site.leftOut)
+        return (files, site.skippedFiles)
     }
 
     @Test("a link is the file or the folder that it leads to, however it is written")
@@ -38,7 +38,7 @@ struct SiteLinkTests {
         #expect(files["absolute/img/logo.svg"] == "logo 1.0")
         #expect(files["index.html"] == "1.0")
         #expect(files.count == 5 + 1 + 3 + 3 + 2 + 1)
-        #expect(leftOut == LeftOut())
+        #expect(leftOut == SkipSummary())
     }
 
     @Test("where the site's folder is a link itself, absolute links may name it by either path")
@@ -58,7 +58,7 @@ struct SiteLinkTests {
         symlink(directory["site-2/secret.txt"], directory["site/b.txt"])
         let (files, leftOut) = try imported()
         #expect(files.count == 1)
-        #expect(leftOut.others.files == ["a", "b.txt"].map { SkippedFile(path: $0, reason: .leadsOutside) })
+        #expect(leftOut.ignored.files == ["a", "b.txt"].map { SkippedFile(path: $0, reason: .leadsOutside) })
     }
 
     @Test("hidden files stay hidden behind a link")
@@ -80,7 +80,7 @@ struct SiteLinkTests {
         symlink(".well-known/security.txt", directory["site/security.txt"])
         let (files, leftOut) = try imported()
         #expect(files.keys.sorted() == [".well-known/security.txt", "index.html", "security.txt"])
-        let hidden = leftOut.others.files.filter { $0.reason == .leadsToHidden }.map(\.path)
+        let hidden = leftOut.ignored.files.filter { $0.reason == .leadsToHidden }.map(\.path)
         #expect(hidden == ["config.txt", "old"])
     }
 
@@ -95,7 +95,7 @@ struct SiteLinkTests {
         let (files, leftOut) = try imported()
         #expect(files.keys.sorted() == ["a/a.txt", "a/to-b/b.txt", "b/b.txt", "b/to-a/a.txt"])
         let ends = ["a/here", "a/to-b/to-a", "a/up", "b/to-a/here", "b/to-a/to-b", "b/to-a/up", "self"]
-        #expect(leftOut.others.files.map(\.path) == ends)
+        #expect(leftOut.ignored.files.map(\.path) == ends)
     }
 
     @Test("links that would double the site again and again are left out, and the site's own files stay")
@@ -107,7 +107,7 @@ struct SiteLinkTests {
         directory.makeDirectory("site/40")
         let (files, leftOut) = try imported()
         #expect(files.keys.sorted() == (0..<40).map { "\($0)/page.txt" }.sorted())
-        #expect(leftOut.others.count == 80)
-        #expect(leftOut.others.files.allSatisfy { $0.reason == .leadsToTooMany })
+        #expect(leftOut.ignored.count == 80)
+        #expect(leftOut.ignored.files.allSatisfy { $0.reason == .leadsToTooMany })
     }
 }

@@ -12,34 +12,34 @@ struct SiteSurveyTests {
         directory.write("site/index.html", "x")
         directory.write("site/sub/page.html", "x")
         symlink("/", directory["site/out"])
-        let survey = try SiteSurvey(of: directory["site"], servedFrom: directory["store"])
-        #expect(survey.files == 2 && survey.hasIndexPage)
-        #expect(survey.leftOut.others.files == [SkippedFile(path: "out", reason: .leadsOutside)])
+        let survey = try SiteScan(of: directory["site"], servedFrom: directory["store"])
+        #expect(survey.fileCount == 2 && survey.hasIndexPage)
+        #expect(survey.skippedFiles.ignored.files == [SkippedFile(path: "out", reason: .leadsOutside)])
         #expect(!directory.exists("store"))
-        #expect(throws: ImportError.missing(directory: directory["none"])) { try SiteSurvey(of: directory["none"]) }
+        #expect(throws: ImportError.missing(directory: directory["none"])) { try SiteScan(of: directory["none"]) }
     }
 
     @Test("a look tells whether anything has changed, however deep")
     func tellsChanges() throws {
         directory.write("site/a/b/c.html", "one")
         directory.write("site/a/b/d.html", "one")
-        let first = try SiteSurvey(of: directory["site"])
-        #expect(try SiteSurvey(of: directory["site"]) == first)
+        let first = try SiteScan(of: directory["site"])
+        #expect(try SiteScan(of: directory["site"]) == first)
         usleep(20_000)  // More than a tick of the file system's clock.
         directory.write("site/a/b/c.html", "two")
-        let second = try SiteSurvey(of: directory["site"])
+        let second = try SiteScan(of: directory["site"])
         #expect(second != first)
         rename(directory["site/a/b/c.html"], directory["site/a/b/e.html"])
-        #expect(try SiteSurvey(of: directory["site"]) != second)
+        #expect(try SiteScan(of: directory["site"]) != second)
     }
 
     @Test("what an attempt wrote that came to nothing is not written again")
     func keepsProgress() throws {
         let recorder = Recorder()
-        let store = try ObjectStore(directory: directory["store"], fault: recorder.fault)
+        let store = try ObjectStore(directory: directory["store"], faultInjector: recorder.fault)
         for number in 0..<9 { directory.write("site/\(number).html", "page \(number)") }
         recorder.reset()
-        #expect(throws: ImportError.stopped) {
+        #expect(throws: ImportError.cancelled) {
             try store.importAndActivate(directory["site"]) { recorder.count(of: .create) < 6 }
         }
         #expect(try store.active == nil)

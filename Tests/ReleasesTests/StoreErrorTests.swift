@@ -10,7 +10,7 @@ struct StoreErrorTests {
         switch error {
         case .noSpace: .noSpace
         case .readOnly: .readOnly
-        case .notPermitted: .notPermitted
+        case .permissionDenied: .notPermitted
         case .diskFailing: .diskFailing
         case .tooLarge: .tooLarge
         default: .other
@@ -29,12 +29,12 @@ struct StoreErrorTests {
             (EFBIG, .tooLarge, "larger than", "ext4"),
             (EMFILE, .other, "couldn't", "log"),
         ] as [(Int32, Kind, String, String)],
-        [StoreStep.create, .write, .sync, .rename, .syncDirectory, .makeDirectory])
-    func names(error: (code: Int32, kind: Kind, what: String, remedy: String), step: StoreStep) throws {
+        [StoreOperation.create, .write, .sync, .rename, .syncDirectory, .makeDirectory])
+    func names(error: (code: Int32, kind: Kind, what: String, remedy: String), step: StoreOperation) throws {
         let directory = TemporaryDirectory()
         directory.write("site/index.html", "old")
         let recorder = Recorder()
-        let store = try ObjectStore(directory: directory["store"], fault: recorder.fault)
+        let store = try ObjectStore(directory: directory["store"], faultInjector: recorder.fault)
         let active = try store.importAndActivate(directory["site"]).release
         directory.write("site/index.html", "new")
         recorder.fail(every: step, with: error.code)
@@ -45,7 +45,7 @@ struct StoreErrorTests {
         }
         #expect(kind(cause) == error.kind)
         #expect(cause.description.contains(error.what))
-        #expect(thrown?.text(isServing: true).hasSuffix(" The old site is still served.") == true)
+        #expect(thrown?.message(isServing: true).hasSuffix(" The old site is still served.") == true)
         #expect(cause.description.contains(error.remedy))
         #expect(try store.active == active)
         #expect(directory.list("store/tmp").isEmpty)
@@ -108,7 +108,7 @@ struct StoreErrorTests {
         chmod(directory.path, 0o555)
         defer { chmod(directory.path, 0o755) }
         _ = System.unprivileged {
-            #expect(throws: StoreError.notPermitted(path: directory["store"])) {
+            #expect(throws: StoreError.permissionDenied(path: directory["store"])) {
                 try ObjectStore(directory: directory["store"])
             }
         }

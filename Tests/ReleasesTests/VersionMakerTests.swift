@@ -13,13 +13,13 @@ struct VersionMakerTests {
     }
 
     /// The versions of a file, each as its bytes.
-    private func versions(_ path: String, _ site: Manifest, _ store: ObjectStore) throws -> [PackedVersions.Coding:
+    private func versions(_ path: String, _ site: Manifest, _ store: ObjectStore) throws -> [CompressedVariants.Coding:
         [UInt8]]?
     {
-        guard let packed = site.versions(of: path) else { return nil }
+        guard let packed = site.compressedVariants(of: path) else { return nil }
         let content = try store.read(packed.object)
-        let places = try #require(PackedVersions(content, size: UInt64(content.count)))
-        return PackedVersions.Coding.allCases.reduce(into: [:]) { versions, coding in
+        let places = try #require(CompressedVariants(content, size: UInt64(content.count)))
+        return CompressedVariants.Coding.allCases.reduce(into: [:]) { versions, coding in
             if case .packed(let part) = places[coding] {
                 versions[coding] = Array(content[Int(part.lowerBound)..<Int(part.upperBound)])
             }
@@ -33,11 +33,12 @@ struct VersionMakerTests {
         let site = try publish(store)
         #expect(site.files.map(\.path) == ["index.html"] && site.totalSize == UInt64(page.count))
         let versions = try #require(try versions("index.html", site, store))
-        #expect(Set(versions.keys) == Set(PackedVersions.Coding.allCases))
+        #expect(Set(versions.keys) == Set(CompressedVariants.Coding.allCases))
         for (coding, bytes) in versions {
             #expect(bytes.count < page.count / 10)
-            #expect(page.withUnsafeBytes { Compression.check(bytes, coding, is: $0) }, "\(coding)")
-            #expect(!page.dropLast().withUnsafeBytes { Compression.check(bytes, coding, is: $0) }, "\(coding)")
+            #expect(page.withUnsafeBytes { Compression.verify(bytes, coding, decompressesTo: $0) }, "\(coding)")
+            #expect(
+                !page.dropLast().withUnsafeBytes { Compression.verify(bytes, coding, decompressesTo: $0) }, "\(coding)")
         }
     }
 
@@ -51,7 +52,7 @@ struct VersionMakerTests {
         directory.write("site/text.bin", page)
         let store = try ObjectStore(directory: directory["store"])
         let site = try publish(store)
-        #expect(site.entries.count == 5 && site.versions(of: "text.bin") != nil)
+        #expect(site.entries.count == 5 && site.compressedVariants(of: "text.bin") != nil)
     }
 
     @Test("an unchanged file keeps the versions that it has, and an unchanged site is the same release")
@@ -60,12 +61,12 @@ struct VersionMakerTests {
         directory.write("site/copy.html", page)
         let store = try ObjectStore(directory: directory["store"])
         let first = try publish(store)
-        #expect(first.versions(of: "copy.html")?.object == first.versions(of: "index.html")?.object)
+        #expect(first.compressedVariants(of: "copy.html")?.object == first.compressedVariants(of: "index.html")?.object)
         #expect(try publish(store) == first)
         directory.write("site/new.html", page + page)
         let second = try publish(store)
-        #expect(second.versions(of: "index.html") == first.versions(of: "index.html"))
-        #expect(second.versions(of: "new.html") != nil)
+        #expect(second.compressedVariants(of: "index.html") == first.compressedVariants(of: "index.html"))
+        #expect(second.compressedVariants(of: "new.html") != nil)
     }
 
     @Test("a site's own compressed file is used if it has the same content")
@@ -80,10 +81,10 @@ struct VersionMakerTests {
         let store = try ObjectStore(directory: directory["store"])
         let site = try publish(store)
         for (path, isSidecar) in [("index.html", true), ("old.html", false)] {
-            let packed = try #require(site.versions(of: path))
+            let packed = try #require(site.compressedVariants(of: path))
             let places = try #require(
-                PackedVersions(
-                    try store.beginning(of: packed.object, count: PackedVersions.headerBytes), size: packed.size))
+                CompressedVariants(
+                    try store.readPrefix(of: packed.object, count: CompressedVariants.headerBytes), size: packed.size))
             #expect((places[.gzip] == .sidecar) == isSidecar)
             #expect(places[.brotli] != nil && places[.brotli] != .sidecar)
         }
@@ -95,7 +96,7 @@ struct VersionMakerTests {
         let writes = Mutex(0)
         let store = try ObjectStore(
             directory: directory["store"],
-            fault: { step, _ in
+            faultInjector: { step, _ in
                 guard step == .write else { return nil }
                 return writes.withLock { count in
                     count += 1
@@ -110,10 +111,10 @@ struct VersionMakerTests {
 
     @Test("what is no set of versions is not read as one")
     func garbled() {
-        let header = PackedVersions(lengths: [5, 0, PackedVersions.sidecar]).header
-        #expect(PackedVersions(header, size: 21) != nil)
-        #expect(PackedVersions(header, size: 22) == nil)
-        #expect(PackedVersions(header.dropLast(), size: 21) == nil)
-        #expect(PackedVersions([0] + header.dropFirst(), size: 21) == nil)
+        let header = CompressedVariants(lengths: [5, 0, CompressedVariants.sidecarMarker]).header
+        #expect(CompressedVariants(header, size: 21) != nil)
+        #expect(CompressedVariants(header, size: 22) == nil)
+        #expect(CompressedVariants(header.dropLast(), size: 21) == nil)
+        #expect(CompressedVariants([0] + header.dropFirst(), size: 21) == nil)
     }
 }

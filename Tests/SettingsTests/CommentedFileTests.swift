@@ -32,20 +32,20 @@ struct CommentedFileTests {
         text.split(separator: "\n", omittingEmptySubsequences: false)
             .map { Self.isSetting($0) ? String($0.dropFirst()) : String($0) }
             .joined(separator: "\n")
-            .replacing("bramble-key-…", with: KeyAdvice.NewKey().text)
+            .replacing("bramble-key-…", with: KeyCommandSupport.NewKey().text)
     }
 
     @Test("as it stands it is as good as an empty file")
     func isEmpty() throws {
-        let reading = Configuration.read(text, file: "bramble.toml", hostName: "pi")
-        let empty = Configuration.read("", file: "bramble.toml", hostName: "pi")
+        let reading = Configuration.parse(text, file: "bramble.toml", hostName: "pi")
+        let empty = Configuration.parse("", file: "bramble.toml", hostName: "pi")
         #expect(reading.configuration == empty.configuration)
-        #expect(reading.problems.map(\.complaint) == empty.problems.map(\.complaint))
+        #expect(reading.problems.map(\.message) == empty.problems.map(\.message))
     }
 
     @Test("it names every setting once")
     func isComplete() throws {
-        let known = try #require(Configuration.read("", file: "", hostName: "pi").configuration).settings.map(\.path)
+        let known = try #require(Configuration.parse("", file: "", hostName: "pi").configuration).settings.map(\.path)
         let expected = Set(known).subtracting(["cluster.keys", "protect", "sites", "app", "service"]).union([
             "cluster.key", "floating.interface",
         ])
@@ -66,24 +66,24 @@ struct CommentedFileTests {
     func hasPrivatePages() {
         let hash = "$2b$10$IVCgVO76RF1H0Bcg8uHT9us41ybJkSEVEtsj1OVbYddcYSkpCCf/a"
         let example = text(with: "[[protect]]").replacing("$2b$10$…", with: hash)
-        let reading = Configuration.read(example, file: "bramble.toml", hostName: "pi")
+        let reading = Configuration.parse(example, file: "bramble.toml", hostName: "pi")
         #expect(reading.problems == [])
         #expect(reading.configuration?.protect == [.init(path: "/private", users: ["ann": hash])])
     }
 
     @Test("its example of an app is one")
     func hasApp() {
-        let reading = Configuration.read(text(with: "[[app]]"), file: "bramble.toml", hostName: "pi")
+        let reading = Configuration.parse(text(with: "[[app]]"), file: "bramble.toml", hostName: "pi")
         #expect(reading.problems == [])
         #expect(reading.configuration?.apps.map(\.name) == ["guestbook"])
     }
 
     @Test("what it says of each is true: without the # nothing changes")
     func tellsDefaults() throws {
-        let reading = Configuration.read(uncommented, file: "bramble.toml", hostName: "bramble-4f1c")
+        let reading = Configuration.parse(uncommented, file: "bramble.toml", hostName: "bramble-4f1c")
         #expect(reading.problems == [])
         let all = try #require(reading.configuration).settings
-        let defaults = try #require(Configuration.read("", file: "", hostName: "pi").configuration).settings
+        let defaults = try #require(Configuration.parse("", file: "", hostName: "pi").configuration).settings
         let changed = Set(all.map { "\($0.path) = \($0.value)" }).subtracting(
             defaults.map { "\($0.path) = \($0.value)" })
         #expect(Set(changed.map { $0.prefix { $0 != " " } }) == ["cluster.keys", "node.name", "floating.interface"])

@@ -28,12 +28,12 @@ struct ConfigurationCaseTests {
     }
 
     private static func outcome(of text: String) -> String {
-        let reading = Configuration.read(text, file: "bramble.toml", hostName: "pi")
+        let reading = Configuration.parse(text, file: "bramble.toml", hostName: "pi")
         var lines = reading.problems.map(\.description)
         if let configuration = reading.configuration {
             lines.append("accepted")
             let changes = Configuration(nodeName: "pi").changes(to: configuration)
-            lines += changes.map { "\($0.path) = \($0.after)" }
+            lines += changes.map { "\($0.path) = \($0.newValue)" }
         } else {
             lines.append("refused")
         }

@@ -11,7 +11,7 @@ struct ConfigurationFileTests {
     @Test("without a file at the usual places the error says where they are")
     func namesUsualPlaces() throws {
         let directory = try #require(directory)
-        let file = ConfigurationFile(nil, places: [directory.file("a.toml"), directory.file("b.toml")])
+        let file = ConfigurationFile(nil, searchPaths: [directory.file("a.toml"), directory.file("b.toml")])
         let reading = file.read(hostName: "pi")
         #expect(reading.configuration == nil)
         #expect(reading.problems.count == 1)
@@ -24,7 +24,7 @@ struct ConfigurationFileTests {
     func firstPlaceWins() throws {
         let directory = try #require(directory)
         try TestFiles.write("", to: directory.file("b.toml"))
-        let file = ConfigurationFile(nil, places: [directory.file("a.toml"), directory.file("b.toml")])
+        let file = ConfigurationFile(nil, searchPaths: [directory.file("a.toml"), directory.file("b.toml")])
         #expect(file.path == directory.file("b.toml"))
         #expect(file.read(hostName: "pi").configuration?.node.name == "pi")
     }
@@ -34,14 +34,14 @@ struct ConfigurationFileTests {
         let directory = try #require(directory)
         #expect(
             ConfigurationFile(directory.path).read().problems.first?.advice == "This is a folder: use the file in it.")
-        #expect(ConfigurationFile("/dev/zero").read().problems.first?.complaint.contains("larger than") == true)
+        #expect(ConfigurationFile("/dev/zero").read().problems.first?.message.contains("larger than") == true)
         let path = directory.file("latin1.toml")
         let descriptor = open(path, O_WRONLY | O_CREAT, 0o600)
         _ = write(descriptor, [0x23, 0x0A, 0x23, 0xFC, 0x0A] as [UInt8], 5)
         close(descriptor)
         let problem = ConfigurationFile(path).read().problems.first
         #expect(problem?.line == 2)
-        #expect(problem?.complaint == "this isn't UTF-8 text")
+        #expect(problem?.message == "this isn't UTF-8 text")
     }
 
     @Test(
@@ -72,7 +72,8 @@ struct KeyInsertionTests {
         let result = try KeyInsertion.insert(key, into: text, file: "f")
         let parts = expected.split(separator: "KEY", maxSplits: 1, omittingEmptySubsequences: false)
         #expect(result == parts.joined(separator: "key = \"\(key.text)\""))
-        #expect(Configuration.read(result, file: "f", hostName: "pi").configuration?.cluster.sealingKeys?.newest == key)
+        #expect(
+            Configuration.parse(result, file: "f", hostName: "pi").configuration?.cluster.sealingKeys?.newest == key)
     }
 
     @Test(
@@ -85,7 +86,7 @@ struct KeyInsertionTests {
         let path = try #require(directory).file("bramble.toml")
         try TestFiles.write(text, to: path)
         let key = try #require(key)
-        #expect(throws: KeyInsertion.Refusal.self) { try KeyInsertion.insert(key, intoFileAt: path) }
+        #expect(throws: KeyInsertion.Failure.self) { try KeyInsertion.insert(key, intoFileAt: path) }
         #expect(try TestFiles.read(path) == text)
         #expect(TestFiles.list(try #require(directory).path) == ["bramble.toml"])
     }

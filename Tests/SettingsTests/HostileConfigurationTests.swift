@@ -29,7 +29,7 @@ struct HostileConfigurationTests {
             var bytes = original
             for _ in 0..<Int.random(in: 1...4, using: &random) { Self.damage(&bytes, &random) }
             let text = String(decoding: bytes, as: UTF8.self)
-            let reading = Configuration.read(text, file: "f", hostName: "pi")
+            let reading = Configuration.parse(text, file: "f", hostName: "pi")
             let hasErrors = reading.problems.contains { $0.severity == .error }
             #expect(hasErrors == (reading.configuration == nil))
             let lineCount = bytes.count { $0 == UInt8(ascii: "\n") } + 1
@@ -47,8 +47,8 @@ struct HostileConfigurationTests {
             "a = [[1], }]", "a = {b = [}", "# [\na = [\n}", "a = \"\"\"x\"\"\"\"\"\nb = [}",
         ])
     func mismatchedBrackets(text: String) {
-        #expect(SyntaxGuard.firstError(in: text) != nil)
-        #expect(Configuration.read(text, file: "f", hostName: "pi").configuration == nil)
+        #expect(SyntaxPrecheck.firstError(in: text) != nil)
+        #expect(Configuration.parse(text, file: "f", hostName: "pi").configuration == nil)
     }
 
     @Test(
@@ -61,7 +61,7 @@ struct HostileConfigurationTests {
             "a = \"\"\"[}\"\"\"\"\"\n", "a = \"\"\nb = []",
         ])
     func matchedBrackets(text: String) throws {
-        #expect(SyntaxGuard.firstError(in: text) == nil)
+        #expect(SyntaxPrecheck.firstError(in: text) == nil)
         #expect(throws: Never.self) { try TOMLDocument(text) }
     }
 

@@ -22,10 +22,10 @@ import Wire
         interface(4, "wlan0", isRunning: false),
     ]
 
-    private static func choice(_ change: (inout Configuration) -> Void) -> InterfaceChoice {
+    private static func choice(_ change: (inout Configuration) -> Void) -> InterfaceSelector {
         var configuration = Configuration(nodeName: "pi")
         change(&configuration)
-        return InterfaceChoice(configuration)
+        return InterfaceSelector(configuration)
     }
 
     @Test(
@@ -34,28 +34,28 @@ import Wire
             as [(String?, String?)])
     func home(named: String?, expected: String?) {
         let choice = Self.choice { $0.floating.interface = named }
-        #expect(choice.home(of: Self.ip, in: Self.lan)?.name == expected)
+        #expect(choice.interface(for: Self.ip, in: Self.lan)?.name == expected)
     }
 
     @Test("a wrong name is called a wrong name, not a missing cable")
     func wrongNames() {
-        let floating = Self.choice { $0.floating.interface = "eht0" }.obstacle(Self.lan)
+        let floating = Self.choice { $0.floating.interface = "eht0" }.floatingAddressFault(Self.lan)
         #expect(
             floating?.text
                 == "there is no interface named eht0 ([floating] interface); this machine has eth0, eth1 and wlan0")
         let cluster = Self.choice { $0.cluster.interfaces = ["eht0"] }
-        #expect(cluster.reasons(Self.lan).map(\.name) == ["no_such_interface"])
-        #expect(cluster.reasons(Self.lan)[0].text.contains("named eht0 ([cluster] interfaces)"))
-        let tracked = Self.choice { $0.floating.trackInterfaces = ["eth0", "ppp0"] }.obstacle(Self.lan)
+        #expect(cluster.nodeFaults(Self.lan).map(\.name) == ["no_such_interface"])
+        #expect(cluster.nodeFaults(Self.lan)[0].text.contains("named eht0 ([cluster] interfaces)"))
+        let tracked = Self.choice { $0.floating.trackInterfaces = ["eth0", "ppp0"] }.floatingAddressFault(Self.lan)
         #expect(tracked?.text.contains("named ppp0 ([floating] track_interfaces)") == true)
     }
 
     @Test("one wrong name among right ones is a warning, and a cable is a cable")
     func someWrong() {
         let some = Self.choice { $0.cluster.interfaces = ["eth0", "eht1"] }
-        #expect(some.reasons(Self.lan).isEmpty && some.warnings(Self.lan).count == 1)
+        #expect(some.nodeFaults(Self.lan).isEmpty && some.warnings(Self.lan).count == 1)
         let cable = Self.choice { $0.cluster.interfaces = ["wlan0"] }
-        #expect(cable.reasons(Self.lan).map(\.name) == ["link_down"] && cable.warnings(Self.lan).isEmpty)
+        #expect(cable.nodeFaults(Self.lan).map(\.name) == ["link_down"] && cable.warnings(Self.lan).isEmpty)
     }
 
     @Test(
@@ -69,8 +69,8 @@ import Wire
             $0.floating.trackInterfaces = names
             $0.floating.trackWeight = weight
         }
-        #expect((choice.obstacle(Self.lan) != nil) == isObstacle)
-        #expect(choice.loss(Self.lan) == loss)
+        #expect((choice.floatingAddressFault(Self.lan) != nil) == isObstacle)
+        #expect(choice.priorityPenalty(Self.lan) == loss)
         #expect(choice.warnings(Self.lan).isEmpty == (loss == 0))
     }
 
@@ -78,6 +78,6 @@ import Wire
     func unicast(only: Bool) {
         let tunnel = [Self.interface(5, "wg0", canBroadcast: false)]
         let choice = Self.choice { $0.cluster.unicastOnly = only }
-        #expect(choice.forGossip(tunnel).count == (only ? 1 : 0))
+        #expect(choice.gossipInterfaces(tunnel).count == (only ? 1 : 0))
     }
 }

@@ -11,35 +11,38 @@ struct LastConfigurationTests {
 
     init() throws { directory = try TemporaryDirectory() }
 
-    private func reading(_ text: String) -> Configuration.Reading {
-        Configuration.read(text, file: "bramble.toml", hostName: "pi")
+    private func reading(_ text: String) -> Configuration.LoadResult {
+        Configuration.parse(text, file: "bramble.toml", hostName: "pi")
     }
 
     @Test("it is in force while the file is no good, and only then")
     func inForce() throws {
         let broken = good + "prot = 1\n"
-        #expect(reading(broken).inForce() == nil)
-        try NodeFiles(directory: directory.path).keep(configuration: good)
-        #expect(reading(broken).isRefused)
-        #expect(reading(broken).inForce(hostName: "pi") == reading(good).configuration)
+        #expect(reading(broken).effectiveConfiguration() == nil)
+        try NodeFiles(directory: directory.path).save(configuration: good)
+        #expect(reading(broken).isRejected)
+        #expect(reading(broken).effectiveConfiguration(hostName: "pi") == reading(good).configuration)
         let other = good.replacing("8080", with: "9090")
-        #expect(reading(other).inForce()?.http.port == 9090)
+        #expect(reading(other).effectiveConfiguration()?.http.port == 9090)
     }
 
     @Test("a file that isn't even TOML still says where it was kept, unless that is where the mistake is")
     func syntax() throws {
-        try NodeFiles(directory: directory.path).keep(configuration: good)
-        #expect(reading(good + "address = 10.0.0.1\n").inForce(hostName: "pi") == reading(good).configuration)
-        #expect(reading("[http]\nport = \n" + good).inForce(hostName: "pi") == reading(good).configuration)
-        #expect(reading(good.replacing("data = ", with: "data ")).inForce() == nil)
+        try NodeFiles(directory: directory.path).save(configuration: good)
+        #expect(
+            reading(good + "address = 10.0.0.1\n").effectiveConfiguration(hostName: "pi") == reading(good).configuration
+        )
+        #expect(
+            reading("[http]\nport = \n" + good).effectiveConfiguration(hostName: "pi") == reading(good).configuration)
+        #expect(reading(good.replacing("data = ", with: "data ")).effectiveConfiguration() == nil)
     }
 
     @Test(
         "what was kept does not count if it is damaged or of another place",
         arguments: ["", "[http\n", "[node]\ndata = \"/elsewhere\"\n"])
     func damaged(kept: String) throws {
-        try NodeFiles(directory: directory.path).keep(configuration: kept)
-        #expect(reading(good + "prot = 1\n").inForce() == nil)
+        try NodeFiles(directory: directory.path).save(configuration: kept)
+        #expect(reading(good + "prot = 1\n").effectiveConfiguration() == nil)
     }
 
     @Test("it is kept for nobody but its owner to read, and written only when it has changed")
@@ -47,10 +50,10 @@ struct LastConfigurationTests {
         let files = NodeFiles(directory: directory.path)
         var first = stat()
         var second = stat()
-        try files.keep(configuration: good)
+        try files.save(configuration: good)
         #expect(stat(directory.file("bramble.toml.last"), &first) == 0 && first.st_mode & 0o777 == 0o600)
-        try files.keep(configuration: good)
+        try files.save(configuration: good)
         #expect(stat(directory.file("bramble.toml.last"), &second) == 0 && second.st_ino == first.st_ino)
-        #expect(files.lastConfiguration() == good)
+        #expect(files.loadLastConfiguration() == good)
     }
 }

@@ -29,7 +29,7 @@ struct ManualSettingsTests {
     init(from here: String = #filePath) throws {
         let project = here.split(separator: "/").dropLast(3).map { "/" + $0 }.joined()
         rows = try TestFiles.read(project + "/docs/configuration.md").split(separator: "\n").compactMap(Row.init)
-        settings = try #require(Configuration.read("", file: "", hostName: "pi").configuration).settings
+        settings = try #require(Configuration.parse("", file: "", hostName: "pi").configuration).settings
     }
 
     @Test("it has every setting once")

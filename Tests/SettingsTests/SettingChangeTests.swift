@@ -6,7 +6,7 @@ import Testing
 struct SettingChangeTests {
     private func changes(from before: String, to after: String) throws -> [SettingChange] {
         func read(_ text: String) throws -> Configuration {
-            try #require(Configuration.read(text, file: "f", hostName: "pi").configuration)
+            try #require(Configuration.parse(text, file: "f", hostName: "pi").configuration)
         }
         return try read(before).changes(to: read(after))
     }
@@ -44,9 +44,9 @@ struct SettingChangeTests {
     @Test("the effective text is a file that comes to the same, but for the keys")
     func effectiveText() throws {
         let text = try TestFiles.read(ConfigurationCaseTests.directory + "/everything.toml")
-        var expected = try #require(Configuration.read(text, file: "a", hostName: "pi").configuration)
+        var expected = try #require(Configuration.parse(text, file: "a", hostName: "pi").configuration)
         expected.cluster.sealingKeys = nil
-        let reading = Configuration.read(expected.effectiveText.replacingKeys, file: "b", hostName: "other")
+        let reading = Configuration.parse(expected.effectiveText.replacingKeys, file: "b", hostName: "other")
         #expect(reading.configuration == expected)
     }
 }

@@ -35,7 +35,7 @@ struct SettingEditorTests {
         arguments: ["a.k = 1\n", "a = { k = 1 }\n", "a.x = 1\n", "a = 3\n", "[a\n", "[[a]]\nk = 1\n"])
     func refuses(text: String) {
         var editor = SettingEditor(text, file: "f")
-        let refusal = #expect(throws: FileRefusal.self) { try editor.set("a", "k", to: "\"secret\"") }
+        let refusal = #expect(throws: FileEditError.self) { try editor.set("a", "k", to: "\"secret\"") }
         #expect(refusal?.description.contains("secret") == false && refusal?.description.hasPrefix("f") == true)
         #expect(editor.text == text)
     }

@@ -10,7 +10,7 @@ struct DurationTextTests {
             ("0.01s", 10_000_000), ("2min", 120_000_000_000), ("1.000001s", 1_000_001_000),
         ])
     func reads(text: String, nanoseconds: Int64) {
-        #expect(DurationText.read(text) == .nanoseconds(nanoseconds))
+        #expect(DurationFormat.parse(text) == .nanoseconds(nanoseconds))
     }
 
     @Test(
@@ -19,15 +19,15 @@ struct DurationTextTests {
             "", "20", "ms", "-1s", "+1s", "1.s", ".5s", "1..5s", "1.5.5s", "1h", "1S", "99999999999s", "1e3s", "٣s",
         ])
     func refuses(text: String) {
-        #expect(DurationText.read(text) == nil)
+        #expect(DurationFormat.parse(text) == nil)
     }
 
     @Test(
         "what is written is read back the same",
         arguments: [1, 2, 9, 10, 99, 100, 101, 110, 150, 4000, 4095] as [UInt16])
     func roundTrips(centiseconds: UInt16) {
-        let text = DurationText.write(centiseconds: centiseconds)
-        #expect(DurationText.read(text) == .milliseconds(Int(centiseconds) * 10))
+        let text = DurationFormat.format(centiseconds: centiseconds)
+        #expect(DurationFormat.parse(text) == .milliseconds(Int(centiseconds) * 10))
     }
 }
 
@@ -38,19 +38,20 @@ struct NearestNameTests {
             ("adresses", "addresses"), ("prot", "port"), ("Router-ID", "router_id"), ("intervall", "interval"),
         ])
     func finds(name: String, expected: String) {
-        #expect(NearestName.find(name, among: ["addresses", "port", "router_id", "interval"]) == expected)
+        #expect(
+            SpellingSuggester.closestMatch(name, among: ["addresses", "port", "router_id", "interval"]) == expected)
     }
 
     @Test("what is like nothing gets no suggestion", arguments: ["colour", "", "xyz"])
     func findsNothing(name: String) {
-        #expect(NearestName.find(name, among: ["addresses", "port", "router_id"]) == nil)
+        #expect(SpellingSuggester.closestMatch(name, among: ["addresses", "port", "router_id"]) == nil)
     }
 
     @Test("the distance counts additions, removals, changes and swaps")
     func distances() {
         let cases = [("", "", 0), ("a", "", 1), ("ab", "ba", 1), ("kitten", "sitting", 3), ("port", "prot", 1)]
         for (left, right, expected) in cases {
-            #expect(NearestName.distance(Array(left.utf8), Array(right.utf8)) == expected)
+            #expect(SpellingSuggester.editDistance(Array(left.utf8), Array(right.utf8)) == expected)
         }
     }
 }

@@ -20,8 +20,8 @@ struct HeaderTests {
     @Test("A field of the server's own can be taken away")
     func removal() {
         let changes = HeaderRules(Array("/*\n  ! X-Content-Type-Options".utf8)).changes(for: "/", host: nil)
-        #expect(!changes.leaves("x-content-type-options"))
-        #expect(changes.leaves("referrer-policy"))
+        #expect(!changes.keepsDefault("x-content-type-options"))
+        #expect(changes.keepsDefault("referrer-policy"))
     }
 
     @Test("A host's pattern has names for single labels")
@@ -46,9 +46,9 @@ struct HeaderTests {
     func passwords(block: String, address: String, file: String) throws {
         let rules = HeaderRules(Array("\(block)\n  Basic-Auth: ann:one bob:two".utf8))
         let credentials = try #require(rules.credentials(for: address, path: file))
-        #expect(credentials.accept(Array("bob:two".utf8)))
+        #expect(credentials.accepts(Array("bob:two".utf8)))
         for wrong in ["", ":", "bob:one", "bob:twoo", "bob:tw", "ann:one bob:two"] {
-            #expect(!credentials.accept(Array(wrong.utf8)))
+            #expect(!credentials.accepts(Array(wrong.utf8)))
         }
         #expect(rules.credentials(for: "/open", path: "/open.html") == nil)
     }
@@ -57,7 +57,7 @@ struct HeaderTests {
     func narrowest() throws {
         let rules = HeaderRules(Array("/a/b/*\n  Basic-Auth: x:1\n/a/*\n  Basic-Auth: y:2".utf8))
         let credentials = try #require(rules.credentials(for: "/a/b/c", path: nil))
-        #expect(credentials.accept(Array("x:1".utf8)) && !credentials.accept(Array("y:2".utf8)))
+        #expect(credentials.accepts(Array("x:1".utf8)) && !credentials.accepts(Array("y:2".utf8)))
     }
 
     @Test(
@@ -69,16 +69,16 @@ struct HeaderTests {
             "/a\n  Basic\u{2013}Auth: ann:pw", "/a\n  Basic-Auth: ann:pw, ben:x", "/a\n  Basic-Auth: \"ann:pw\"",
         ])
     func lostPasswords(text: String) {
-        #expect(HeaderRules(Array(text.utf8)).lostPassword != nil)
-        #expect(HeaderRules([0xFF, 0xFE] + text.utf8.flatMap { [$0, 0] }).lostPassword != nil)
-        #expect(HeaderRules(Array("/a/*\n  Basic-Auth: ann:pw\n  X:\n  Y y".utf8)).lostPassword == nil)
+        #expect(HeaderRules(Array(text.utf8)).brokenPasswordRule != nil)
+        #expect(HeaderRules([0xFF, 0xFE] + text.utf8.flatMap { [$0, 0] }).brokenPasswordRule != nil)
+        #expect(HeaderRules(Array("/a/*\n  Basic-Auth: ann:pw\n  X:\n  Y y".utf8)).brokenPasswordRule == nil)
     }
 
     @Test("A password that protects nothing is named, and the line that a broken path has cost")
     func useless() {
         let rules = HeaderRules(Array("/P/*\n  Basic-Auth: a:b\n/q\n  Basic-Auth: a:b\nr/*\n\n  Basic-Auth: a:b".utf8))
-        #expect(rules.uselessPasswords(in: ["p/x.txt", "q/index.html"]).map(\.line) == [1])
-        #expect(rules.lostPassword?.line == 5)
+        #expect(rules.unusedPasswordRules(in: ["p/x.txt", "q/index.html"]).map(\.line) == [1])
+        #expect(rules.brokenPasswordRule?.line == 5)
     }
 
     @Test("A path without its slash does not hand its fields to the block above")
@@ -93,6 +93,6 @@ struct HeaderTests {
     func unreadablePassword() throws {
         let rules = HeaderRules(Array("/a/*\n  Basic-Auth: secret".utf8))
         #expect(rules.problems.map(\.line) == [2])
-        #expect(try #require(rules.credentials(for: "/a/b", path: nil)).accept(Array("secret".utf8)) == false)
+        #expect(try #require(rules.credentials(for: "/a/b", path: nil)).accepts(Array("secret".utf8)) == false)
     }
 }

@@ -9,9 +9,9 @@ struct RedirectTests {
     private func answer(
         _ rules: String, _ path: String, query: String? = nil, host: String? = "example.org", isSecure: Bool = false,
         languages: String? = nil
-    ) -> RedirectRules.Answer? {
-        RedirectRules(Array(rules.utf8)).answer(
-            to: RuleRequest(path: path, query: query, host: host, isSecure: isSecure, languages: languages))
+    ) -> RedirectRules.Decision? {
+        RedirectRules(Array(rules.utf8)).decision(
+            for: RuleRequest(path: path, query: query, host: host, isSecure: isSecure, acceptLanguage: languages))
     }
 
     @Test("A star inside a word takes the rest of the address")
@@ -25,7 +25,7 @@ struct RedirectTests {
     @Test("A parameter without a placeholder must have its value")
     func parameter() {
         let rules = "/client/* go-get=1 /golang/client.html 200"
-        #expect(answer(rules, "/client/pkg", query: "go-get=1") == .show(path: "/golang/client.html", status: 200))
+        #expect(answer(rules, "/client/pkg", query: "go-get=1") == .rewrite(path: "/golang/client.html", status: 200))
         #expect(answer(rules, "/client/pkg", query: "go-get=2") == nil)
         #expect(answer(rules, "/client/pkg") == nil)
     }
@@ -62,8 +62,8 @@ struct RedirectTests {
         let rules = RedirectRules(
             Array("https://a.example/ https://a.example/en/ 200!\nhttps://b.example/ https://a.example/en/ 200!".utf8))
         let request = RuleRequest(path: "/", host: "a.example", isSecure: true)
-        #expect(rules.answer(to: request, onlyForced: true) == .show(path: "/en/", status: 200))
-        #expect(rules.haveFetches && rules.problems.isEmpty)
+        #expect(rules.decision(for: request, onlyForced: true) == .rewrite(path: "/en/", status: 200))
+        #expect(rules.hasProxyRules && rules.problems.isEmpty)
     }
 
     @Test("What another web server answers can be shown, and visitors don't choose which one")
@@ -79,29 +79,29 @@ struct RedirectTests {
                 /own http://127.0.0.1:8000/ 200
                 /mapped http://[::ffff:169.254.169.254]/ 200
                 """.utf8))
-        #expect(rules.problems.map(\.line) == [4, 5, 6, 7] && rules.haveFetches && rules.count == 3)
+        #expect(rules.problems.map(\.line) == [4, 5, 6, 7] && rules.hasProxyRules && rules.count == 3)
         let origin = try #require(WebOrigin("https://api.example.org:8443"))
         let request = RuleRequest(path: "/api/a%2Fb/c", query: "d=e")
-        #expect(rules.answer(to: request) == .fetch(origin, path: "/v1/a%2Fb/c?d=e"))
+        #expect(rules.decision(for: request) == .proxy(origin, path: "/v1/a%2Fb/c?d=e"))
         let one = try #require(WebOrigin("http://[fd00::1]"))
         #expect(
-            rules.answer(to: RuleRequest(path: "/one", query: "id=5"), onlyForced: true)
-                == .fetch(one, path: "/item/5?full=1"))
+            rules.decision(for: RuleRequest(path: "/one", query: "id=5"), onlyForced: true)
+                == .proxy(one, path: "/item/5?full=1"))
         let two = try #require(WebOrigin("https://api.example.org"))
-        #expect(rules.answer(to: RuleRequest(path: "/two")) == .fetch(two, path: "/"))
+        #expect(rules.decision(for: RuleRequest(path: "/two")) == .proxy(two, path: "/"))
     }
 
     @Test("A long list is read to its limit, and the rest is named")
     func limit() {
-        let rules = RedirectRules(Array(String(repeating: "/a /b\n", count: RuleLines.most + 5).utf8))
-        #expect(rules.count == RuleLines.most)
-        #expect(rules.problems.map(\.line) == [RuleLines.most + 1])
+        let rules = RedirectRules(Array(String(repeating: "/a /b\n", count: RuleFile.maxLines + 5).utf8))
+        #expect(rules.count == RuleFile.maxLines)
+        #expect(rules.problems.map(\.line) == [RuleFile.maxLines + 1])
     }
 
     @Test("A redirect that a page stands before is named")
     func shadowed() {
         let rules = RedirectRules(Array("/a /b\n/a /b 301!\n/a /a.html 200\n/c /d\n/* /e".utf8))
-        #expect(rules.shadowed { path, _ in path == "/a" }.map(\.line) == [1])
+        #expect(rules.shadowedRedirects { path, _ in path == "/a" }.map(\.line) == [1])
     }
 
     @Test(
@@ -113,7 +113,7 @@ struct RedirectTests {
             ("/there /a!\n/a /there", []),
         ])
     func endless(text: String, lines: [Int]) {
-        #expect(RedirectRules(Array(text.utf8)).endless { $0 == "/there" }.map(\.line) == lines)
+        #expect(RedirectRules(Array(text.utf8)).redirectLoops { $0 == "/there" }.map(\.line) == lines)
     }
 
     @Test(

@@ -40,19 +40,19 @@ enum SampleReports {
             ],
             site: SiteStatus(
                 release: String(repeating: "a1b2c3d4", count: 8), files: 12, bytes: 345_678, activatedSecondsAgo: 7555),
-            health: HealthStatus(serving: true, reasons: []), drops: DropStatus([:]),
-            http: HTTPStatus(port: 80, requests: 1234, openConnections: 3), lights: LightStatus(output: "gpio"),
+            health: HealthStatus(serving: true, reasons: []), drops: DroppedDatagramStatus([:]),
+            http: WebServerStatus(port: 80, requests: 1234, openConnections: 3), lights: LightStatus(output: "gpio"),
             realTime: true, warnings: [])
     }
 
     /// Some of the site's files are not served.
     static var incomplete: StatusReport {
-        var leftOut = LeftOut()
+        var leftOut = SkipSummary()
         for number in 1...7 { leftOut.add(SkippedFile(path: "private/\(number).html", reason: .unreadable(13))) }
         leftOut.add(SkippedFile(path: "shared", reason: .leadsOutside))
         for name in [".env", ".git", "docs/.DS_Store"] { leftOut.add(SkippedFile(path: name, reason: .hidden)) }
         var report = healthy
-        let status = LeftOutStatus(leftOut)
+        let status = SkippedFilesStatus(leftOut)
         report.site.leftOut = status
         report.warnings = [status.warning ?? ""]
         return report
@@ -84,7 +84,7 @@ enum SampleReports {
     /// A stranger has the cluster's name.
     static var nameless: StatusReport {
         var report = healthy
-        let name = NameReport(
+        let name = MDNSReport(
             name: "bramble.local", state: .taken, addresses: ["192.168.1.99"],
             problem: "another device (192.168.1.99) is already called bramble.local. The site still works at the "
                 + "floating address, but not under this name. Set another name in [floating] mdns on every node, or rename "
@@ -126,7 +126,7 @@ enum SampleReports {
         report.node.signal = "cannot_serve"
         report.site = SiteStatus(files: 0, bytes: 0, problem: "the directory /var/lib/bramble/site is empty")
         report.warnings = ["2 members are gone since a minute. Check the cable between this node and the switch."]
-        report.drops = DropStatus(["unproven": 10, "other_cluster": 200, "replayed": 0])
+        report.drops = DroppedDatagramStatus(["unproven": 10, "other_cluster": 200, "replayed": 0])
         report.realTime = false
         report.lights = LightStatus(output: "off", problem: "no GPIO chip is here")
         return report
@@ -155,8 +155,8 @@ enum SampleReports {
                 id: "", short: "", name: "pi-oak", version: Version.current, uptimeSeconds: 0, signal: "cannot_serve",
                 isDraining: false),
             cluster: ClusterStatus(members: []), floating: [], site: SiteStatus(files: 0, bytes: 0),
-            health: HealthStatus(serving: false, reasons: [problem]), drops: DropStatus([:]),
-            http: HTTPStatus(port: 80, requests: 0, openConnections: 0), lights: LightStatus(output: "auto"),
+            health: HealthStatus(serving: false, reasons: [problem]), drops: DroppedDatagramStatus([:]),
+            http: WebServerStatus(port: 80, requests: 0, openConnections: 0), lights: LightStatus(output: "auto"),
             realTime: false, warnings: [])
     }
 
@@ -168,7 +168,7 @@ enum SampleReports {
         report.cluster.members[0].release = nil
         report.floating = []
         report.site = SiteStatus(files: 0, bytes: 0)
-        report.http = HTTPStatus(port: 80, requests: 1, openConnections: 1)
+        report.http = WebServerStatus(port: 80, requests: 1, openConnections: 1)
         return report
     }
 }

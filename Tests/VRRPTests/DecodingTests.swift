@@ -84,9 +84,9 @@ struct DecodingTests {
 
     @Test(
         "over IPv4 both forms of the checksum are read, and told apart",
-        arguments: [IPv4Coverage.pseudoHeader, .messageOnly])
-    func coverage(_ coverage: IPv4Coverage) throws {
-        let form = ChecksumForm.packet(source: Self.source, destination: Self.group, coverage: coverage)
+        arguments: [IPv4ChecksumCoverage.pseudoHeader, .messageOnly])
+    func coverage(_ coverage: IPv4ChecksumCoverage) throws {
+        let form = ChecksumMode.packet(source: Self.source, destination: Self.group, coverage: coverage)
         let received = try Self.decode(Self.sample.encoded(checksum: form))
         #expect(received.advertisement == Self.sample)
         #expect(received.coverage == coverage)
@@ -98,7 +98,7 @@ struct DecodingTests {
         let group = Advertisement.multicastIPv6
         let sample = Advertisement(
             virtualRouterID: 51, priority: 100, interval: 2, addresses: [.v6(0xFE80_0000_0000_0000, 0xFA)])
-        let form = ChecksumForm.packet(source: source, destination: group, coverage: .messageOnly)
+        let form = ChecksumMode.packet(source: source, destination: group, coverage: .messageOnly)
         let bytes = sample.encoded(checksum: form)
         #expect(
             try Advertisement.decode(bytes, source: source, destination: group, hopLimit: 255).advertisement == sample)

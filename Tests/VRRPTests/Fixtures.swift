@@ -23,7 +23,7 @@ enum Fixture {
         VirtualRouter(
             VirtualRouter.Configuration(
                 virtualRouterID: 51, addresses: [address], interval: second, preempt: preempt, preemptDelay: delay,
-                patience: patience, allowance: allowance),
+                stallTolerance: patience, gracePeriod: allowance),
             priority: priority, tieBreaker: tie)
     }
 
@@ -44,7 +44,7 @@ enum Fixture {
     /// Active since it took over at `now` from the peer with the lower tie-breaker.
     static func successor(at now: Instant) -> VirtualRouter {
         var router = backup()
-        _ = router.succeed(lower, at: now)
+        _ = router.acceptHandover(lower, at: now)
         return router
     }
 

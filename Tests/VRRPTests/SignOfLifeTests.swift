@@ -14,7 +14,7 @@ struct SignOfLifeTests {
     ) -> (after: Duration, reason: TransitionReason)? {
         while let deadline = router.nextDeadline, deadline < begin + .seconds(60) {
             let actions = router.deadlineReached(at: deadline)
-            if answers, actions.contains(.askForSignOfLife) { router.activeLives() }
+            if answers, actions.contains(.sendLivenessProbe) { router.handleProbeAnswer() }
             if case .transition(_, to: .active, let reason)? = actions.last {
                 return (begin.duration(to: deadline), reason)
             }
@@ -59,7 +59,7 @@ struct SignOfLifeTests {
         _ = router.receive(Fixture.advertisement(200), from: Fixture.higher, at: start)
         let last = start + .seconds(3)
         _ = router.receive(Fixture.advertisement(200), from: Fixture.higher, at: last)
-        #expect(router.lateness == .milliseconds(500))
+        #expect(router.peakJitter == .milliseconds(500))
         let found = try #require(takeOver(&router, after: last, answers: true))
         #expect(found.after == down + .milliseconds(500))
     }
@@ -69,11 +69,11 @@ struct SignOfLifeTests {
         var router = Fixture.allowing()
         _ = router.deadlineReached(at: start + .seconds(20))
         _ = router.receive(Fixture.advertisement(200), from: Fixture.higher, at: start + .seconds(20))
-        #expect(router.lateness == .zero)
+        #expect(router.peakJitter == .zero)
         _ = router.receive(Fixture.advertisement(200), from: Fixture.higher, at: start + .seconds(22))
-        #expect(router.lateness == .seconds(1))
+        #expect(router.peakJitter == .seconds(1))
         _ = router.receive(Fixture.advertisement(200), from: Fixture.lower, at: start + .seconds(23))
-        #expect(router.lateness == .zero)
+        #expect(router.peakJitter == .zero)
     }
 
     @Test("a leader of lower priority that is to be replaced is not asked about, and may resign")
@@ -112,7 +112,7 @@ struct SignOfLifeTests {
         _ = resigned.receive(Fixture.advertisement(0), from: Fixture.higher, at: start)
         #expect(resigned.nextDeadline == start + Fixture.skew)
         var ended = Fixture.allowing()
-        ended.activeEnded(at: start)
+        ended.handleActiveExit(at: start)
         #expect(ended.nextDeadline == start)
         var plain = Fixture.backup()
         _ = plain.receive(Fixture.advertisement(200), from: Fixture.higher, at: start)
@@ -122,8 +122,8 @@ struct SignOfLifeTests {
     @Test("one that can't be asked is waited for as ever", arguments: [false, true])
     func unaskable(_ isAsked: Bool) throws {
         var router = Fixture.allowing(askedAt: isAsked ? start + down - .seconds(1) : nil)
-        router.activeCannotBeAsked()
-        router.activeCannotBeAsked()
+        router.handleProbeUnavailable()
+        router.handleProbeUnavailable()
         let found = try #require(takeOver(&router, after: start, answers: false))
         #expect(found.after == Fixture.activeDown)
         #expect(found.reason == .activeSilent)
@@ -132,16 +132,16 @@ struct SignOfLifeTests {
     @Test("that it can't be asked means nothing once it has answered, resigned or ended")
     func unaskableLater() {
         var answered = Fixture.allowing(askedAt: start + down - .seconds(1))
-        answered.activeLives()
-        answered.activeCannotBeAsked()
+        answered.handleProbeAnswer()
+        answered.handleProbeUnavailable()
         #expect(answered.nextDeadline == start + down + Fixture.allowance)
         var resigned = Fixture.allowing()
         _ = resigned.receive(Fixture.advertisement(0), from: Fixture.higher, at: start)
-        resigned.activeCannotBeAsked()
+        resigned.handleProbeUnavailable()
         #expect(resigned.nextDeadline == start + Fixture.skew)
         var ended = Fixture.allowing()
-        ended.activeEnded(at: start)
-        ended.activeCannotBeAsked()
+        ended.handleActiveExit(at: start)
+        ended.handleProbeUnavailable()
         #expect(ended.nextDeadline == start)
     }
 
@@ -158,11 +158,11 @@ struct SignOfLifeTests {
         var router = Fixture.initialize(patience: .milliseconds(9900), allowance: Fixture.allowance)
         _ = router.startup(at: start.advanced(by: .zero - Fixture.activeDown))
         _ = router.deadlineReached(at: start)
-        #expect(router.state == .active && !router.isInDoubt)
+        #expect(router.state == .active && !router.isConfirmingLeadership)
         _ = router.deadlineReached(at: start + down - .milliseconds(1))
-        #expect(!router.isInDoubt)
+        #expect(!router.isConfirmingLeadership)
         _ = router.deadlineReached(at: start + down + down)
-        #expect(router.isInDoubt)
+        #expect(router.isConfirmingLeadership)
     }
 
     @Test("it asks four times, until it is answered")
@@ -170,31 +170,31 @@ struct SignOfLifeTests {
         var router = Fixture.allowing()
         var asked: [Duration] = []
         while let deadline = router.nextDeadline, deadline < start + down {
-            if router.deadlineReached(at: deadline) == [.askForSignOfLife] {
+            if router.deadlineReached(at: deadline) == [.sendLivenessProbe] {
                 asked.append(start.duration(to: deadline))
             }
         }
         #expect(asked == (0..<4).map { down - .seconds(1) + .milliseconds(250 * $0) })
         var answered = Fixture.allowing(askedAt: start + down - .seconds(1))
-        answered.activeLives()
+        answered.handleProbeAnswer()
         #expect(answered.nextDeadline == start + down + Fixture.allowance)
     }
 
     @Test("an advertisement ends the matter, and the next silence is asked about anew")
     func heardAgain() {
         var router = Fixture.allowing(askedAt: start + down - .seconds(1))
-        router.activeLives()
+        router.handleProbeAnswer()
         let again = start + down
         _ = router.receive(Fixture.advertisement(200), from: Fixture.higher, at: again)
         #expect(router.nextDeadline == again + down - .seconds(1))
-        #expect(router.deadlineReached(at: again + down - .seconds(1)) == [.askForSignOfLife])
+        #expect(router.deadlineReached(at: again + down - .seconds(1)) == [.sendLivenessProbe])
     }
 
     @Test("one that ends after it gave a sign is replaced at once")
     func endsAfterSign() {
         var router = Fixture.allowing(askedAt: start + down - .seconds(1))
-        router.activeLives()
-        router.activeEnded(at: start + down)
+        router.handleProbeAnswer()
+        router.handleActiveExit(at: start + down)
         let actions = router.deadlineReached(at: start + down)
         #expect(actions.last == .transition(from: .backup, to: .active, reason: .activeEnded))
     }

@@ -86,14 +86,15 @@ private let backupRows: [Row] = [
     Row(6, "the Active node resigns", Fixture.backup(), hears(0), then: .backup, until: now + Fixture.skew),
     Row(
         7, "an equal advertisement, whose shorter interval is learnt", Fixture.backup(), hears(100, interval: 10),
-        does: [.noticed(.interval(10))], then: .backup, until: now + Timers(interval: 10, priority: 100).activeDown),
+        does: [.mismatchDetected(.interval(10))], then: .backup,
+        until: now + Timers(interval: 10, priority: 100).activeDownInterval),
     Row(8, "a lower one with preemption off", Fixture.backup(), hears(1), then: .backup, until: now + down),
     Row(
         9, "a lower one with preemption on", Fixture.backup(preempt: true), hears(99),
         does: [.ignored(.lowerPriority)], then: .backup, until: start + down),
     Row(
         10, "a higher priority of its own shortens the wait", Fixture.backup(), { $0.setPriority(200, at: now) },
-        then: .backup, until: start + Timers(interval: Fixture.second, priority: 200).activeDown),
+        then: .backup, until: start + Timers(interval: Fixture.second, priority: 200).activeDownInterval),
     Row(
         11, "shutdown", Fixture.backup(), { $0.shutdown(reason: .draining, at: now) },
         does: [.transition(from: .backup, to: .initialize, reason: .draining)], then: .initialize, until: nil),
@@ -128,19 +129,19 @@ private let activeRows: [Row] = [
         does: [.advertise(Fixture.advertisement(200))], then: .active, until: start + .milliseconds(3500)),
     Row(
         20, "a deadline reached too late", Fixture.active(), { $0.deadlineReached(at: start + down) },
-        does: gaveWay(0, because: .overslept(down)), then: .backup, until: start + down + down),
+        does: gaveWay(0, because: .stalled(down)), then: .backup, until: start + down + down),
     Row(
         20, "a lower advertisement read after a long sleep is not argued with", Fixture.active(),
         hears(1, at: start + down),
-        does: gaveWay(0, because: .overslept(down)), then: .backup, until: start + down + down),
+        does: gaveWay(0, because: .stalled(down)), then: .backup, until: start + down + down),
     Row(
         20, "a higher one read after a long sleep is not answered twice", Fixture.active(),
         hears(200, from: Fixture.higher, at: start + down),
-        does: gaveWay(0, because: .overslept(down)), then: .backup, until: start + down + down),
+        does: gaveWay(0, because: .stalled(down)), then: .backup, until: start + down + down),
     Row(
         20, "another priority after a long sleep", Fixture.active(), { $0.setPriority(254, at: start + down) },
-        does: gaveWay(0, because: .overslept(down)), then: .backup,
-        until: start + down + Timers(interval: Fixture.second, priority: 254).activeDown),
+        does: gaveWay(0, because: .stalled(down)), then: .backup,
+        until: start + down + Timers(interval: Fixture.second, priority: 254).activeDownInterval),
     Row(
         21, "shutdown", Fixture.active(), { $0.shutdown(reason: .stopping, at: now) },
         does: [
@@ -190,48 +191,48 @@ private func silently(_ event: @escaping @Sendable (inout VirtualRouter) -> Void
 /// What goes beyond the RFC.
 private let beyondRows: [Row] = [
     Row(
-        27, "the leader's process has ended", Fixture.backup(), silently { $0.activeEnded(at: now) },
+        27, "the leader's process has ended", Fixture.backup(), silently { $0.handleActiveExit(at: now) },
         then: .backup, until: now),
     Row(
         27, "the leader's process has ended, and two Backups come first", Fixture.backup(),
         silently {
             $0.setRank(2)
-            $0.activeEnded(at: now)
+            $0.handleActiveExit(at: now)
         },
         then: .backup, until: now + step + step),
     Row(
-        27, "which an Active router knows better", Fixture.active(), silently { $0.activeEnded(at: now) },
+        27, "which an Active router knows better", Fixture.active(), silently { $0.handleActiveExit(at: now) },
         then: .active, until: start + .milliseconds(50)),
     Row(
-        28, "the leader hands over", Fixture.backup(), { $0.succeed(Fixture.lower, at: now) },
+        28, "the leader hands over", Fixture.backup(), { $0.acceptHandover(Fixture.lower, at: now) },
         does: took, then: .active, until: now + .milliseconds(50)),
     Row(
-        28, "to one that leads already", Fixture.active(), { $0.succeed(Fixture.lower, at: now) },
+        28, "to one that leads already", Fixture.active(), { $0.acceptHandover(Fixture.lower, at: now) },
         then: .active, until: start + .milliseconds(50)),
     Row(
         29, "the predecessor's last advertisement", Fixture.successor(at: now), hears(200, at: now),
         does: [.ignored(.predecessor)], then: .active, until: now + .milliseconds(50)),
     Row(
         30, "the successor claims", Fixture.active(handingOverTo: Fixture.lower), hears(1),
-        does: [.relinquish, .transition(from: .active, to: .backup, reason: .handedOver)], then: .backup,
+        does: [.releaseGracefully, .transition(from: .active, to: .backup, reason: .handedOver)], then: .backup,
         until: now + down),
     Row(
         31, "a deadline reached somewhat late", Fixture.patient(), { $0.deadlineReached(at: start + down) },
         does: [question, .announce], then: .active, until: start + down + .seconds(1)),
     Row(
         32, "a rival in the socket of one that is late", Fixture.patient(), hears(1, at: start + down),
-        does: [.release, .transition(from: .active, to: .backup, reason: .overslept(down))], then: .backup,
+        does: [.release, .transition(from: .active, to: .backup, reason: .stalled(down))], then: .backup,
         until: start + down + down),
     Row(
         32, "a rival's answer", Fixture.patient(askedAt: start + down), hears(1, at: start + down + .milliseconds(1)),
         does: [
-            .release, .transition(from: .active, to: .backup, reason: .overslept(.milliseconds(1))),
+            .release, .transition(from: .active, to: .backup, reason: .stalled(.milliseconds(1))),
         ],
         then: .backup, until: start + down + .milliseconds(1) + down),
     Row(
         20, "a very long sleep of one with patience", Fixture.patient(),
         { $0.deadlineReached(at: start + .seconds(10)) },
-        does: gaveWay(0, because: .overslept(.seconds(10))), then: .backup, until: start + .seconds(10) + down),
+        does: gaveWay(0, because: .stalled(.seconds(10))), then: .backup, until: start + .seconds(10) + down),
     Row(
         33, "a deadline seen an interval too late", Fixture.backup(),
         { $0.deadlineReached(at: start + down + .seconds(1)) },
@@ -244,7 +245,7 @@ private let beyondRows: [Row] = [
     Row(
         34, "silence, an interval before it is too long", Fixture.allowing(),
         { $0.deadlineReached(at: start + unanswered - .seconds(1)) },
-        does: [.askForSignOfLife], then: .backup, until: start + unanswered - .milliseconds(750)),
+        does: [.sendLivenessProbe], then: .backup, until: start + unanswered - .milliseconds(750)),
     Row(
         34, "between two questions", Fixture.allowing(askedAt: start + unanswered - .milliseconds(250)),
         { $0.deadlineReached(at: start + unanswered - .milliseconds(100)) },
@@ -252,18 +253,18 @@ private let beyondRows: [Row] = [
     Row(
         34, "seen later, there is time for an answer all the same", Fixture.allowing(),
         { $0.deadlineReached(at: start + unanswered) },
-        does: [.askForSignOfLife], then: .backup, until: start + unanswered + .milliseconds(250)),
+        does: [.sendLivenessProbe], then: .backup, until: start + unanswered + .milliseconds(250)),
     Row(
         35, "a sign of life", Fixture.allowing(askedAt: start + unanswered - .seconds(1)),
         {
-            $0.activeLives()
+            $0.handleProbeAnswer()
             return []
         },
         then: .backup, until: start + unanswered + Fixture.allowance),
     Row(
         35, "a sign that nobody asked for", Fixture.allowing(),
         {
-            $0.activeLives()
+            $0.handleProbeAnswer()
             return []
         },
         then: .backup, until: start + unanswered - .seconds(1)),
@@ -273,7 +274,7 @@ private let beyondRows: [Row] = [
     Row(
         37, "nobody can be asked", Fixture.allowing(askedAt: start + unanswered - .seconds(1)),
         {
-            $0.activeCannotBeAsked()
+            $0.handleProbeUnavailable()
             return []
         },
         then: .backup, until: start + down),

@@ -80,7 +80,7 @@ struct VirtualRouterTests {
         _ = router.receive(Fixture.advertisement(100, interval: 10), from: Fixture.higher, at: start)
         _ = router.receive(Fixture.advertisement(0, interval: 4095), from: Fixture.higher, at: start)
         #expect(router.activeInterval == 10)
-        #expect(router.nextDeadline == start + Timers(interval: 10, priority: 100).skew)
+        #expect(router.nextDeadline == start + Timers(interval: 10, priority: 100).skewTime)
     }
 
     @Test("with preemption on, a resignation counts although 0 is lower")
@@ -122,7 +122,10 @@ struct VirtualRouterTests {
         var router = Fixture.backup()
         let odd = Fixture.advertisement(100, interval: 50, addresses: [Fixture.address, Fixture.other])
         let told = router.receive(odd, from: Fixture.higher, at: start)
-        #expect(told == [.noticed(.interval(50)), .noticed(.addresses([Fixture.address, Fixture.other]))])
+        #expect(
+            told == [
+                .mismatchDetected(.interval(50)), .mismatchDetected(.addresses([Fixture.address, Fixture.other])),
+            ])
         #expect(router.receive(odd, from: Fixture.higher, at: start).isEmpty)
         #expect(router.activeInterval == 50)
         #expect(router.receive(Fixture.advertisement(100), from: Fixture.higher, at: start).isEmpty)
@@ -146,8 +149,8 @@ struct VirtualRouterTests {
     func timers(interval: UInt16, priority: UInt8, skew: Int64) {
         let timers = Timers(interval: interval, priority: priority)
         #expect(timers.interval == .milliseconds(10) * Int(interval))
-        #expect(timers.skew == .nanoseconds(skew))
-        #expect(timers.activeDown == timers.interval * 3 + timers.skew)
+        #expect(timers.skewTime == .nanoseconds(skew))
+        #expect(timers.activeDownInterval == timers.interval * 3 + timers.skewTime)
     }
 
     @Test("the higher address or node ID breaks a tie")
@@ -164,10 +167,10 @@ struct VirtualRouterTests {
         let reasons: [TransitionReason] = [
             .started, .ownsAddresses, .activeSilent, .activeHung, .activeResigned, .higherPriority(7),
             .higherTieBreaker,
-            .overslept(.milliseconds(812)), .stopping, .draining, .cannotServe, .linkDown, .addressConflict,
+            .stalled(.milliseconds(812)), .stopping, .draining, .cannotServe, .linkDown, .addressConflict,
         ]
         #expect(Set(reasons.map(\.description)).count == reasons.count)
-        #expect(TransitionReason.overslept(.milliseconds(812)).description.contains("812 ms"))
+        #expect(TransitionReason.stalled(.milliseconds(812)).description.contains("812 ms"))
     }
 
     @Test("a rank makes a Backup wait longer, by an eighth of an interval each, and is not on the wire")
@@ -185,20 +188,20 @@ struct VirtualRouterTests {
     func sureAgain() {
         let late = start + Fixture.activeDown
         var router = Fixture.patient(askedAt: late)
-        #expect(router.isInDoubt)
+        #expect(router.isConfirmingLeadership)
         while let deadline = router.nextDeadline, deadline < late + .seconds(1) {
             #expect(!router.deadlineReached(at: deadline).contains(own100))
         }
         #expect(router.deadlineReached(at: late + .seconds(1)).contains(own100))
-        #expect(!router.isInDoubt && router.state == .active)
+        #expect(!router.isConfirmingLeadership && router.state == .active)
     }
 
     @Test("who doubts does not put a lost address back")
     func lostInDoubt() {
         var sure = Fixture.active()
-        #expect(sure.addressesLost(at: start).isEmpty && sure.state == .active)
+        #expect(sure.handleAddressesLost(at: start).isEmpty && sure.state == .active)
         var router = Fixture.patient(askedAt: start + Fixture.activeDown)
-        #expect(router.addressesLost(at: start + Fixture.activeDown).first == .release)
+        #expect(router.handleAddressesLost(at: start + Fixture.activeDown).first == .release)
         #expect(router.state == .backup)
     }
 

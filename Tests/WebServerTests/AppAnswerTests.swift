@@ -5,23 +5,24 @@ import Testing
 
 @Suite("What apps answer")
 struct AppAnswerTests {
-    private static func parse(_ text: String, isHead: Bool = false) -> AppAnswerHead? {
-        var parser = AppAnswerParser()
-        guard case .head(let head, _) = parser.parse(Array(text.utf8).span, isHead: isHead) else { return nil }
+    private static func parse(_ text: String, isHead: Bool = false) -> UpstreamResponseHead? {
+        var parser = UpstreamResponseParser()
+        guard case .head(let head, _) = parser.parse(Array(text.utf8).span, isHeadRequest: isHead) else { return nil }
         return head
     }
 
     @Test(
         "where the body ends is read as RFC 9112 §6.3 says",
         arguments: [
-            ("200 OK\r\nContent-Length: 5", false, RequestBody.length(5), true),
+            ("200 OK\r\nContent-Length: 5", false, BodyFraming.length(5), true),
             ("200 OK\r\nContent-Length: 5", true, .none, true), ("200 OK\r\nContent-Length: 0", false, .none, true),
-            ("200 OK\r\nTransfer-Encoding: Chunked", false, .chunked, true), ("200 OK", false, .untilEnd, false),
+            ("200 OK\r\nTransfer-Encoding: Chunked", false, .chunked, true),
+            ("200 OK", false, .untilEndOfStream, false),
             ("204 No Content", false, .none, true), ("304 Not Modified\r\nContent-Length: 9", false, .none, true),
             ("200 OK\r\nConnection: close\r\nContent-Length: 1", false, .length(1), false),
             ("200\r\nContent-Length: 5\r\nContent-Length: 5", false, .length(5), true),
         ])
-    func bodies(lines: String, isHead: Bool, body: RequestBody, keepAlive: Bool) throws {
+    func bodies(lines: String, isHead: Bool, body: BodyFraming, keepAlive: Bool) throws {
         let head = try #require(Self.parse("HTTP/1.1 \(lines)\r\n\r\n", isHead: isHead))
         #expect(head.body == body && head.keepAlive == keepAlive)
     }
@@ -37,8 +38,8 @@ struct AppAnswerTests {
             "HTTP/1.1 200 OK\r\nno colon",
         ])
     func refusals(text: String) {
-        var parser = AppAnswerParser()
-        guard case .refused = parser.parse(Array((text + "\r\n\r\n").utf8).span, isHead: false) else {
+        var parser = UpstreamResponseParser()
+        guard case .invalid = parser.parse(Array((text + "\r\n\r\n").utf8).span, isHeadRequest: false) else {
             Issue.record("it was read")
             return
         }
@@ -50,9 +51,9 @@ struct AppAnswerTests {
             Self.parse(
                 "HTTP/1.1 418 I'm a teapot\nServer: tea\nDate: now\nKeep-Alive: timeout=7, max=9\nConnection: keep-alive\n"
                     + "Set-Cookie: a=b\nset-cookie: c=d\nX-Served-By: me\nContent-Length: 2\n\n"))
-        #expect(head.status == 418 && head.keepAliveTime == 7)
+        #expect(head.status == 418 && head.keepAliveTimeout == 7)
         let fields = "Server: tea\r\nSet-Cookie: a=b\r\nset-cookie: c=d\r\nContent-Length: 2\r\n"
-        #expect(String(buffer: head.fields) == fields)
+        #expect(String(buffer: head.headerLines) == fields)
         #expect(String(buffer: head.lines) == "HTTP/1.1 418 I'm a teapot\r\n" + fields)
     }
 

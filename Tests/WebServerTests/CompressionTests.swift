@@ -49,7 +49,8 @@ struct CompressionTests {
 
     @Test("each version has a tag of its own, from memory and from the disk", arguments: [8 << 20, 0])
     func tags(memory: Int) async throws {
-        try await Self.with(memory: .init(total: memory, largestFile: memory, recent: memory)) { server async throws in
+        try await Self.with(memory: .init(preloadedBytes: memory, maxFileSize: memory, onDemandBytes: memory)) {
+            server async throws in
             var tags: Set<String> = []
             for accepted in ["br", "zstd", "gzip", "identity"] {
                 let field = "Accept-Encoding: \(accepted)"

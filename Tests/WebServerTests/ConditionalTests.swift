@@ -16,7 +16,7 @@ struct ConditionalTests {
     @Test(
         "the preconditions of RFC 9110 are weighed in its order",
         arguments: [
-            ([], Conditional.proceed),
+            ([], ConditionalRequest.proceed),
             (["If-None-Match: \"a\""], .notModified),
             (["If-None-Match: W/\"a\""], .notModified),
             (["If-None-Match: *"], .notModified),
@@ -34,15 +34,15 @@ struct ConditionalTests {
             (["If-Match: \"a\""], .proceed),
             (["If-Match: *"], .proceed),
             (["If-Match: \"b\", \"a\""], .proceed),
-            (["If-Match: W/\"a\""], .failed),
-            (["If-Match: \"b\""], .failed),
-            (["If-Match: \"b\"", "If-None-Match: \"a\""], .failed),
+            (["If-Match: W/\"a\""], .preconditionFailed),
+            (["If-Match: \"b\""], .preconditionFailed),
+            (["If-Match: \"b\"", "If-None-Match: \"a\""], .preconditionFailed),
             (["If-Match: \"a\"", "If-None-Match: \"a\""], .notModified),
             (["If-Modified-Since: Sun, 06 Nov 1994 08:49:37 GMT"], .proceed),
-        ] as [([String], Conditional)])
-    func preconditions(fields: [String], expected: Conditional) throws {
+        ] as [([String], ConditionalRequest)])
+    func preconditions(fields: [String], expected: ConditionalRequest) throws {
         let (head, bytes) = try head(fields)
-        #expect(Conditional(head, of: bytes.span, etag: Array("\"a\"".utf8)) == expected)
+        #expect(ConditionalRequest(head, of: bytes.span, etag: Array("\"a\"".utf8)) == expected)
     }
 
     @Test(
@@ -53,7 +53,7 @@ struct ConditionalTests {
         ] as [([String], Bool)])
     func ifRange(fields: [String], expected: Bool) throws {
         let (head, bytes) = try head(fields)
-        #expect(Conditional.allowsRange(head, of: bytes.span, etag: Array("\"a\"".utf8)) == expected)
+        #expect(ConditionalRequest.allowsRange(head, of: bytes.span, etag: Array("\"a\"".utf8)) == expected)
     }
 }
 
@@ -101,7 +101,8 @@ struct DecodedPathTests {
             ("//", .path("/")), ("//x", .path("/x")), ("/x///y//", .path("/x/y/")), ("///%78//%C3%A9", .path("/x/é")),
             ("//.bramble//health", .path("/.bramble/health")), ("/é/e\u{301}", .path("/é/e\u{301}")),
             ("/%00", .malformed), ("/%", .malformed), ("/%4", .malformed), ("/%4g", .malformed), ("/%+1", .malformed),
-            ("/a%2Fb", .namesNothing), ("/%2f/..", .namesNothing), ("/%ff", .namesNothing), ("/%c0%af", .namesNothing),
+            ("/a%2Fb", .unrepresentable), ("/%2f/..", .unrepresentable), ("/%ff", .unrepresentable),
+            ("/%c0%af", .unrepresentable),
         ] as [(String, DecodedPath)])
     func decoding(text: String, expected: DecodedPath) {
         let bytes = Array(text.utf8)
@@ -113,7 +114,7 @@ struct DecodedPathTests {
         arguments: [[0xFF], [0xC0, 0xAF], [0xC3], [0xC3, 0x2F], [0xED, 0xA0, 0x80], [0xFC]] as [[UInt8]])
     func noText(wrong: [UInt8]) {
         for bytes in [[0x2F] + wrong, [0x2F, 0x2F] + wrong + [0x2F], Array("/%41ü".utf8) + wrong] {
-            #expect(DecodedPath(0..<bytes.count, of: bytes.span) == .namesNothing)
+            #expect(DecodedPath(0..<bytes.count, of: bytes.span) == .unrepresentable)
         }
     }
 }
@@ -126,5 +127,5 @@ struct DateLineTests {
             (784_111_777, "Sun, 06 Nov 1994 08:49:37 GMT"), (0, "Thu, 01 Jan 1970 00:00:00 GMT"),
             (951_782_400, "Tue, 29 Feb 2000 00:00:00 GMT"),
         ])
-    func date(second: Int, expected: String) { #expect(CommonLines.date(second) == expected) }
+    func date(second: Int, expected: String) { #expect(CommonHeaders.httpDate(second) == expected) }
 }

@@ -30,7 +30,7 @@ struct ConnectionTests {
     @Test("many requests in one go for a file on the disk take one descriptor at a time, and are answered in order")
     func pipelinedFiles() async throws {
         let content = pattern(6000)
-        try await TestServer.with(files: ["file": content], memory: .init(total: 0)) { server async throws in
+        try await TestServer.with(files: ["file": content], memory: .init(preloadedBytes: 0)) { server async throws in
             let client = try Client(port: server.port, receiveBuffer: 4096)
             let requests = content.indices.map { Self.request("/file", "Range: bytes=\($0)-\($0)\r\n") }.joined()
             // Nothing is read yet: this ends when the server does not take any more.
@@ -248,7 +248,7 @@ struct ConnectionTests {
             stranger.send(Self.request("/"))
             #expect(try stranger.reply().status == 200)
             try await server.client(stranger: true) { client throws in #expect(client.rest() == []) }
-            let own = try (0..<ConnectionCapacity.reserve).map { _ in try Client(port: server.port) }
+            let own = try (0..<ConnectionLimiter.reservedSlots).map { _ in try Client(port: server.port) }
             for client in own {
                 client.send(Self.request("/"))
                 #expect(try client.reply().status == 200)

@@ -23,9 +23,11 @@ struct DamageTests {
         let small = [UInt8](repeating: 1, count: 60_000)
         let large = [UInt8](repeating: 2, count: 70_000)
         let files = ["small.bin": small, "large.bin": large]
-        try await TestServer.with(files: files, memory: .init(total: 0, largestFile: 0)) { server in
+        try await TestServer.with(files: files, memory: .init(preloadedBytes: 0, maxFileSize: 0)) { server in
             let listener = Listener()
-            server.site.whenInDoubt { object, isBroken in listener.told.withLock { $0.append((object, isBroken)) } }
+            server.site.onSuspectedCorruption { object, isBroken in
+                listener.told.withLock { $0.append((object, isBroken)) }
+            }
             try damage(small, in: server.store)
             #expect(try await server.get("/small.bin").status == 500)
             for _ in 0..<2 { #expect(try await server.get("/large.bin").body == large) }

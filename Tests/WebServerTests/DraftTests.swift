@@ -12,7 +12,7 @@ struct DraftTests {
             Manifest.Entry(path: path, object: try store.put(Array(text.utf8)), size: UInt64(text.utf8.count))
         }
         let manifest = try Manifest(entries: entries)
-        try store.keep(manifest)
+        try store.save(manifest)
         return manifest
     }
 
@@ -21,7 +21,7 @@ struct DraftTests {
             let draft = try release(
                 ["index.html": "draft", "sub/index.html": "sub", "404.html": "none"], in: server.store)
             let site = try server.site.prepareDraft(draft, from: server.store)
-            server.site.show([ServedSite.Draft(key: Self.key, site: site)])
+            server.site.setDrafts([ServedSite.Draft(key: Self.key, site: site)])
             try await body(server, draft)
         }
     }
@@ -66,9 +66,9 @@ struct DraftTests {
     func absence() async throws {
         try await withDraft { server, _ in
             let cookie = "Cookie: bramble-draft=\(Self.key)"
-            server.site.show([ServedSite.Draft(key: Self.key, site: nil)])
+            server.site.setDrafts([ServedSite.Draft(key: Self.key, site: nil)])
             #expect(try await server.get("/", [cookie]).status == 503)
-            server.site.show([])
+            server.site.setDrafts([])
             #expect(try await server.get("/", [cookie]).text == "live")
             let address = try await server.get("/.bramble/draft/\(Self.key)")
             #expect(address.status == 404 && address["Set-Cookie"] == nil)

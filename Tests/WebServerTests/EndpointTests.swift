@@ -83,7 +83,7 @@ struct EndpointTests {
     @Test("why there is no site is for insiders")
     func reasonOfUnavailability() async throws {
         try await TestServer.with(files: nil, endpoints: Self.outsider) { server async throws in
-            server.site.unavailable(reason: "The directory /srv/site is missing.")
+            server.site.markUnavailable(reason: "The directory /srv/site is missing.")
             let reply = try await server.get("/any")
             #expect(reply.status == 503 && reply["Retry-After"] != nil)
             #expect(reply.text.contains("isn't available right now") && !reply.text.contains("/srv"))
@@ -92,7 +92,7 @@ struct EndpointTests {
 
     @Test("the node is told who asks: from where, and whether through a proxy")
     func visitors() async throws {
-        let seen = Mutex<[Visitor]>([])
+        let seen = Mutex<[ClientInfo]>([])
         let endpoints = NodeEndpoints.test(isInsider: { visitor in
             seen.withLock { $0.append(visitor) }
             return true
@@ -113,11 +113,12 @@ struct EndpointTests {
             let (own, other) = (IPAddress.v4(0x7F00_0001), IPAddress.v4(0x7F00_0002))
             // What comes by the same connection later has come through the proxy as well.
             let expected = [
-                Visitor(address: own, asking: own, isThisNode: true),
-                Visitor(address: own, asking: own, cameThroughProxy: true),
-                Visitor(address: own, asking: own, cameThroughProxy: true), Visitor(address: other, asking: own),
-                Visitor(address: other, asking: own, cameThroughProxy: true),
-                Visitor(address: other, asking: own, cameThroughProxy: true),
+                ClientInfo(address: own, connectedTo: own, isThisNode: true),
+                ClientInfo(address: own, connectedTo: own, cameThroughProxy: true),
+                ClientInfo(address: own, connectedTo: own, cameThroughProxy: true),
+                ClientInfo(address: other, connectedTo: own),
+                ClientInfo(address: other, connectedTo: own, cameThroughProxy: true),
+                ClientInfo(address: other, connectedTo: own, cameThroughProxy: true),
             ]
             var visitors = seen.withLock { $0 }
             #expect(visitors.allSatisfy { $0.unverifiedHost != nil })

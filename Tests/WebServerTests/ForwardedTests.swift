@@ -7,12 +7,13 @@ import Wire
 /// For whom a proxy asks, and who is believed.
 @Suite("Visitors behind proxies")
 struct ForwardedTests {
-    private func visitor(_ fields: [String], from peer: String = "10.0.0.1") throws -> Visitor {
+    private func visitor(_ fields: [String], from peer: String = "10.0.0.1") throws -> ClientInfo {
         let text = Array(("GET / HTTP/1.1\r\nHost: a\r\n" + fields.map { $0 + "\r\n" }.joined() + "\r\n").utf8)
         var parser = RequestParser(RequestLimits())
         guard case .request(let head) = parser.parse(text.span) else { throw Unexpected() }
         let trusted = [try #require(IPNetwork("10.0.0.0/8"))]
-        return ForwardedVisitor(trusted: trusted).visitor(head, in: text.span, over: Visitor(address: IPAddress(peer)))
+        return ForwardedClientResolver(trusted: trusted).resolve(
+            head, in: text.span, over: ClientInfo(address: IPAddress(peer)))
     }
 
     @Test(
@@ -28,8 +29,10 @@ struct ForwardedTests {
         ] as [(String, String?)])
     func origin(field: String, expected: String?) throws {
         let asking = try visitor([field])
-        #expect(asking.origin == expected.flatMap { IPAddress($0) } && asking.cameThroughProxy && !asking.isThisNode)
-        #expect(try visitor([field], from: "203.0.113.1").origin == nil)
+        #expect(
+            asking.forwardedAddress == expected.flatMap { IPAddress($0) } && asking.cameThroughProxy
+                && !asking.isThisNode)
+        #expect(try visitor([field], from: "203.0.113.1").forwardedAddress == nil)
     }
 
     @Test("what a visitor has sent along doesn't count beside what the proxy adds")
@@ -37,7 +40,7 @@ struct ForwardedTests {
         let forged = [
             "Forwarded: for=6.6.6.6", "X-Real-IP: 6.6.6.6", "X-Forwarded-For: 6.6.6.6", "X-Forwarded-For: 203.0.113.7",
         ]
-        #expect(try visitor(forged).origin == IPAddress("203.0.113.7"))
+        #expect(try visitor(forged).forwardedAddress == IPAddress("203.0.113.7"))
     }
 
     @Test("a trusted proxy also tells the scheme; of others HTTPS is assumed, so that nobody is sent in circles")
@@ -50,7 +53,7 @@ struct ForwardedTests {
 
     @Test("each request is told to the log, with what was asked and answered")
     func log() async throws {
-        let entries = Mutex<[AccessEntry]>([])
+        let entries = Mutex<[AccessLogEntry]>([])
         try await TestServer.with {
             $0.trustedProxies = [IPNetwork(.v4(0x7F00_0000), prefix: 8)]
             $0.accessLog = { entry in entries.withLock { $0.append(entry) } }

@@ -32,7 +32,7 @@ struct HPACKTests {
         for value in values {
             var decoder = HPACKDecoder(maxListSize: 1000)
             let fields = try decoder.decode(
-                HTTP2Fields.encode(200, ByteBuffer(bytes: "Set-Cookie: ".utf8 + value + [13, 10])))
+                HPACKResponseEncoder.encode(200, ByteBuffer(bytes: "Set-Cookie: ".utf8 + value + [13, 10])))
             #expect(fields.last == HPACKField(name: Array("set-cookie".utf8), value: value))
         }
         var encoded = ByteBuffer()
@@ -48,6 +48,6 @@ struct HPACKTests {
         ])
     func broken(hex: String) {
         var decoder = HPACKDecoder(maxListSize: 1000)
-        #expect(throws: HTTP2Fault.self) { try decoder.decode(Self.block(hex)) }
+        #expect(throws: HTTP2Error.self) { try decoder.decode(Self.block(hex)) }
     }
 }

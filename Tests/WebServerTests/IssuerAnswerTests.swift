@@ -6,7 +6,7 @@ import Testing
 struct IssuerAnswerTests {
     private static var endpoints: NodeEndpoints {
         var endpoints = NodeEndpoints.test(serving: false, isInsider: { _ in false })
-        endpoints.issuerAnswer = { $0 == "t0ken" ? "t0ken.key" : nil }
+        endpoints.acmeKeyAuthorization = { $0 == "t0ken" ? "t0ken.key" : nil }
         return endpoints
     }
 

@@ -28,8 +28,8 @@ struct LargeSiteTests {
                     try manifest.append(Manifest.Entry(path: path, object: object, size: 1))
                 }
                 try site.activate(try manifest.finish(), from: store)
-                guard case .active(let content) = site.current,
-                    try content.ownFile(at: "/\(release)/\u{DC}bersicht/1000001/") != nil
+                guard case .active(let content) = site.effectiveState,
+                    try content.fileIgnoringRedirects(at: "/\(release)/\u{DC}bersicht/1000001/") != nil
                 else { throw Unexpected() }
             }
             // Where each file had its answers and heads at hand, one release took 250 MB.

@@ -15,7 +15,7 @@ struct LimitTests {
 
     @Test("one visitor may have so many connections, and the node itself and others are served all the same")
     func perVisitor() async throws {
-        try await TestServer.with(configure: { $0.maximumPerVisitor = 2 }) { server async throws in
+        try await TestServer.with(configure: { $0.maximumConnectionsPerClient = 2 }) { server async throws in
             let port = server.port
             try await Client.blocking {
                 let first = try (0..<2).map { _ in try Client(port: port, stranger: true) }
@@ -34,7 +34,7 @@ struct LimitTests {
     @Test("a trusted proxy may have any number")
     func proxies() async throws {
         let configure = { (configuration: inout HTTPServer.Configuration) in
-            configuration.maximumPerVisitor = 1
+            configuration.maximumConnectionsPerClient = 1
             configuration.trustedProxies = [IPNetwork(.v4(0x7F00_0002), prefix: 32)]
         }
         try await TestServer.with(configure: configure) { server async throws in
@@ -48,26 +48,26 @@ struct LimitTests {
 
     @Test("all addresses of one IPv6 network are one visitor")
     func networks() {
-        let capacity = ConnectionCapacity(limit: 10, perVisitor: 2, logger: TestServer.silent)
+        let capacity = ConnectionLimiter(limit: 10, perClientLimit: 2, logger: TestServer.silent)
         let (one, neighbour) = (IPAddress.v6(0x2001_0DB8 << 32, 1), IPAddress.v6(0x2001_0DB8 << 32 | 0xFF, 2))
         let other = IPAddress.v6(0x2001_0DB8 << 32 | 0x100, 1)
-        #expect(one.visitorNetwork == neighbour.visitorNetwork)
-        #expect(capacity.take(isOwn: false, of: one.visitorNetwork))
-        #expect(capacity.take(isOwn: false, of: neighbour.visitorNetwork))
-        #expect(!capacity.take(isOwn: false, of: one.visitorNetwork))
-        #expect(capacity.take(isOwn: false, of: other.visitorNetwork))
-        capacity.giveBack(of: neighbour.visitorNetwork)
-        #expect(capacity.take(isOwn: false, of: one.visitorNetwork))
+        #expect(one.clientNetwork == neighbour.clientNetwork)
+        #expect(capacity.acquire(isThisNode: false, for: one.clientNetwork))
+        #expect(capacity.acquire(isThisNode: false, for: neighbour.clientNetwork))
+        #expect(!capacity.acquire(isThisNode: false, for: one.clientNetwork))
+        #expect(capacity.acquire(isThisNode: false, for: other.clientNetwork))
+        capacity.release(for: neighbour.clientNetwork)
+        #expect(capacity.acquire(isThisNode: false, for: one.clientNetwork))
     }
 
     @Test("when slow readers hold too much memory, the slowest are ended, and others are served")
     func slowReaders() async throws {
         // As much waits for each of them as the system takes, and more.
         let configure = { (configuration: inout HTTPServer.Configuration) in
-            (configuration.threads, configuration.maximumUnread) = (1, 200 << 10)
+            (configuration.threads, configuration.maximumBufferedBytes) = (1, 200 << 10)
         }
         let files = ["index.html": pattern(6 << 20)]
-        let memory = ServedSite.MemoryBudget(total: 16 << 20, largestFile: 8 << 20)
+        let memory = ServedSite.MemoryBudget(preloadedBytes: 16 << 20, maxFileSize: 8 << 20)
         try await TestServer.with(files: files, memory: memory, configure: configure) { server async throws in
             let port = server.port
             let slow = try await Client.blocking {

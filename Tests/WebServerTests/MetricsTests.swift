@@ -37,9 +37,9 @@ struct MetricsTests {
 
     @Test("a time is in the bucket of the next higher bound and in all above it")
     func buckets() {
-        let counters = LatencyCounters()
-        for time in [0, 100, 101, 2_000, 20_000_000] as [Int64] { counters.count(.microseconds(time)) }
-        let samples = Self.samples(LatencyCounters.prometheusText([counters, LatencyCounters()]))
+        let counters = LatencyHistogram()
+        for time in [0, 100, 101, 2_000, 20_000_000] as [Int64] { counters.record(.microseconds(time)) }
+        let samples = Self.samples(LatencyHistogram.prometheusText([counters, LatencyHistogram()]))
         let name = "bramble_http_response_latency_seconds"
         let expected = ["0.0001": 2, "0.0003": 3, "0.001": 3, "0.003": 4, "10": 4, "+Inf": 5]
         for (bound, count) in expected { #expect(samples["\(name)_bucket{le=\"\(bound)\"}"] == Double(count)) }

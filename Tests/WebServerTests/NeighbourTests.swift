@@ -13,7 +13,7 @@ struct NeighbourTests {
             ("/index.html", false), ("/report-20261220.pdf", false), ("/photograph.jpeg", false), ("/", false),
             ("/3f9ac1d2/page.html", false), ("/app.3f9ac1d2", false), ("", false),
         ])
-    func names(_ path: String, _ isHashed: Bool) { #expect(HashedName.isPart(of: path) == isHashed) }
+    func names(_ path: String, _ isHashed: Bool) { #expect(HashedFileName.mayContainHash(in: path) == isHashed) }
 
     @Test("parts with a hash in their names are there before the change and after it; others are of one release only")
     func parts() throws {
@@ -34,14 +34,14 @@ struct NeighbourTests {
         let site = ServedSite()
         try site.activate(old, from: store)
         let next = try site.prepare(new, from: store)
-        #expect(try site.neighbouringFile(at: "/app.22222bbb.js") == nil)
-        site.expect(next)
-        #expect(try site.neighbouringFile(at: "/app.22222bbb.js")?.content.release == new.id)
+        #expect(try site.fileInAdjacentRelease(at: "/app.22222bbb.js") == nil)
+        site.stage(next)
+        #expect(try site.fileInAdjacentRelease(at: "/app.22222bbb.js")?.content.release == new.id)
         site.activate(next)
         #expect(site.release == new.id)
-        #expect(try site.neighbouringFile(at: "/app.11111aaa.js")?.content.release == old.id)
-        #expect(try site.neighbouringFile(at: "/gone.html") == nil)
-        site.forget([old.id])
-        #expect(try site.neighbouringFile(at: "/app.11111aaa.js") == nil)
+        #expect(try site.fileInAdjacentRelease(at: "/app.11111aaa.js")?.content.release == old.id)
+        #expect(try site.fileInAdjacentRelease(at: "/gone.html") == nil)
+        site.evict([old.id])
+        #expect(try site.fileInAdjacentRelease(at: "/app.11111aaa.js") == nil)
     }
 }

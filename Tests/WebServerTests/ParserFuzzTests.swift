@@ -19,7 +19,7 @@ struct ParserFuzzTests {
     @Test("100,000 mutated requests: none traps, and what is accepted is what a plain reading of the grammar accepts")
     func mutations() throws {
         var random = SeededGenerator(seed: 0x6272_616d_626c_65)
-        let limits = RequestLimits(requestLine: 200, head: 300, fields: 6)
+        let limits = RequestLimits(maxRequestLineLength: 200, maxHeadSize: 300, maxHeaderCount: 6)
         var accepted = 0
         for _ in 0..<100_000 {
             let bytes = Self.input(&random)
@@ -97,7 +97,9 @@ enum StrictGrammar {
                 index += 1
             }
         }
-        guard end + 4 <= limits.head, lines[0].count + 2 <= limits.requestLine, lines.count - 1 <= limits.fields else {
+        guard end + 4 <= limits.maxHeadSize, lines[0].count + 2 <= limits.maxRequestLineLength,
+            lines.count - 1 <= limits.maxHeaderCount
+        else {
             return nil
         }
         guard lines.allSatisfy({ $0.allSatisfy(isText) }) else { return nil }

@@ -134,7 +134,7 @@ struct PrivatePagesTests {
             // On a busy machine, the first ones may be forgotten meanwhile.
             var wrong = 0
             while wrong < 100, try await server.get("/secret/", [Self.wrong]).status == 401 { wrong += 1 }
-            #expect((GuessLimit.most..<100).contains(wrong))
+            #expect((AuthFailureLimiter.maxFailures..<100).contains(wrong))
             let refused = try await server.get("/secret/", [Self.ann])
             #expect(refused.status == 429 && refused["Retry-After"] != nil)
             #expect(try await server.get("/").status == 200)
@@ -157,10 +157,10 @@ struct PrivatePagesTests {
     func changes() async throws {
         try await Self.with([]) { server, pages async throws in
             #expect(try await server.get("/secret/").status == 200)
-            pages.protect([try Self.area("/secret")])
+            pages.setAreas([try Self.area("/secret")])
             #expect(try await server.get("/secret/").status == 401)
             #expect(try await server.get("/secret/", [Self.ann]).status == 200)
-            pages.protect([PrivateArea(path: "/secret", users: ["ann": try PasswordHash(of: "two", cost: 4)])])
+            pages.setAreas([PrivateArea(path: "/secret", users: ["ann": try PasswordHash(of: "two", cost: 4)])])
             #expect(try await server.get("/secret/", [Self.ann]).status == 401)
             #expect(try await server.get("/secret/", [Self.wrong]).status == 200)
         }
@@ -170,11 +170,11 @@ struct PrivatePagesTests {
     func hashes() throws {
         // The example in PHP's manual.
         let known = PasswordHash("$2y$07$BCryptRequires22Chrcte/VlQH0piJtjXl.0t1XkA8pw9dMXTpOq")
-        #expect(known.isOf(Array("rasmuslerdorf".utf8)) && !known.isOf(Array("rasmuslerdorF".utf8)))
+        #expect(known.matches(Array("rasmuslerdorf".utf8)) && !known.matches(Array("rasmuslerdorF".utf8)))
         let hash = try PasswordHash(of: "pässword", cost: 4)
         #expect(hash.text.hasPrefix("$2b$04$") && hash.text.utf8.count == 60)
-        #expect(hash.isOf(Array("pässword".utf8)) && !hash.isOf(Array("passwort".utf8)) && !hash.isOf([]))
-        #expect(!hash.isOf(Array("pässword\0x".utf8)) && !PasswordHash("*0").isOf(Array("a".utf8)))
+        #expect(hash.matches(Array("pässword".utf8)) && !hash.matches(Array("passwort".utf8)) && !hash.matches([]))
+        #expect(!hash.matches(Array("pässword\0x".utf8)) && !PasswordHash("*0").matches(Array("a".utf8)))
         #expect(throws: PasswordHash.Failure.tooLong) { try PasswordHash(of: String(repeating: "a", count: 73)) }
     }
 }

@@ -4,15 +4,15 @@ import Testing
 
 /// What a request means, without the offsets.
 struct Summary: Equatable, CustomTestStringConvertible {
-    var method: Method
+    var method: RequestMethod
     var path: String
     var query = ""
     var keepAlive = true
-    var body = RequestBody.none
+    var body = BodyFraming.none
     var form = TargetForm.path
 
     init(
-        _ method: Method, _ path: String, query: String = "", keepAlive: Bool = true, body: RequestBody = .none,
+        _ method: RequestMethod, _ path: String, query: String = "", keepAlive: Bool = true, body: BodyFraming = .none,
         form: TargetForm = .path
     ) {
         (self.method, self.path, self.query) = (method, path, query)
@@ -23,7 +23,7 @@ struct Summary: Equatable, CustomTestStringConvertible {
         self.init(
             head.method, String(decoding: bytes[head.path], as: UTF8.self),
             query: String(decoding: bytes[head.query], as: UTF8.self), keepAlive: head.keepAlive, body: head.body,
-            form: head.form)
+            form: head.targetForm)
     }
 
     var testDescription: String { "\(method) \(path)\(query)" }
@@ -53,7 +53,7 @@ struct RequestParserTests {
         ("CONNECT a:443 HTTP/1.1\r\nHost: a\r\n\r\n", Summary(.notAllowed, "", form: .authority)),
         ("BREW /pot HTTP/1.1\r\nHost: a\r\n\r\n", Summary(.unknown, "/pot")),
         ("get / HTTP/1.1\r\nHost: a\r\n\r\n", Summary(.unknown, "/")),
-        ("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\n", Summary(.send, "/", body: .length(5))),
+        ("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\n", Summary(.postOrPut, "/", body: .length(5))),
         ("GET / HTTP/1.1\r\nHost: a\r\nContent-Length: 000\r\n\r\n", Summary(.get, "/")),
         ("GET / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: Chunked\r\n\r\n", Summary(.get, "/", body: .chunked)),
         ("GET / HTTP/1.1\r\nHost: a\r\nX-Any: \t \u{e9} \"x\" \t \r\nEmpty:\r\n\r\n", Summary(.get, "/")),
@@ -66,12 +66,12 @@ struct RequestParserTests {
     ]
 
     static let head = "GET / HTTP/1.1\r\nHost: a\r\n"
-    static let invalid: [(String, Refusal)] = [
-        ("\n", .badRequest(.lineEnd)),
+    static let invalid: [(String, RequestRejection)] = [
+        ("\n", .badRequest(.lineEnding)),
         ("\r\n\r\n", .badRequest(.requestLine)),
-        ("\rG", .badRequest(.lineEnd)),
-        ("GET / HTTP/1.1\n", .badRequest(.lineEnd)),
-        ("GET / HTTP/1.1\rHost: a\r\n\r\n", .badRequest(.lineEnd)),
+        ("\rG", .badRequest(.lineEnding)),
+        ("GET / HTTP/1.1\n", .badRequest(.lineEnding)),
+        ("GET / HTTP/1.1\rHost: a\r\n\r\n", .badRequest(.lineEnding)),
         ("GET /\r\n", .badRequest(.requestLine)),
         ("GET  / HTTP/1.1\r\n", .badRequest(.target)),
         ("GET /  HTTP/1.1\r\n", .badRequest(.requestLine)),
@@ -96,8 +96,8 @@ struct RequestParserTests {
         ("CONNECT /x HTTP/1.1\r\n", .badRequest(.target)),
         ("GET / HTTP/2.0\r\n", .versionNotSupported),
         ("PRI * HTTP/2.0\r\n", .versionNotSupported),
-        ("\u{16}\u{3}\u{1}", .badRequest(.control)),
-        ("GET /\0 HTTP/1.1\r\n", .badRequest(.control)),
+        ("\u{16}\u{3}\u{1}", .badRequest(.controlCharacter)),
+        ("GET /\0 HTTP/1.1\r\n", .badRequest(.controlCharacter)),
         ("GET / HTTP/1.1\r\n\r\n", .badRequest(.host)),
         (head + "Host: a\r\n\r\n", .badRequest(.host)),
         ("GET / HTTP/1.0\r\nHost: a\r\nHost: a\r\n\r\n", .badRequest(.host)),
@@ -105,17 +105,17 @@ struct RequestParserTests {
         ("GET / HTTP/1.1\r\nHost: a/b\r\n\r\n", .badRequest(.host)),
         ("GET / HTTP/1.1\r\nHost: a:b\r\n\r\n", .badRequest(.host)),
         ("GET / HTTP/1.1\r\nHost: [::1\r\n\r\n", .badRequest(.host)),
-        ("GET / HTTP/1.1\r\nHost : a\r\n\r\n", .badRequest(.fieldName)),
-        ("GET / HTTP/1.1\r\n Host: a\r\n\r\n", .badRequest(.folded)),
-        (head + "X: a\r\n b\r\n\r\n", .badRequest(.folded)),
-        (head + "X: a\r\n\tb\r\n\r\n", .badRequest(.folded)),
-        (head + ": a\r\n\r\n", .badRequest(.fieldName)),
-        (head + "X\r\n\r\n", .badRequest(.fieldName)),
-        (head + "X y: a\r\n\r\n", .badRequest(.fieldName)),
-        (head + "X: a\0b\r\n\r\n", .badRequest(.control)),
-        (head + "X: a\u{7f}b\r\n\r\n", .badRequest(.control)),
-        (head + "X: a\rb\r\n\r\n", .badRequest(.lineEnd)),
-        (head + "X: a\nb\r\n\r\n", .badRequest(.lineEnd)),
+        ("GET / HTTP/1.1\r\nHost : a\r\n\r\n", .badRequest(.headerName)),
+        ("GET / HTTP/1.1\r\n Host: a\r\n\r\n", .badRequest(.foldedHeader)),
+        (head + "X: a\r\n b\r\n\r\n", .badRequest(.foldedHeader)),
+        (head + "X: a\r\n\tb\r\n\r\n", .badRequest(.foldedHeader)),
+        (head + ": a\r\n\r\n", .badRequest(.headerName)),
+        (head + "X\r\n\r\n", .badRequest(.headerName)),
+        (head + "X y: a\r\n\r\n", .badRequest(.headerName)),
+        (head + "X: a\0b\r\n\r\n", .badRequest(.controlCharacter)),
+        (head + "X: a\u{7f}b\r\n\r\n", .badRequest(.controlCharacter)),
+        (head + "X: a\rb\r\n\r\n", .badRequest(.lineEnding)),
+        (head + "X: a\nb\r\n\r\n", .badRequest(.lineEnding)),
         (head + "Content-Length: \r\n\r\n", .badRequest(.contentLength)),
         (head + "Content-Length: +5\r\n\r\n", .badRequest(.contentLength)),
         (head + "Content-Length: -5\r\n\r\n", .badRequest(.contentLength)),
@@ -123,14 +123,14 @@ struct RequestParserTests {
         (head + "Content-Length: 5, 5\r\n\r\n", .badRequest(.contentLength)),
         (head + "Content-Length: 18446744073709551616\r\n\r\n", .badRequest(.contentLength)),
         (head + "Content-Length: 5\r\nContent-Length: 5\r\n\r\n", .badRequest(.contentLength)),
-        (head + "Content-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n", .badRequest(.bothLengths)),
-        (head + "Transfer-Encoding: chunked\r\nContent-Length: 0\r\n\r\n", .badRequest(.bothLengths)),
+        (head + "Content-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n", .badRequest(.conflictingFraming)),
+        (head + "Transfer-Encoding: chunked\r\nContent-Length: 0\r\n\r\n", .badRequest(.conflictingFraming)),
         (head + "Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n\r\n", .badRequest(.transferEncoding)),
         (head + "Transfer-Encoding: chunked, chunked\r\n\r\n", .badRequest(.transferEncoding)),
         (head + "Transfer-Encoding: chunked, identity\r\n\r\n", .badRequest(.transferEncoding)),
         (head + "Transfer-Encoding: xchunked\r\n\r\n", .badRequest(.transferEncoding)),
         (head + "Transfer-Encoding:\r\n\r\n", .badRequest(.transferEncoding)),
-        (head + "Transfer-Encoding: gzip, chunked\r\n\r\n", .codingNotImplemented),
+        (head + "Transfer-Encoding: gzip, chunked\r\n\r\n", .unsupportedTransferCoding),
         ("GET / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n", .badRequest(.transferEncoding)),
     ]
 
@@ -146,38 +146,38 @@ struct RequestParserTests {
             }
             #expect(Summary(head, of: bytes) == expected)
             #expect(head.length == bytes.count)
-            #expect(!parser.hasBegun)
+            #expect(!parser.hasPartialHead)
         }
     }
 
     @Test("an invalid request is refused for the same reason however it is cut", arguments: invalid)
-    func invalidRequest(text: String, expected: Refusal) {
+    func invalidRequest(text: String, expected: RequestRejection) {
         let bytes = Self.latin(text)
         for cut in 0...bytes.count {
             var parser = RequestParser(RequestLimits())
             var outcome = parser.parse(Array(bytes[..<cut]).span)
             if outcome == .incomplete { outcome = parser.parse(bytes.span) }
-            #expect(outcome == .refused(expected), "cut at \(cut)")
+            #expect(outcome == .rejected(expected), "cut at \(cut)")
         }
         var parser = RequestParser(RequestLimits())
         var outcome = RequestParser.Outcome.incomplete
         for count in 1...bytes.count where outcome == .incomplete {
             outcome = parser.parse(Array(bytes[..<count]).span)
         }
-        #expect(outcome == .refused(expected), "byte by byte")
+        #expect(outcome == .rejected(expected), "byte by byte")
     }
 
     @Test("what is too long is refused as soon as that is certain")
     func limits() {
-        let limits = RequestLimits(requestLine: 40, head: 80, fields: 3)
+        let limits = RequestLimits(maxRequestLineLength: 40, maxHeadSize: 80, maxHeaderCount: 3)
         let host = "GET / HTTP/1.1\r\nHost: a\r\n"
         let cases: [(String, RequestParser.Outcome)] = [
-            ("GET /" + String(repeating: "a", count: 35), .refused(.requestLineTooLong)),
+            ("GET /" + String(repeating: "a", count: 35), .rejected(.requestLineTooLong)),
             ("GET /" + String(repeating: "a", count: 34), .incomplete),
-            (host + "X: " + String(repeating: "a", count: 52), .refused(.headTooLong)),
+            (host + "X: " + String(repeating: "a", count: 52), .rejected(.headTooLong)),
             (host + "X: " + String(repeating: "a", count: 51), .incomplete),
             (host + "A: 1\r\nB: 2\r\n", .incomplete),
-            (host + "A: 1\r\nB: 2\r\nC: 3\r\n", .refused(.tooManyFields)),
+            (host + "A: 1\r\nB: 2\r\nC: 3\r\n", .rejected(.tooManyHeaders)),
         ]
         for (text, expected) in cases {
             var parser = RequestParser(limits)

@@ -196,7 +196,10 @@ struct ResponseTests {
 
     @Test("a large file arrives byte for byte, from the disk and from memory")
     func largeFile() async throws {
-        for memory in [ServedSite.MemoryBudget(total: 0, largestFile: 0), .init(total: 4 << 20, largestFile: 4 << 20)] {
+        for memory in [
+            ServedSite.MemoryBudget(preloadedBytes: 0, maxFileSize: 0),
+            .init(preloadedBytes: 4 << 20, maxFileSize: 4 << 20),
+        ] {
             try await TestServer.with(files: Self.files, memory: memory) { server async throws in
                 #expect(try await server.get("/large.bin").body == Self.large)
                 #expect(try await server.get("/27.txt").body.count == 27)
@@ -208,14 +211,14 @@ struct ResponseTests {
     func unavailable() async throws {
         try await TestServer.with(files: nil) { server async throws in
             #expect(try await server.get("/").status == 503)
-            server.site.unavailable(reason: "The directory /srv/<site> is missing.")
+            server.site.markUnavailable(reason: "The directory /srv/<site> is missing.")
             let reply = try await server.get("/any")
             #expect(reply.status == 503)
             #expect(reply.text.contains("The directory /srv/&lt;site&gt; is missing."))
             #expect(reply["X-Served-By"] != nil)
             try TestServer.activate(["index.html": [1, 2, 3]], server.store, server.site)
             #expect(try await server.get("/").body == [1, 2, 3])
-            server.site.unavailable(reason: "gone")
+            server.site.markUnavailable(reason: "gone")
             #expect(try await server.get("/").status == 503)
         }
     }

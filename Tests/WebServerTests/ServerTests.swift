@@ -72,7 +72,7 @@ struct ServerTests {
     ) -> HTTPServer {
         HTTPServer(
             configuration: configuration, site: ServedSite(), endpoints: .test(), logger: TestServer.silent,
-            whenListening: whenListening)
+            onListening: whenListening)
     }
 
     @Test("a server runs until its service group shuts down, and can run again")

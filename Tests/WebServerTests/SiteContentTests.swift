@@ -28,14 +28,14 @@ struct SiteContentTests {
         for copy in 0..<50 { files["copy \(copy)"] = pattern(70_000) }
         try withStore(files) { store, manifest throws in
             // 820,000 bytes are in 1...40; 70,000 in the copies; so 10,000 are left, which fit no other file.
-            let budget = ServedSite.MemoryBudget(total: 900_000, largestFile: 200_000)
-            let small = try SmallFiles(of: manifest, from: store, budget: budget)
+            let budget = ServedSite.MemoryBudget(preloadedBytes: 900_000, maxFileSize: 200_000)
+            let small = try SmallFileCache(of: manifest, from: store, budget: budget)
             for (position, entry) in manifest.entries.enumerated() {
                 let content = small.content(of: SiteFile(entry, at: position))
                 let expected = ["large", "last"].contains(entry.path) ? nil : files[entry.path]
                 #expect(content.map { Array($0.readableBytesView) } == expected, "\(entry.path)")
             }
-            let none = try SmallFiles(of: manifest, from: store, budget: .init(total: 0, largestFile: 0))
+            let none = try SmallFileCache(of: manifest, from: store, budget: .init(preloadedBytes: 0, maxFileSize: 0))
             for (position, entry) in manifest.entries.enumerated() where entry.size > 0 {
                 #expect(none.content(of: SiteFile(entry, at: position)) == nil)
             }
@@ -44,35 +44,35 @@ struct SiteContentTests {
 
     @Test("files that are asked for again stay at hand; others are forgotten, so that they take a bounded room")
     func recentFiles() throws {
-        let files = RecentFiles()
+        let files = PreparedFileCache()
         weak var first: PreparedFile?
         do {
             let prepared = Self.emptyFile
             first = prepared
-            files.add(prepared, at: "/first")
+            files.insert(prepared, at: "/first")
         }
         let favourite = Self.emptyFile
-        files.add(favourite, at: "/favourite")
-        for number in 0..<(3 * RecentFiles.generation) {
-            files.add(Self.emptyFile, at: "/\(number)")
+        files.insert(favourite, at: "/favourite")
+        for number in 0..<(3 * PreparedFileCache.generationSize) {
+            files.insert(Self.emptyFile, at: "/\(number)")
             #expect(files["/favourite"] === favourite)
         }
         #expect(files["/first"] == nil && first == nil)
-        #expect(files["/\(3 * RecentFiles.generation - 1)"] != nil)
+        #expect(files["/\(3 * PreparedFileCache.generationSize - 1)"] != nil)
         #expect(files["/caf\u{E9}"] == nil)
     }
 
     private static var emptyFile: PreparedFile {
         let file = SiteFile(Manifest.Entry(path: "x", object: ObjectID(hashing: []), size: 0), at: 0)
-        let fields = FileFields(contentType: "text/plain", cacheControl: "no-cache", release: "1")
-        let version = FileVersion(FileVersion.Source(file, content: nil), etag: file.etag, fields: fields)
-        return PreparedFile(version, fields: fields)
+        let fields = FileHeaders(contentType: "text/plain", cacheControl: "no-cache", release: "1")
+        let version = FileVariant(FileVariant.Source(file, content: nil), etag: file.etag, headers: fields)
+        return PreparedFile(version, headers: fields)
     }
 
     private struct Reference {
         weak var content: SiteContent?
 
-        init(_ site: ServedSite) { if case .active(let content) = site.current { self.content = content } }
+        init(_ site: ServedSite) { if case .active(let content) = site.effectiveState { self.content = content } }
     }
 
     @Test("a former release is freed by who replaces it, not by an event loop that still answers from it")
@@ -81,7 +81,7 @@ struct SiteContentTests {
             let site = server.site
             let (uses, use) = AsyncStream<Void>.makeStream()
             async let isUsed = Client.blocking {
-                let state = site.current
+                let state = site.effectiveState
                 use.yield()
                 return withExtendedLifetime(state) { usleep(200_000) == 0 }
             }
@@ -97,9 +97,9 @@ struct SiteContentTests {
     @Test("a release that is activated again goes on as it was")
     func activatedAgain() async throws {
         try await TestServer.with { server async throws in
-            guard case .active(let first) = server.site.current else { throw Unexpected() }
+            guard case .active(let first) = server.site.effectiveState else { throw Unexpected() }
             try TestServer.activate(["index.html": Array("home".utf8)], server.store, server.site)
-            guard case .active(let second) = server.site.current else { throw Unexpected() }
+            guard case .active(let second) = server.site.effectiveState else { throw Unexpected() }
             #expect(first === second)
             try TestServer.activate(["index.html": Array("new".utf8)], server.store, server.site)
             #expect(try await server.get("/").text == "new")

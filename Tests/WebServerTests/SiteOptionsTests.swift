@@ -62,5 +62,5 @@ struct SiteOptionsTests {
             ("/decade2020.html", false), ("/jquery-3.7.1.min.js", false), ("/facade12.css", false),
             ("/covid19ab2020.html", false),
         ])
-    func stableNames(path: String, isStable: Bool) { #expect(HashedName.isStable(path) == isStable) }
+    func stableNames(path: String, isStable: Bool) { #expect(HashedFileName.isImmutable(path) == isStable) }
 }

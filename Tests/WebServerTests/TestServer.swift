@@ -97,11 +97,11 @@ final class TestServer: Sendable {
 
 extension NodeEndpoints {
     static func test(
-        serving: Bool = true, leader: Bool = false, isInsider: @escaping @Sendable (Visitor) -> Bool = { _ in true },
+        serving: Bool = true, leader: Bool = false, isInsider: @escaping @Sendable (ClientInfo) -> Bool = { _ in true },
         knowsTime: @escaping @Sendable () -> Bool = { true }
     ) -> NodeEndpoints {
         NodeEndpoints(
-            nodeName: "pi <1>", isInsider: isInsider, knowsTime: knowsTime,
+            nodeName: "pi <1>", isTrustedClient: isInsider, isClockSet: knowsTime,
             health: { (serving, serving ? "serving" : "draining") }, isLeader: { leader },
             isBackup: { !leader }, metrics: { "bramble_test 1\n" },
             warnings: { serving ? [] : ["the card is <old>"] }, status: { Array("{\"node\":1}".utf8) })

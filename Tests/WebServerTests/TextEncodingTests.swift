@@ -6,7 +6,7 @@ import Testing
 @Suite("Encodings of texts")
 struct TextEncodingTests {
     private func charset(_ type: String, _ text: [UInt8], isWhole: Bool = true) -> String? {
-        let value = TextEncoding.contentType("\(type); charset=utf-8", beginning: text, isWhole: isWhole)
+        let value = TextEncoding.contentType("\(type); charset=utf-8", prefixBytes: text, isWhole: isWhole)
         guard value != type else { return nil }
         #expect(value.hasPrefix(type + "; charset="))
         return String(value.dropFirst(type.count + 10))
@@ -92,6 +92,6 @@ struct TextEncodingTests {
 
     @Test("what is no text has no encoding")
     func binary() {
-        #expect(TextEncoding.contentType("image/png", beginning: Self.german, isWhole: true) == "image/png")
+        #expect(TextEncoding.contentType("image/png", prefixBytes: Self.german, isWhole: true) == "image/png")
     }
 }

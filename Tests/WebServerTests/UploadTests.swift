@@ -8,22 +8,22 @@ import Wire
 
 /// What a node does with an upload, for tests: it reads all of it, and answers with the size and the sum of the bytes.
 private final class Taker: Sendable {
-    let offers = Mutex<[UploadOffer]>([])
+    let offers = Mutex<[UploadRequest]>([])
     let ends = Mutex<[Bool]>([])
     /// Nothing is read before.
     let gate = Mutex(true)
 
-    func take(_ offer: UploadOffer) -> UploadDecision {
+    func take(_ offer: UploadRequest) -> UploadDecision {
         offers.withLock { $0.append(offer) }
-        guard offer.token == "good" else { return .refuse(UploadAnswer(.unauthorized, "No.")) }
-        return .take { body in
+        guard offer.token == "good" else { return .reject(UploadResponse(.unauthorized, "No.")) }
+        return .accept { body in
             // Not on the clients' threads: all of those may be waiting for an answer from here.
             Thread.detachNewThread { self.read(body) }
         }
     }
 
     private func read(_ body: UploadBody) {
-        while !gate.withLock({ $0 }), body.isWanted { usleep(1000) }
+        while !gate.withLock({ $0 }), body.isAwaitingResponse { usleep(1000) }
         var piece = [UInt8](repeating: 0, count: 5000)
         var (size, sum) = (0, 0)
         while case let count = Glibc.read(body.descriptor, &piece, piece.count), count > 0 {
@@ -31,12 +31,12 @@ private final class Taker: Sendable {
             sum = piece[..<count].reduce(sum) { ($0 &+ Int($1)) & 0xFFFF }
         }
         ends.withLock { $0.append(body.isComplete) }
-        body.answer(UploadAnswer(.done, "\(size) \(sum)"))
+        body.reply(UploadResponse(.ok, "\(size) \(sum)"))
     }
 
     var endpoints: NodeEndpoints {
         var endpoints = NodeEndpoints.test()
-        endpoints.upload = { self.take($0) }
+        endpoints.decideUpload = { self.take($0) }
         return endpoints
     }
 
@@ -65,7 +65,7 @@ struct UploadTests {
     @Test("more than is allowed is refused, whether its size is known before or not")
     func tooLarge() async throws {
         let taker = Taker()
-        try await TestServer.with(configure: { $0.maximumUpload = 5000 }, endpoints: taker.endpoints) {
+        try await TestServer.with(configure: { $0.maximumUploadSize = 5000 }, endpoints: taker.endpoints) {
             server async throws in
             let requests = [
                 Self.head("Content-Length: 5001"),
@@ -222,7 +222,7 @@ struct UploadTests {
         let taker = Taker()
         let fields = "Content-Length: 0\r\naUTHORIZATION:\t bearer  good \r\nAccept: text/html, application/json;q=1"
         let ip = IPAddress.v4(0x7F00_0001)
-        let own = Visitor(address: ip, asking: ip, isThisNode: true)
+        let own = ClientInfo(address: ip, connectedTo: ip, isThisNode: true)
         try await TestServer.with(endpoints: taker.endpoints) { server async throws in
             let requests = [
                 "POST /%2Ebramble//api/site?a&force HTTP/1.1\r\nHost: a\r\n\(fields)\r\n\r\n",
@@ -239,12 +239,12 @@ struct UploadTests {
             }
         }
         var expected = [
-            UploadOffer(path: "/.bramble/api/site", visitor: own),
-            UploadOffer(path: "/.bramble/api/site/x", visitor: own),
-            UploadOffer(path: "/.bramble/api/site", visitor: own),
+            UploadRequest(path: "/.bramble/api/site", client: own),
+            UploadRequest(path: "/.bramble/api/site/x", client: own),
+            UploadRequest(path: "/.bramble/api/site", client: own),
         ]
         (expected[0].token, expected[0].isForced, expected[0].wantsJSON) = ("good", true, true)
-        (expected[0].length, expected[2].length, expected[2].isForm) = (0, 0, true)
+        (expected[0].contentLength, expected[2].contentLength, expected[2].isMultipart) = (0, 0, true)
         #expect(taker.offers.withLock { $0 } == expected)
     }
 

@@ -6,12 +6,12 @@ import Wire
 
 @Suite("Visits")
 struct VisitTests {
-    private static func names(_ entries: [VisitDay.Entry]) -> [String] { entries.map { "\($0.name) \($0.count)" } }
+    private static func names(_ entries: [VisitSummary.Entry]) -> [String] { entries.map { "\($0.name) \($0.count)" } }
 
     @Test(
         "pages, missing pages and other websites are counted, and pictures, answers to HEAD and the node itself aren't")
     func whatCounts() async throws {
-        let book = VisitBook()
+        let book = VisitStatistics()
         let site = ["index.html": "home", "blog/index.html": "blog", "a.css": "p {}", "ü.html": "ü"]
         try await TestServer.with(
             files: site.mapValues { Array($0.utf8) }, configure: { $0.visits = book }
@@ -38,17 +38,17 @@ struct VisitTests {
             }
             await server.stop(within: .seconds(5))
         }
-        let day = book.day
+        let day = book.summary
         #expect(Self.names(day.pages) == ["/ 2", "/blog/ 2", "/ü 2"])
-        #expect(Self.names(day.missing) == ["/wp-login\u{1B}[2J.php 2"])
+        #expect(Self.names(day.notFoundPaths) == ["/wp-login\u{1B}[2J.php 2"])
         #expect(Self.names(day.referrers) == ["example.org 1", "example.org/links 1"])
-        #expect((day.opened, day.missed, day.visitors, day.hidesVisitors) == (6, 2, 1, false))
+        #expect((day.pageViews, day.notFoundCount, day.visitors, day.hasUnidentifiedVisitors) == (6, 2, 1, false))
     }
 
     @Test("behind a proxy, visitors are counted if it is trusted, and said to be missing if it isn't")
     func proxies() async throws {
         for trusted in [[], [IPNetwork(.v4(0x7F00_0002), prefix: 32)]] as [[IPNetwork]] {
-            let book = VisitBook()
+            let book = VisitStatistics()
             try await TestServer.with(configure: {
                 ($0.visits, $0.trustedProxies) = (book, trusted)
             }) { server async throws in
@@ -60,46 +60,46 @@ struct VisitTests {
                 }
                 await server.stop(within: .seconds(5))
             }
-            #expect(book.day.opened == 3)
+            #expect(book.summary.pageViews == 3)
             // About: now and then, two of them look like one.
-            #expect((trusted.isEmpty ? 0...0 : 2...3).contains(book.day.visitors))
-            #expect(book.day.hidesVisitors == trusted.isEmpty)
+            #expect((trusted.isEmpty ? 0...0 : 2...3).contains(book.summary.visitors))
+            #expect(book.summary.hasUnidentifiedVisitors == trusted.isEmpty)
         }
     }
 
     @Test("a scanner with a million random paths pushes out neither pages nor missing ones, and takes no memory")
     func scanner() {
-        var log = VisitLog()
+        var log = VisitHistory()
         for number in 0..<1_000_000 {
-            log.add([Visit(path: "/random\(number)", isMissing: true, visitor: 1)], hour: 0)
+            log.add([Visit(path: "/random\(number)", isNotFound: true, visitorHash: 1)], hour: 0)
             guard number.isMultiple(of: 50_000) else { continue }
-            log.add([Visit(path: "/broken-link", isMissing: true, visitor: UInt64(number) + 2)], hour: 0)
-            log.add([Visit(path: "/page", visitor: UInt64(number) + 2)], hour: 0)
+            log.add([Visit(path: "/broken-link", isNotFound: true, visitorHash: UInt64(number) + 2)], hour: 0)
+            log.add([Visit(path: "/page", visitorHash: UInt64(number) + 2)], hour: 0)
         }
-        let day = log.day(until: 0)
-        #expect(Self.names([day.missing[0]]) == ["/broken-link 20"] && day.missed == 1_000_020)
+        let day = log.summary(until: 0)
+        #expect(Self.names([day.notFoundPaths[0]]) == ["/broken-link 20"] && day.notFoundCount == 1_000_020)
         #expect(Self.names(day.pages) == ["/page 20"])
     }
 
     @Test("also where each path comes from another address, counts are too low by no more than the bound")
     func manyScanners() {
-        var names = FrequentNames()
+        var names = HeavyHitters()
         let (all, real) = (200_000, 2_000)
         for number in 0..<all {
             names.add(number.isMultiple(of: all / real) ? "/real" : "/random\(number)")
-            if number.isMultiple(of: 1000) { #expect(names.counts.count <= FrequentNames.room) }
+            if number.isMultiple(of: 1000) { #expect(names.counts.count <= HeavyHitters.capacity) }
         }
         let count = names.counts["/real"] ?? 0
-        #expect(count <= real && count >= real - all / (FrequentNames.kept + 1))
+        #expect(count <= real && count >= real - all / (HeavyHitters.retainedCount + 1))
     }
 
     @Test("what is older than a day is forgotten, hour by hour")
     func sliding() {
-        var log = VisitLog()
-        for hour in 0..<30 { log.add([Visit(path: "/\(hour)", visitor: UInt64(hour))], hour: hour) }
-        #expect(log.day(until: 29).opened == 24)
-        #expect(!log.day(until: 29).pages.contains { $0.name == "/5" })
-        #expect(log.day(until: 40).opened == 13 && log.day(until: 53).opened == 0)
+        var log = VisitHistory()
+        for hour in 0..<30 { log.add([Visit(path: "/\(hour)", visitorHash: UInt64(hour))], hour: hour) }
+        #expect(log.summary(until: 29).pageViews == 24)
+        #expect(!log.summary(until: 29).pages.contains { $0.name == "/5" })
+        #expect(log.summary(until: 40).pageViews == 13 && log.summary(until: 53).pageViews == 0)
     }
 
     @Test(

@@ -11,7 +11,7 @@ struct WriteProgressTests {
             let waiting = size - Int(second) * step
             guard waiting > 0 else { return nil }
             let now = NIODeadline.uptimeNanoseconds(1) + .seconds(second)
-            if progress.isStalled(waiting: waiting, written: UInt64(size), now: now, limit: .seconds(30)) {
+            if progress.checkForStall(buffered: waiting, written: UInt64(size), now: now, timeout: .seconds(30)) {
                 return second
             }
         }
@@ -34,8 +34,8 @@ struct WriteProgressTests {
         for second in Int64(0)..<100 where stalled == nil {
             let more = Int(second) * 200
             let now = NIODeadline.uptimeNanoseconds(1) + .seconds(second)
-            let isStalled = progress.isStalled(
-                waiting: 5000 + more, written: UInt64(9000 + more), now: now, limit: .seconds(30))
+            let isStalled = progress.checkForStall(
+                buffered: 5000 + more, written: UInt64(9000 + more), now: now, timeout: .seconds(30))
             if isStalled { stalled = second }
         }
         #expect(stalled == 31)
@@ -49,5 +49,5 @@ struct ProcessorsTests {
         arguments: [
             ("Cpus_allowed:\t3\nCpus_allowed_list:\t0-1", 2), ("X:\t1\nCpus_allowed:\t1,0000000f\n", 5), ("", 1),
         ])
-    func usable(status: String, count: Int) { #expect(Processors.usable(in: status) == count) }
+    func usable(status: String, count: Int) { #expect(CPUAffinity.allowedCount(in: status) == count) }
 }

@@ -6,38 +6,38 @@ internal import WebServer
 internal import Wire
 
 /// Says in the log why visitors got no answer from an app: once a minute for each reason, however many there were.
-final class FailureLog: Sendable {
-    private struct Kind: Hashable {
+final class AppFailureLogger: Sendable {
+    private struct Key: Hashable {
         let app: String
-        let failure: AppFailure
+        let failure: ProxyFailure
     }
 
-    private static let pause = Duration.seconds(60)
+    private static let minLogInterval = Duration.seconds(60)
 
     private let logger: Logger
-    private let told = Mutex<[Kind: Instant]>([:])
+    private let lastLoggedAt = Mutex<[Key: Instant]>([:])
 
     init(_ logger: Logger) { self.logger = logger }
 
-    func note(_ failure: AppFailure, of app: AppRoute) {
-        let (kind, now) = (Kind(app: app.name, failure: failure), MonotonicClock.now())
-        let isNews = told.withLock { told in
-            if let last = told[kind], now < last.advanced(by: Self.pause) { return false }
-            told[kind] = now
+    func log(_ failure: ProxyFailure, of app: AppRoute) {
+        let (key, now) = (Key(app: app.name, failure: failure), MonotonicClock.now())
+        let shouldLog = lastLoggedAt.withLock { lastLoggedAt in
+            if let last = lastLoggedAt[key], now < last.advanced(by: Self.minLogInterval) { return false }
+            lastLoggedAt[key] = now
             return true
         }
-        guard isNews else { return }
+        guard shouldLog else { return }
         let reason =
             switch failure {
-            case .noCopy where app.isOutside: "it can't be reached"
-            case .noCopy: "it runs on no node"
-            case .broken: "it ended the connection before its answer was complete"
-            case .late: "it took longer than \(DurationText.write(app.answerTimeout))"
-            case .busy: "this node has too many connections"
-            case .full: "its copies have too much to do"
-            case .circle: "it came back to where it began"
+            case .noHealthyUpstream where app.isExternal: "it can't be reached"
+            case .noHealthyUpstream: "it runs on no node"
+            case .connectionBroken: "it ended the connection before its answer was complete"
+            case .timedOut: "it took longer than \(DurationFormat.format(app.responseTimeout))"
+            case .nodeOverloaded: "this node has too many connections"
+            case .upstreamsOverloaded: "its copies have too much to do"
+            case .loopDetected: "it came back to where it began"
             }
-        let name = app.isOutside ? VisibleText.of(app.name) : "the app \(app.name)"
+        let name = app.isExternal ? TerminalText.escape(app.name) : "the app \(app.name)"
         logger.warning("a request to \(name) wasn't answered: \(reason)")
     }
 }

@@ -4,40 +4,42 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// What is known of the programs of apps that were published: `ProgramKeeper` changes one after the other.
-extension AppKeeper {
+/// What is known of the programs of apps that were published: `ProgramDeployer` changes one after the other.
+extension AppHealthMonitor {
     /// This node runs these programs.
-    func notePrograms(_ programs: [ProgramReport]) {
+    func reportPrograms(_ programs: [ProgramReport]) {
         state.withLock { $0.programs[node] = programs }
-        mailbox.post(.programs(programs))
+        mailbox.post(.programReports(programs))
     }
 
     /// How it stands with an app whose program is to become this release.
-    func view(of app: String, wanted: ReleaseID?) -> ProgramUpdate.View {
-        let isAwaited =
-            apps.standings.contains { $0.route.name == app && $0.waiting > 0 }
-            && !otherCopies(of: app).contains { $0.problem == nil }
+    func updateInputs(of app: String, desired: ReleaseID?) -> RollingUpdate.Inputs {
+        let hasQueuedRequests =
+            apps.statuses.contains { $0.route.name == app && $0.queueLength > 0 }
+            && !remoteUpstreams(of: app).contains { $0.problem == nil }
         return state.withLock { state in
             let others = state.programs.filter { $0.key != node }.values.joined().filter { $0.app == app }
-            let ahead = state.programs.count { node, programs in
+            let nodesAhead = state.programs.count { node, programs in
                 guard node < self.node, let program = programs.first(where: { $0.app == app }) else { return false }
-                let isDone = [program.release, program.refused].contains(wanted?.prefix)
+                let isDone = [program.release, program.failedRelease].contains(desired?.prefix)
                 return program.release != 0 && !isDone
             }
-            return ProgramUpdate.View(
-                wanted: wanted, ahead: ahead, isRefusedElsewhere: others.contains { $0.refused == wanted?.prefix },
-                load: apps.load(of: app) + apps.guests(of: app), isAwaited: isAwaited, wellSince: state.wellSince[app])
+            return RollingUpdate.Inputs(
+                desired: desired, nodesAhead: nodesAhead,
+                isRejectedElsewhere: others.contains { $0.failedRelease == desired?.prefix },
+                requestsInFlight: apps.inFlightCount(of: app) + apps.inboundTunnelCount(of: app),
+                hasQueuedRequests: hasQueuedRequests, healthySince: state.healthySince[app])
         }
     }
 
     /// The copies on the other nodes that are there.
-    func otherCopies(of app: String) -> [AppCopies.Copy] {
-        let all = apps.standings.first { $0.route.name == app }?.copies.map(\.copy) ?? []
-        return all.filter { $0.node != node && $0.problem != .absent }
+    func remoteUpstreams(of app: String) -> [LoadBalancer.UpstreamState] {
+        let all = apps.statuses.first { $0.route.name == app }?.upstreams.map(\.state) ?? []
+        return all.filter { $0.node != node && $0.problem != .nodeUnreachable }
     }
 
     /// Whether another node runs this release.
-    func isElsewhere(_ release: ReleaseID, of app: String) -> Bool {
+    func isRunningElsewhere(_ release: ReleaseID, of app: String) -> Bool {
         state.withLock { state in
             state.programs.contains { node, programs in
                 node != self.node && programs.contains { $0.app == app && $0.release == release.prefix }
@@ -46,17 +48,17 @@ extension AppKeeper {
     }
 
     /// Another program is about to answer: what was known of the one before says nothing of it.
-    func beginTrial(of app: String) { state.withLock { $0.wellSince[app] = nil } }
+    func resetHealthySince(of app: String) { state.withLock { $0.healthySince[app] = nil } }
 
     /// While an app gets another program, other nodes answer for it. If there is none, requests wait.
-    func setChanging(_ app: String, _ isChanging: Bool) {
+    func setUpdating(_ app: String, _ isUpdating: Bool) {
         state.withLock { state in
-            if isChanging { state.changing.insert(app) } else { state.changing.remove(app) }
+            if isUpdating { state.updating.insert(app) } else { state.updating.remove(app) }
             // The others must not have to wait for the end of the next check.
-            if isChanging { state.reports[app]?.isResting = true }
+            if isUpdating { state.reports[app]?.isDraining = true }
         }
-        apps.setChanging(app, isChanging)
-        tell()
-        doubt.yield(app)
+        apps.setUpdating(app, isUpdating)
+        reportStatus()
+        recheckContinuation.yield(app)
     }
 }

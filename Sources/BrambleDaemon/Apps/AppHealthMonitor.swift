@@ -10,224 +10,231 @@ internal import WebServer
 internal import Wire
 
 /// Looks at this node's copies of the apps again and again, and tells the web server and the other nodes how they are.
-final class AppKeeper: Service {
+final class AppHealthMonitor: Service {
     struct State {
         var apps: [Configuration.App] = []
-        var checks: [String: AppCheck] = [:]
-        var reports: [String: CopyReport] = [:]
+        var checks: [String: UpstreamHealthCheck] = [:]
+        var reports: [String: UpstreamReport] = [:]
         /// Those that have been well since the daemon's start.
-        var known: Set<String> = []
+        var everHealthy: Set<String> = []
         /// Those that people have taken out of service on this node.
         var drained: Set<String> = []
         var traffic = AppStatistics()
         /// Since when each has answered its check every time.
-        var wellSince: [String: Instant] = [:]
+        var healthySince: [String: Instant] = [:]
         /// Which of them get another program just now, and which programs nodes run.
-        var changing: Set<String> = []
+        var updating: Set<String> = []
         var programs: [NodeID: [ProgramReport]] = [:]
     }
 
     /// What the node thread has heard of another node's copies.
-    private enum Word: Sendable {
-        case reports([CopyReport], of: NodeID, at: SocketAddress)
-        case gone(NodeID)
-        case traffic([CopyTraffic], of: NodeID)
+    private enum Event: Sendable {
+        case healthReports([UpstreamReport], of: NodeID, at: SocketAddress)
+        case nodeRemoved(NodeID)
+        case traffic([UpstreamTraffic], of: NodeID)
         case programs([ProgramReport], of: NodeID)
         /// People take an app on this node out of service, or put it back.
         case draining(String, Bool)
     }
 
-    let apps: Apps
+    let apps: AppRegistry
     let node: NodeID
-    private let facts: Facts
-    private let keeper: FileKeeper
+    private let daemonState: DaemonState
+    private let fileWriter: NodeFileWriter
     let mailbox: Mailbox
     private let logger: Logger
     let state = Mutex(State())
-    private let doubts: AsyncStream<String>
-    let doubt: AsyncStream<String>.Continuation
-    private let words: AsyncStream<Word>
-    private let word: AsyncStream<Word>.Continuation
-    private let changes: AsyncStream<Void>
-    private let change: AsyncStream<Void>.Continuation
+    private let recheckRequests: AsyncStream<String>
+    let recheckContinuation: AsyncStream<String>.Continuation
+    private let events: AsyncStream<Event>
+    private let eventContinuation: AsyncStream<Event>.Continuation
+    private let configurationChanges: AsyncStream<Void>
+    private let changeContinuation: AsyncStream<Void>.Continuation
 
     /// Between two looks at an app that is well, and at one that isn't: its visitors wait for it.
-    private static let pause = (usual: Duration.seconds(1), impatient: Duration.milliseconds(250))
+    private static let checkInterval = (usual: Duration.seconds(1), impatient: Duration.milliseconds(250))
 
     /// `drained`: the apps that were out of service on this node when the daemon last ran.
     init(
-        _ configuration: Configuration, node: NodeID, drained: Set<String>, keeper: FileKeeper, facts: Facts,
+        _ configuration: Configuration, node: NodeID, drained: Set<String>, fileWriter: NodeFileWriter,
+        daemonState: DaemonState,
         mailbox: Mailbox, logger: Logger
     ) {
-        let (doubts, doubt) = AsyncStream.makeStream(of: String.self, bufferingPolicy: .bufferingNewest(16))
-        (words, word) = AsyncStream.makeStream(of: Word.self)
-        (changes, change) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-        let failures = FailureLog(logger)
-        apps = Apps(own: node) {
-            doubt.yield($0)
-        } whenFailed: {
-            failures.note($1, of: $0)
+        let (recheckRequests, recheckContinuation) = AsyncStream.makeStream(
+            of: String.self, bufferingPolicy: .bufferingNewest(16))
+        (events, eventContinuation) = AsyncStream.makeStream(of: Event.self)
+        (configurationChanges, changeContinuation) = AsyncStream.makeStream(
+            of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        let failureLogger = AppFailureLogger(logger)
+        apps = AppRegistry(localNode: node) {
+            recheckContinuation.yield($0)
+        } onRequestFailure: {
+            failureLogger.log($1, of: $0)
         }
-        (self.doubts, self.facts, self.mailbox, self.logger) = (doubts, facts, mailbox, logger)
-        (self.keeper, self.doubt, self.node) = (keeper, doubt, node)
+        (self.recheckRequests, self.daemonState, self.mailbox, self.logger) = (
+            recheckRequests, daemonState, mailbox, logger
+        )
+        (self.fileWriter, self.recheckContinuation, self.node) = (fileWriter, recheckContinuation, node)
         state.withLock { $0.drained = drained }
-        follow(configuration)
+        apply(configuration)
     }
 
     /// There are these apps from now on, and no others.
-    func follow(_ configuration: Configuration) {
-        let wanted = configuration.apps
-        apps.follow(wanted.map { AppRoute($0) })
+    func apply(_ configuration: Configuration) {
+        let desired = configuration.apps
+        apps.setRoutes(desired.map { AppRoute($0) })
         state.withLock { state in
-            state.apps = wanted
+            state.apps = desired
             state.checks = [:]
-            for app in wanted {
-                state.checks[app.name] = AppCheck(
-                    port: app.port, path: app.check, hosts: configuration.checkHosts(of: app),
-                    isSecure: configuration.https.redirects)
+            for app in desired {
+                state.checks[app.name] = UpstreamHealthCheck(
+                    port: app.port, path: app.healthCheckPath, hosts: configuration.healthCheckHosts(of: app),
+                    isSecure: configuration.https.redirectsHTTP)
             }
-            state.reports = state.reports.filter { name, _ in wanted.contains { $0.name == name } }
+            state.reports = state.reports.filter { name, _ in desired.contains { $0.name == name } }
         }
-        change.yield()
+        changeContinuation.yield()
     }
 
     /// Another node has these copies, and no others. Its exchange listens at `address`.
     ///
     /// For the node thread, which must not wait while an event loop chooses a copy: it is only noted here.
-    func hear(_ reports: [CopyReport], of node: NodeID, at address: SocketAddress) {
-        word.yield(.reports(reports, of: node, at: address))
+    func receive(_ reports: [UpstreamReport], of node: NodeID, at address: SocketAddress) {
+        eventContinuation.yield(.healthReports(reports, of: node, at: address))
     }
 
     /// Another node can't be reached any more.
-    func forget(_ node: NodeID) { word.yield(.gone(node)) }
+    func removeNode(_ node: NodeID) { eventContinuation.yield(.nodeRemoved(node)) }
 
     /// The apps did this in the last hour for another node's visitors.
-    func hear(_ traffic: [CopyTraffic], of node: NodeID) { word.yield(.traffic(traffic, of: node)) }
+    func receive(_ traffic: [UpstreamTraffic], of node: NodeID) { eventContinuation.yield(.traffic(traffic, of: node)) }
 
     /// Another node runs these programs.
-    func hear(_ programs: [ProgramReport], of node: NodeID) { word.yield(.programs(programs, of: node)) }
+    func receive(_ programs: [ProgramReport], of node: NodeID) {
+        eventContinuation.yield(.programs(programs, of: node))
+    }
 
     /// Takes an app on this node out of service, or puts it back.
-    func setDraining(_ app: String, _ isDraining: Bool) { word.yield(.draining(app, isDraining)) }
+    func setDraining(_ app: String, _ isDraining: Bool) { eventContinuation.yield(.draining(app, isDraining)) }
 
-    private func take(_ word: Word) {
-        switch word {
-        case .reports(let reports, let node, let address):
-            apps.note(reports, of: node, at: address, MonotonicClock.now())
-        case .gone(let node):
-            apps.forget(node)
+    private func handle(_ event: Event) {
+        switch event {
+        case .healthReports(let reports, let node, let address):
+            apps.recordReports(reports, of: node, at: address, MonotonicClock.now())
+        case .nodeRemoved(let node):
+            apps.markUnreachable(node)
             state.withLock { $0.programs[node] = nil }
         case .programs(let programs, let node):
             state.withLock { $0.programs[node] = programs }
         case .traffic(let traffic, let node):
-            state.withLock { $0.traffic.hear(traffic, from: node, at: MonotonicClock.now()) }
+            state.withLock { $0.traffic.receive(traffic, from: node, at: MonotonicClock.now()) }
         case .draining(let app, let isDraining):
             let drained = state.withLock { state in
                 if isDraining { state.drained.insert(app) } else { state.drained.remove(app) }
                 return state.drained
             }
-            keeper.keep(drainedApps: drained)
-            doubt.yield(app)
+            fileWriter.save(drainedApps: drained)
+            recheckContinuation.yield(app)
         }
     }
 
     func run() async throws {
-        let (doubts, words, changes) = (doubts, words, changes)
+        let (recheckRequests, events, configurationChanges) = (recheckRequests, events, configurationChanges)
         await cancelWhenGracefulShutdown {
             await withDiscardingTaskGroup { group in
-                group.addTask { for await name in doubts { await self.look(at: name) } }
-                group.addTask { for await word in words { self.take(word) } }
-                var watch: Task<Void, Never>?
-                for await _ in changes {
-                    watch?.cancel()
-                    watch = Task { await self.watch() }
+                group.addTask { for await name in recheckRequests { await self.checkHealth(of: name) } }
+                group.addTask { for await event in events { self.handle(event) } }
+                var monitorTask: Task<Void, Never>?
+                for await _ in configurationChanges {
+                    monitorTask?.cancel()
+                    monitorTask = Task { await self.monitorApps() }
                 }
-                watch?.cancel()
+                monitorTask?.cancel()
                 group.cancelAll()
             }
         }
     }
 
     /// Each app has a task of its own: one that doesn't answer must not hold up the others.
-    private func watch() async {
+    private func monitorApps() async {
         let names = state.withLock { $0.apps.map(\.name) }
-        tell()
+        reportStatus()
         await withDiscardingTaskGroup { group in
-            if !names.isEmpty { group.addTask { await self.keepStatistics() } }
+            if !names.isEmpty { group.addTask { await self.collectStatistics() } }
             for name in names {
                 group.addTask {
                     while !Task.isCancelled {
-                        let isWell = await self.look(at: name)
-                        try? await Task.sleep(for: isWell ? Self.pause.usual : Self.pause.impatient)
+                        let isHealthy = await self.checkHealth(of: name)
+                        try? await Task.sleep(for: isHealthy ? Self.checkInterval.usual : Self.checkInterval.impatient)
                     }
                 }
             }
         }
     }
 
-    private func keepStatistics() async {
+    private func collectStatistics() async {
         while !Task.isCancelled {
             let readings = apps.takeReadings()
-            let (news, totals) = state.withLock {
-                ($0.traffic.look(at: readings, MonotonicClock.now()), $0.traffic.totals)
+            let (updates, totals) = state.withLock {
+                ($0.traffic.update(with: readings, MonotonicClock.now()), $0.traffic.totals)
             }
-            if !news.isEmpty { mailbox.post(.traffic(news)) }
-            facts.update { $0.apps.totals = totals }
-            try? await Task.sleep(for: AppStatistics.pause)
+            if !updates.isEmpty { mailbox.post(.trafficReports(updates)) }
+            daemonState.update { $0.apps.totals = totals }
+            try? await Task.sleep(for: AppStatistics.updateInterval)
         }
     }
 
     @discardableResult
-    private func look(at name: String) async -> Bool {
-        let (app, known) = state.withLock { ($0.apps.first { $0.name == name }, $0.checks[name]) }
-        guard let app, var check = known else { return true }
-        let began = MonotonicClock.now()
+    private func checkHealth(of name: String) async -> Bool {
+        let (app, storedCheck) = state.withLock { ($0.apps.first { $0.name == name }, $0.checks[name]) }
+        guard let app, var check = storedCheck else { return true }
+        let startedAt = MonotonicClock.now()
         let problem = await check.run()
         guard !Task.isCancelled else { return true }
         let isDrained = state.withLock { [check] state in
-            if state.checks[name] == known { state.checks[name] = check }
+            if state.checks[name] == storedCheck { state.checks[name] = check }
             if problem != nil {
-                state.wellSince[name] = nil
-            } else if state.wellSince[name] == nil {
-                state.wellSince[name] = began
+                state.healthySince[name] = nil
+            } else if state.healthySince[name] == nil {
+                state.healthySince[name] = startedAt
             }
-            return state.drained.contains(name) || state.changing.contains(name)
+            return state.drained.contains(name) || state.updating.contains(name)
         }
-        let report = CopyReport(
-            app: name, problem: problem, isResting: isDrained || facts.now.node?.isDraining ?? false,
-            load: UInt16(clamping: apps.load(of: name)))
-        let before = state.withLock { state in
+        let report = UpstreamReport(
+            app: name, problem: problem, isDraining: isDrained || daemonState.snapshot.node?.isDraining ?? false,
+            load: UInt16(clamping: apps.inFlightCount(of: name)))
+        let previous = state.withLock { state in
             defer { state.reports[name] = report }
-            if problem == nil { state.known.insert(name) }
+            if problem == nil { state.everHealthy.insert(name) }
             return state.reports[name]
         }
-        apps.note(report, since: began, at: MonotonicClock.now())
-        if before?.problem != problem { log(report, app) }
-        tell()
+        apps.recordHealthCheck(report, since: startedAt, at: MonotonicClock.now())
+        if previous?.problem != problem { log(report, app) }
+        reportStatus()
         return problem == nil
     }
 
-    private func log(_ report: CopyReport, _ app: Configuration.App) {
+    private func log(_ report: UpstreamReport, _ app: Configuration.App) {
         guard let problem = report.problem else {
             return logger.notice("the app \(app.name) answers on this node")
         }
         logger.warning("the app \(app.name) gets no requests on this node: \(problem.text(at: app.port))")
     }
 
-    func tell() {
-        let (reports, known) = state.withLock { state in
-            (state.reports.values.sorted { $0.app < $1.app }, state.known)
+    func reportStatus() {
+        let (reports, everHealthy) = state.withLock { state in
+            (state.reports.values.sorted { $0.app < $1.app }, state.everHealthy)
         }
-        mailbox.post(.apps(reports))
-        let standings = apps.standings
+        mailbox.post(.appReports(reports))
+        let statuses = apps.statuses
         let programs = state.withLock(\.programs)
-        let isLost = reports.contains { $0.problem != nil && known.contains($0.app) }
-        let isNowhere = standings.contains { standing in
-            !standing.copies.isEmpty && standing.copies.allSatisfy { $0.copy.problem != nil }
+        let hasFailedLocally = reports.contains { $0.problem != nil && everHealthy.contains($0.app) }
+        let isDownEverywhere = statuses.contains { status in
+            !status.upstreams.isEmpty && status.upstreams.allSatisfy { $0.state.problem != nil }
         }
-        facts.update {
-            ($0.apps.standings, $0.apps.programs) = (standings, programs)
-            $0.lacksApp = isLost || isNowhere
+        daemonState.update {
+            ($0.apps.statuses, $0.apps.programs) = (statuses, programs)
+            $0.hasAppOutage = hasFailedLocally || isDownEverywhere
         }
     }
 }
@@ -238,8 +245,8 @@ extension AppRoute {
         self.init(
             name: app.name, path: app.path.isEmpty ? nil : app.path, hosts: Set(app.hosts.map(\.description)),
             port: app.port)
-        (strips, balance, connectTimeout) = (app.strips, app.balance, app.connectTimeout)
-        (queueTimeout, answerTimeout, silence) = (app.queueTimeout, app.answerTimeout, app.idleTimeout)
-        (limit, backups, routes) = (app.limit ?? .max, app.backups, app.routes)
+        (stripsPrefix, policy, connectTimeout) = (app.stripsPrefix, app.balancingPolicy, app.connectTimeout)
+        (queueTimeout, responseTimeout, idleTimeout) = (app.queueTimeout, app.responseTimeout, app.idleTimeout)
+        (maxInFlight, backups, routes) = (app.maxConcurrentRequests ?? .max, app.backups, app.routes)
     }
 }

@@ -9,159 +9,160 @@ internal import WebServer
 internal import Wire
 
 /// What is known of the apps: how this node stands with them, and what they did for the visitors of all.
-struct AppFacts: Sendable {
-    var standings: [Apps.Standing] = []
-    var totals: [CopyKey: AppStatistics.Total] = [:]
+struct AppsSnapshot: Sendable {
+    var statuses: [AppRegistry.ProxyStatus] = []
+    var totals: [UpstreamKey: AppStatistics.Total] = [:]
     /// The programs that nodes run.
     var programs: [NodeID: [ProgramReport]] = [:]
 }
 
 /// What people are told of the apps.
-enum AppReporting {
+enum AppStatusBuilder {
     /// Nil if there are none.
-    static func status(_ apps: AppFacts, of node: NodeSnapshot, at now: Instant) -> [AppStatus]? {
+    static func status(_ apps: AppsSnapshot, of node: NodeSnapshot, at now: Instant) -> [AppStatus]? {
         let names = node.names
-        guard !apps.standings.isEmpty else { return nil }
-        return apps.standings.map { standing in
-            let route = standing.route
-            let copies = standing.copies(in: node).map { known in
-                let copy = known.copy
-                var status = AppStatus.Copy(
+        guard !apps.statuses.isEmpty else { return nil }
+        return apps.statuses.map { app in
+            let route = app.route
+            let upstreams = app.visibleUpstreams(in: node).map { upstream in
+                let copy = upstream.state
+                var status = AppStatus.Instance(
                     node: "\(copy.node)", name: names[copy.node] ?? copy.node.short,
-                    state: copy.problem != nil ? .down : copy.isResting ? .draining : .up,
-                    sinceSeconds: copy.since.elapsed(to: now), problem: copy.problem?.text(at: route.port))
-                (status.requests, status.failures) = (known.numbers[.requests], known.numbers[.failures])
-                if copy.problem == .absent { status.absent = true }
+                    state: copy.problem != nil ? .down : copy.isDraining ? .draining : .up,
+                    sinceSeconds: copy.since.elapsedSeconds(to: now), problem: copy.problem?.text(at: route.port))
+                (status.requests, status.failures) = (upstream.metrics[.requests], upstream.metrics[.failures])
+                if copy.problem == .nodeUnreachable { status.absent = true }
                 let program = apps.programs[copy.node]?.first { $0.app == route.name }
-                status.release = digits(program?.release)
-                status.refusedRelease = digits(program?.refused)
-                status.add(apps.totals[CopyKey(app: route.name, node: copy.node)])
+                status.release = shortID(program?.release)
+                status.refusedRelease = shortID(program?.failedRelease)
+                status.add(apps.totals[UpstreamKey(app: route.name, node: copy.node)])
                 return status
             }
-            let backups = standing.backups.enumerated().map { index, known in
-                var status = AppStatus.Copy(
-                    node: "", name: "\(known.origin)", state: known.problem == nil ? .backup : .down, sinceSeconds: 0,
-                    problem: known.problem?.text(at: known.origin.port))
-                (status.requests, status.failures) = (known.numbers[.requests], known.numbers[.failures])
+            let backups = app.backups.enumerated().map { index, backup in
+                var status = AppStatus.Instance(
+                    node: "", name: "\(backup.origin)", state: backup.problem == nil ? .backup : .down, sinceSeconds: 0,
+                    problem: backup.problem?.text(at: backup.origin.port))
+                (status.requests, status.failures) = (backup.metrics[.requests], backup.metrics[.failures])
                 status.add(apps.totals[.backup(index, of: route.name)])
                 return status
             }
-            let line = apps.totals[.line(of: route.name)]
+            let queue = apps.totals[.queue(of: route.name)]
             var status = AppStatus(
                 name: route.name,
                 places: [route.path].compactMap { $0 } + route.hosts.sorted() + route.routes.map(\.description),
                 port: route.port,
-                copies: copies.sorted { NameOrder.isBefore($0.name, $1.name) } + backups, waiting: line?.underWay ?? 0)
-            (status.now, status.hour) = AppNumbers.periods(of: apps.totals[.whole(route.name)])
-            status.hour?.mostWaiting = line?.mostUnderWay
-            status.limit = route.limit < .max ? route.limit : nil
+                copies: upstreams.sorted { NameOrder.isBefore($0.name, $1.name) } + backups,
+                waiting: queue?.inFlight ?? 0)
+            (status.now, status.hour) = AppTrafficStats.periods(of: apps.totals[.appTotal(route.name)])
+            status.hour?.mostWaiting = queue?.peakInFlight
+            status.limit = route.maxInFlight < .max ? route.maxInFlight : nil
             let host = AppSite.host(of: route.name)
             status.release = node.site.hosts.first { $0.site == host }?.current.flatMap {
-                digits($0.edition.release.prefix)
+                shortID($0.edition.release.prefix)
             }
-            if let host, status.release != nil { status.releases = SiteReporting.releases(node, of: host) }
-            let known = Set(standing.copies(in: node).map(\.copy.node))
+            if let host, status.release != nil { status.releases = ReleaseStatusBuilder.releases(node, of: host) }
+            let reportingNodes = Set(app.visibleUpstreams(in: node).map(\.state.node))
             // Right after a start, nobody has said anything yet.
-            let isSettled = node.startedAt.elapsed(to: now) > 10
-            let missing = node.members.filter { $0.state == .alive && !known.contains($0.id) }.map(\.info.name)
-            status.missing = missing.isEmpty || !isSettled ? nil : missing.sorted(by: NameOrder.isBefore)
+            let isPastStartup = node.startedAt.elapsedSeconds(to: now) > 10
+            let missing = node.members.filter { $0.state == .alive && !reportingNodes.contains($0.id) }.map(\.info.name)
+            status.missing = missing.isEmpty || !isPastStartup ? nil : missing.sorted(by: NameOrder.isBefore)
             return status
         }
     }
 
     /// Nil for none.
-    private static func digits(_ prefix: UInt64?) -> String? {
+    private static func shortID(_ prefix: UInt64?) -> String? {
         guard let prefix, prefix != 0 else { return nil }
         let digits = String(prefix, radix: 16)
         return String((String(repeating: "0", count: 16 - digits.count) + digits).prefix(8))
     }
 
     /// Nodes that would show the site in place of the app.
-    private static func gap(_ app: AppStatus) -> String? {
+    private static func missingAppWarning(_ app: AppStatus) -> String? {
         guard let missing = app.missing else { return nil }
         return
-            "The settings of \(PlainNumbers.list(missing.map { VisibleText.of($0) })) have no app called \(app.name). Visitors who get to "
+            "The settings of \(HumanFormat.list(missing.map { TerminalText.escape($0) })) have no app called \(app.name). Visitors who get to "
             + "such a node can't open the app. Add the same [[app]] there."
     }
 
     /// Nodes on which the program doesn't run that all others have.
-    private static func refusal(_ app: AppStatus) -> String? {
+    private static func rejectedReleaseWarning(_ app: AppStatus) -> String? {
         let nodes = app.copies.filter { $0.refusedRelease != nil && $0.refusedRelease == app.release }.map(\.name)
         guard !nodes.isEmpty, let release = app.release else { return nil }
         return
-            "Release \(release) of the app \(app.name) doesn't answer on \(PlainNumbers.list(nodes)), so it doesn't run there. "
+            "Release \(release) of the app \(app.name) doesn't answer on \(HumanFormat.list(nodes)), so it doesn't run there. "
             + "`journalctl -u bramble-app@\(app.name)` on that node shows what it said."
     }
 
     /// Apps that nobody can open now.
     static func warnings(_ apps: [AppStatus]) -> [String] {
-        apps.compactMap(refusal) + apps.compactMap(gap)
+        apps.compactMap(rejectedReleaseWarning) + apps.compactMap(missingAppWarning)
             + apps.compactMap { app in
-                let copies = app.copies.filter { $0.state != .backup }
-                guard !copies.isEmpty, copies.allSatisfy({ $0.state == .down }) else { return nil }
+                let upstreams = app.copies.filter { $0.state != .backup }
+                guard !upstreams.isEmpty, upstreams.allSatisfy({ $0.state == .down }) else { return nil }
                 let reason = app.copies.first { $0.absent == nil }?.problem ?? ""
                 let backup = app.copies.first { $0.state == .backup }?.name
-                let rest = backup.map { " Until one can, visitors get the answers of \($0)." } ?? ""
-                return "No node can answer for the app \(app.name): \(reason).\(rest)"
+                let backupHint = backup.map { " Until one can, visitors get the answers of \($0)." } ?? ""
+                return "No node can answer for the app \(app.name): \(reason).\(backupHint)"
             }
     }
 }
 
-extension AppStatus.Copy {
+extension AppStatus.Instance {
     fileprivate mutating func add(_ total: AppStatistics.Total?) {
-        underWay = total?.underWay ?? 0
-        (now, hour) = AppNumbers.periods(of: total)
+        underWay = total?.inFlight ?? 0
+        (now, hour) = AppTrafficStats.periods(of: total)
     }
 }
 
-extension AppNumbers {
-    fileprivate static func periods(of total: AppStatistics.Total?) -> (now: AppNumbers?, hour: AppNumbers?) {
+extension AppTrafficStats {
+    fileprivate static func periods(of total: AppStatistics.Total?) -> (now: AppTrafficStats?, hour: AppTrafficStats?) {
         let total = total ?? AppStatistics.Total()
-        var (now, hour) = (AppNumbers(total.recent), AppNumbers(total.hour))
-        (now.perSecond, hour.mostPerSecond, hour.mostUnderWay) = (total.rate, total.highestRate, total.mostUnderWay)
+        var (now, hour) = (AppTrafficStats(total.recent), AppTrafficStats(total.lastHour))
+        (now.perSecond, hour.mostPerSecond, hour.mostUnderWay) = (total.rate, total.peakRate, total.peakInFlight)
         return (now, hour)
     }
 
-    private init(_ numbers: CopyNumbers) {
-        func average(_ time: CopyNumbers.Count, _ count: CopyNumbers.Count) -> Double? {
+    private init(_ numbers: UpstreamMetrics) {
+        func average(_ time: UpstreamMetrics.Counter, _ count: UpstreamMetrics.Counter) -> Double? {
             numbers[count] > 0 ? Double(numbers[time] / numbers[count]) / 1000 : nil
         }
-        func within(_ share: Double) -> Double? {
-            numbers.latencies.microseconds(within: share).map { Double($0) / 1000 }
+        func percentile(_ fraction: Double) -> Double? {
+            numbers.latencies.microseconds(atQuantile: fraction).map { Double($0) / 1000 }
         }
         self.init()
         requests = numbers[.requests]
         failures = numbers[.failures]
-        repeated = numbers[.repeats]
+        repeated = numbers[.retries]
         abandoned = numbers[.abandoned]
         upgrades = numbers[.upgrades]
         successes = numbers[.successes]
         redirects = numbers[.redirects]
         clientErrors = numbers[.clientErrors]
-        errors = numbers[.errors]
-        receivedBytes = numbers[.received]
-        sentBytes = numbers[.sent]
+        errors = numbers[.serverErrors]
+        receivedBytes = numbers[.bytesReceived]
+        sentBytes = numbers[.bytesSent]
         connections = numbers[.connections]
         failedConnections = numbers[.failedConnections]
         queued = numbers[.queued]
-        turnedAway = numbers[.turnedAway]
-        denied = numbers[.denied]
+        turnedAway = numbers[.rejected]
+        denied = numbers[.unauthorized]
         checks = numbers[.checks]
         failedChecks = numbers[.failedChecks]
         outages = numbers[.outages]
         downSeconds = numbers[.downTime] / 1_000_000
-        (medianMilliseconds, p95Milliseconds, p99Milliseconds) = (within(0.5), within(0.95), within(0.99))
+        (medianMilliseconds, p95Milliseconds, p99Milliseconds) = (percentile(0.5), percentile(0.95), percentile(0.99))
         (queueMilliseconds, connectMilliseconds) = (average(.queueTime, .queued), average(.connectTime, .connections))
-        (totalMilliseconds, checkMilliseconds) = (average(.totalTime, .finished), average(.checkTime, .checks))
+        (totalMilliseconds, checkMilliseconds) = (average(.totalTime, .completed), average(.checkTime, .checks))
     }
 }
 
-extension Apps.Standing {
+extension AppRegistry.ProxyStatus {
     /// The copies that people are told of: not those of a node that was forgotten, or that has come back without the app.
-    func copies(in node: NodeSnapshot) -> [Apps.CopyStanding] {
-        copies.filter { known in
-            known.copy.problem != .absent
-                || node.members.contains { $0.id == known.copy.node && $0.state != .alive && !$0.info.isForgotten }
+    func visibleUpstreams(in node: NodeSnapshot) -> [AppRegistry.UpstreamStatus] {
+        upstreams.filter { upstream in
+            upstream.state.problem != .nodeUnreachable
+                || node.members.contains { $0.id == upstream.state.node && $0.state != .alive && !$0.info.isForgotten }
         }
     }
 }

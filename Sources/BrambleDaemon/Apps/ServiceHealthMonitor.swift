@@ -8,120 +8,124 @@ internal import WebServer
 internal import Wire
 
 /// Finds out again and again which services are on this node, and tells the node thread.
-final class ServiceKeeper: Service {
+final class ServiceHealthMonitor: Service {
     private struct State {
         var services: [Configuration.Service] = []
         /// Those that are here, by their ports at the floating addresses; nil for those that were not looked for yet.
-        var found: [UInt16: Bool] = [:]
+        var availability: [UInt16: Bool] = [:]
         /// Those that were here and have failed one check: Patroni sometimes says for a moment that there is no primary.
-        var doubted: Set<UInt16> = []
+        var failedOnce: Set<UInt16> = []
         /// When people were told of each last.
-        var toldAt: [UInt16: Instant] = [:]
+        var lastLoggedAt: [UInt16: Instant] = [:]
     }
 
-    private let facts: Facts
+    private let daemonState: DaemonState
     private let mailbox: Mailbox
     private let logger: Logger
     private let state = Mutex(State())
-    private let changes: AsyncStream<Void>
-    private let change: AsyncStream<Void>.Continuation
+    private let configurationChanges: AsyncStream<Void>
+    private let changeContinuation: AsyncStream<Void>.Continuation
 
     /// Between two looks: a database may become the one that is written to at any time.
-    private static let pause = Duration.milliseconds(300)
+    private static let checkInterval = Duration.milliseconds(300)
 
-    init(_ configuration: Configuration, facts: Facts, mailbox: Mailbox, logger: Logger) {
-        (changes, change) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-        (self.facts, self.mailbox, self.logger) = (facts, mailbox, logger)
-        follow(configuration.services)
+    init(_ configuration: Configuration, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
+        (configurationChanges, changeContinuation) = AsyncStream.makeStream(
+            of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
+        apply(configuration.services)
     }
 
     /// There are these services from now on, and no others.
-    func follow(_ services: [Configuration.Service]) {
+    func apply(_ services: [Configuration.Service]) {
         state.withLock { state in
             // Of those that stay as they were it is known where they are.
-            let same = Set(state.services.filter(services.contains).map(\.port))
-            state = State(services: services, found: state.found.filter { same.contains($0.key) })
+            let unchanged = Set(state.services.filter(services.contains).map(\.port))
+            state = State(services: services, availability: state.availability.filter { unchanged.contains($0.key) })
         }
-        tell()
-        change.yield()
+        reportStatus()
+        changeContinuation.yield()
     }
 
     func run() async throws {
-        let changes = changes
+        let configurationChanges = configurationChanges
         await cancelWhenGracefulShutdown {
-            var watch: Task<Void, Never>?
-            for await _ in changes {
-                watch?.cancel()
-                watch = Task { await self.watch() }
+            var monitorTask: Task<Void, Never>?
+            for await _ in configurationChanges {
+                monitorTask?.cancel()
+                monitorTask = Task { await self.monitorServices() }
             }
-            watch?.cancel()
+            monitorTask?.cancel()
         }
     }
 
     /// Each service has a task of its own: one that doesn't answer must not hold up the others.
-    private func watch() async {
+    private func monitorServices() async {
         let services = state.withLock(\.services)
         await withDiscardingTaskGroup { group in
             for service in services {
                 group.addTask {
                     while !Task.isCancelled {
-                        await self.look(for: service)
-                        try? await Task.sleep(for: Self.pause)
+                        await self.checkHealth(of: service)
+                        try? await Task.sleep(for: Self.checkInterval)
                     }
                 }
             }
         }
     }
 
-    private func look(for service: Configuration.Service) async {
-        let problem = await problem(of: service, at: facts.now.shareAddress)
+    private func checkHealth(of service: Configuration.Service) async {
+        let problem = await runCheck(of: service, at: daemonState.snapshot.shareAddress)
         guard !Task.isCancelled else { return }
-        let isHere = problem == nil
-        let before = state.withLock { state -> Bool? in
-            let before = state.found[service.port]
-            guard isHere || before != true || problem == .refused || !state.doubted.insert(service.port).inserted else {
-                return isHere
+        let isAvailable = problem == nil
+        let wasAvailable = state.withLock { state -> Bool? in
+            let wasAvailable = state.availability[service.port]
+            guard
+                isAvailable || wasAvailable != true || problem == .connectionRefused
+                    || !state.failedOnce.insert(service.port).inserted
+            else {
+                return isAvailable
             }
-            state.doubted.remove(service.port)
-            state.found[service.port] = isHere
-            return before
+            state.failedOnce.remove(service.port)
+            state.availability[service.port] = isAvailable
+            return wasAvailable
         }
-        guard before != isHere else { return }
-        log(service.port, isHere, after: before)
-        tell()
+        guard wasAvailable != isAvailable else { return }
+        log(service.port, isAvailable, after: wasAvailable)
+        reportStatus()
     }
 
-    private func problem(of service: Configuration.Service, at address: IPAddress?) async -> CopyProblem? {
+    private func runCheck(of service: Configuration.Service, at address: IPAddress?) async -> UpstreamProblem? {
         guard service.checkPort == 0 else {
-            var check = AppCheck(port: service.checkPort, path: service.checkPath)
+            var check = UpstreamHealthCheck(port: service.checkPort, path: service.checkPath)
             (check.address, check.maxStatus) = (address, 200)
             return await check.run()
         }
-        let probe = { await PortProbe.run(SocketAddress(ip: $0, port: service.target)) }
+        let probe = { await PortProbe.run(SocketAddress(ip: $0, port: service.targetPort)) }
         let result = await probe(address ?? .v4(0x7F00_0001))
-        guard result == .closed else { return result == .open ? nil : .silent }
+        guard result == .closed else { return result == .open ? nil : .timedOut }
         // It may listen for IPv6 alone. One that has both localhost addresses and no other is of no use to anybody else.
-        guard await probe(.v6(0, 1)) == .open, await probe(.v4(0x7F00_0001)) != .open else { return .refused }
+        guard await probe(.v6(0, 1)) == .open, await probe(.v4(0x7F00_0001)) != .open else { return .connectionRefused }
         return nil
     }
 
     /// One that comes and goes all the time is told of once a minute.
-    private func log(_ port: UInt16, _ isHere: Bool, after before: Bool?) {
-        guard isHere || before == true else { return }
+    private func log(_ port: UInt16, _ isAvailable: Bool, after wasAvailable: Bool?) {
+        guard isAvailable || wasAvailable == true else { return }
         let now = MonotonicClock.now()
-        let isNews = state.withLock { state in
-            if let told = state.toldAt[port], now < told.advanced(by: .seconds(60)) { return false }
-            state.toldAt[port] = now
+        let shouldLog = state.withLock { state in
+            if let loggedAt = state.lastLoggedAt[port], now < loggedAt.advanced(by: .seconds(60)) { return false }
+            state.lastLoggedAt[port] = now
             return true
         }
-        guard isNews else { return }
-        logger.notice("the service at port \(port) is \(isHere ? "on this node" : "no longer on this node")")
+        guard shouldLog else { return }
+        logger.notice("the service at port \(port) is \(isAvailable ? "on this node" : "no longer on this node")")
     }
 
-    private func tell() {
-        let (services, here) = state.withLock { state in
-            (state.services, state.services.map(\.port).filter { state.found[$0] == true })
+    private func reportStatus() {
+        let (services, availablePorts) = state.withLock { state in
+            (state.services, state.services.map(\.port).filter { state.availability[$0] == true })
         }
-        mailbox.post(.services(services, here: here))
+        mailbox.post(.services(services, localPorts: availablePorts))
     }
 }

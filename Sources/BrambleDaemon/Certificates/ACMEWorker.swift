@@ -11,84 +11,92 @@ internal import Wire
 
 /// Gets a certificate for public names from an issuer on the Internet when it is this node's turn, and gives the web server the one that
 /// the nodes have.
-struct IssuanceDesk: Sendable {
-    private let wish: CertificateWish
-    private let details: AccountDetails
-    private let certificates: ServerCertificates
-    private let facts: Facts
+struct ACMEWorker: Sendable {
+    private let desiredCertificate: CertificateSpec
+    private let accountOptions: ACMEAccountOptions
+    private let certificates: ServerCertificateStore
+    private let daemonState: DaemonState
     private let mailbox: Mailbox
     private let logger: Logger
 
     /// How often it looks for changes: while there is nothing to do, and while there is. Where the nodes can't share what came of a step, the
     /// issuer must not be asked for it again and again.
-    private static let pause = (idle: Int64(2), busy: Duration.milliseconds(500), stuck: Duration.seconds(600))
+    private static let pollInterval = (idle: Int64(2), busy: Duration.milliseconds(500), stuck: Duration.seconds(600))
     /// After how many seconds a question about renewal is repeated that has failed.
-    private static let checkRetry: Int64 = 3600
+    private static let renewalInfoRetrySeconds: Int64 = 3600
 
     init(
-        _ https: Configuration.HTTPS, certificates: ServerCertificates, facts: Facts, mailbox: Mailbox, logger: Logger
+        _ https: Configuration.HTTPS, certificates: ServerCertificateStore, daemonState: DaemonState, mailbox: Mailbox,
+        logger: Logger
     ) {
-        wish = CertificateWish(issuer: https.issuer, names: https.names)
-        details = AccountDetails(
+        desiredCertificate = CertificateSpec(directoryURL: https.acmeDirectoryURL, names: https.names)
+        accountOptions = ACMEAccountOptions(
             email: https.email.isEmpty ? nil : https.email,
-            external: https.externalKey.isEmpty ? nil : .init(keyID: https.externalKeyID, key: https.externalKey))
-        (self.certificates, self.facts) = (certificates, facts)
+            externalAccount: https.eabHMACKey.isEmpty ? nil : .init(keyID: https.eabKeyID, key: https.eabHMACKey))
+        (self.certificates, self.daemonState) = (certificates, daemonState)
         (self.mailbox, self.logger) = (mailbox, logger)
     }
 
     func run() async {
-        var care = IssuanceCare()
-        var used: (Issuance.Issued?, Issuance.Issued?)
-        var pause = Self.pause.busy
+        var schedule = RenewalSchedule()
+        var installed: (Issuance.IssuedCertificate?, Issuance.IssuedCertificate?)
+        var delay = Self.pollInterval.busy
         repeat {
-            guard let node = facts.now.node else { continue }
-            let (time, issuance) = (Self.time, node.site.issuance)
-            if let issued = issuance.issued, (issued, issuance.former) != used {
-                used = (issued, issuance.former)
-                use(issued, former: issuance.former)
+            guard let node = daemonState.snapshot.node else { continue }
+            let (time, issuance) = (Self.unixTime, node.site.issuance)
+            if let issued = issuance.issued, (issued, issuance.previous) != installed {
+                installed = (issued, issuance.previous)
+                install(issued, previous: issuance.previous)
             }
-            if issuance.hasRemains { mailbox.post(.site { $0.tidyIssuance(at: $1) }) }
-            let notice = issuance.notice(for: wish, at: time)?.text
-            if facts.now.certificateProblem != notice { facts.update { $0.certificateProblem = notice } }
-            let left = time.map { issuance.nextTry(for: wish, at: $0) - $0 } ?? 0
-            pause = left > 0 ? .seconds(min(left, Self.pause.idle)) : Self.pause.busy
-            if let step = care.advance(node, for: wish, time: time, at: MonotonicClock.now()) {
-                pause = await take(step, issuance) ? Self.pause.busy : Self.pause.stuck
-            } else if left > 0, let time, IssuanceCare.isCheckDue(node, for: wish, time: time) {
-                pause = await checkRenewal(issuance, at: time) ? Self.pause.busy : Self.pause.stuck
+            if issuance.hasOrphanedParts { mailbox.post(.updateSite { $0.removeOrphanedIssuanceParts(at: $1) }) }
+            let notice = issuance.warning(for: desiredCertificate, at: time)?.text
+            if daemonState.snapshot.certificateProblem != notice {
+                daemonState.update { $0.certificateProblem = notice }
             }
-        } while await rest(pause)
+            let secondsLeft = time.map { issuance.nextAttempt(for: desiredCertificate, at: $0) - $0 } ?? 0
+            delay = secondsLeft > 0 ? .seconds(min(secondsLeft, Self.pollInterval.idle)) : Self.pollInterval.busy
+            if let step = schedule.advance(node, for: desiredCertificate, time: time, at: MonotonicClock.now()) {
+                delay = await execute(step, issuance) ? Self.pollInterval.busy : Self.pollInterval.stuck
+            } else if secondsLeft > 0, let time, RenewalSchedule.isCheckDue(node, for: desiredCertificate, time: time) {
+                delay = await refreshRenewalInfo(issuance, at: time) ? Self.pollInterval.busy : Self.pollInterval.stuck
+            }
+        } while await sleepUnlessCancelled(delay)
     }
 
-    private static var time: Int64? { WallClock.isSet ? Int64(Glibc.time(nil)) : nil }
+    private static var unixTime: Int64? { WallClock.isSynchronized ? Int64(Glibc.time(nil)) : nil }
 
-    private func rest(_ pause: Duration) async -> Bool { (try? await Task.sleep(for: pause)) != nil }
+    private func sleepUnlessCancelled(_ duration: Duration) async -> Bool {
+        (try? await Task.sleep(for: duration)) != nil
+    }
 
     /// Browsers that ask for its names get it; all others get the one from the cluster's own authority.
-    private func use(_ issued: Issuance.Issued, former: Issuance.Issued?) {
-        let names = PlainNumbers.list(issued.names)
-        if let problem = certificates.use(ServerCertificate(issued), for: issued.names) {
+    private func install(_ issued: Issuance.IssuedCertificate, previous: Issuance.IssuedCertificate?) {
+        let names = HumanFormat.list(issued.names)
+        if let problem = certificates.install(ServerCertificate(issued), for: issued.names) {
             logger.error("the certificate for \(names) can't be used: \(problem)")
         } else {
             logger.notice("there is a certificate for \(names)")
         }
-        guard let former else { return }
-        _ = certificates.use(
-            ServerCertificate(former), for: former.names.filter { !issued.names.contains($0) }, addition: true)
+        guard let previous else { return }
+        _ = certificates.install(
+            ServerCertificate(previous), for: previous.names.filter { !issued.names.contains($0) },
+            keepingExisting: true)
     }
 
     /// Asks the issuer when to renew. If it doesn't answer, what it said last stays in force.
-    private func checkRenewal(_ issuance: Issuance, at time: Int64) async -> Bool {
+    private func refreshRenewalInfo(_ issuance: Issuance, at time: Int64) async -> Bool {
         guard let issued = issuance.issued else { return true }
-        let window = try? await connected { (send) async throws(IssuerFailure) in
-            try await RenewalWindow(of: issued, by: send)
+        let window = try? await withTransport { (send) async throws(ACMEError) in
+            try await RenewalWindow(of: issued, transport: send)
         }
-        let retryAfter = window == nil ? Self.checkRetry : window?.retryAfter
-        let advice = IssuanceSchedule(issuance, for: wish).advice(
+        let retryAfter = window == nil ? Self.renewalInfoRetrySeconds : window?.retryAfter
+        let advice = IssuanceSchedule(issuance, for: desiredCertificate).updatedRenewalInfo(
             window: window?.period, retryAfter: retryAfter, at: time)
-        return await share(
-            { [wish] in $0.changeIssuanceHistory(for: wish, at: $1) { $0.renewal = advice } },
-            until: { $0.history?.renewal == advice })
+        return await replicate(
+            { [desiredCertificate] in
+                $0.updateIssuanceHistory(for: desiredCertificate, at: $1) { $0.renewalInfo = advice }
+            },
+            until: { $0.history?.renewalInfo == advice })
     }
 
     // MARK: - At the issuer
@@ -96,101 +104,113 @@ struct IssuanceDesk: Sendable {
     private enum Outcome: Sendable {
         case registered(Issuance.Account)
         case ordered(Issuance.Order, Issuance.Account)
-        case issued(Issuance.Issued)
+        case issued(Issuance.IssuedCertificate)
     }
 
     /// False if the nodes can't share what came of it.
-    private func take(_ step: IssuanceCare.Step, _ issuance: Issuance) async -> Bool {
-        let known = issuance.account.flatMap { $0.issuer == wish.issuer ? $0 : nil }
-        let account = known ?? Issuance.Account(issuer: wish.issuer, key: IssuerVisit.newKey(), address: "")
+    private func execute(_ step: RenewalSchedule.Step, _ issuance: Issuance) async -> Bool {
+        let existingAccount = issuance.account.flatMap { $0.directoryURL == desiredCertificate.directoryURL ? $0 : nil }
+        let account =
+            existingAccount
+            ?? Issuance.Account(directoryURL: desiredCertificate.directoryURL, key: ACMEClient.generateKey(), url: "")
         // Before the issuer hears of it: a node that goes on from here has the same account.
-        if known == nil {
-            guard await share({ $0.share(account, at: $1) }, until: { $0.account == account }) else { return false }
+        if existingAccount == nil {
+            guard await replicate({ $0.replicate(account, at: $1) }, until: { $0.account == account }) else {
+                return false
+            }
         }
-        do throws(IssuerFailure) {
-            let outcome = try await visit(step, account, issuance)
-            return await share(outcome, account)
+        do throws(ACMEError) {
+            let outcome = try await sendRequests(step, account, issuance)
+            return await replicate(outcome, account)
         } catch {
-            if error.endsAccount {
-                let new = Issuance.Account(issuer: wish.issuer, key: IssuerVisit.newKey(), address: "")
-                mailbox.post(.site { $0.share(new, at: $1) })
+            if error.isAccountDeactivated {
+                let new = Issuance.Account(
+                    directoryURL: desiredCertificate.directoryURL, key: ACMEClient.generateKey(), url: "")
+                mailbox.post(.updateSite { $0.replicate(new, at: $1) })
             }
-            return await note(error, during: step, issuance.order)
+            return await recordFailure(error, during: step, issuance.order)
         }
     }
 
-    private func connected<Result: Sendable>(
-        _ work: (@escaping IssuerTransport) async throws(IssuerFailure) -> Result
-    ) async throws(IssuerFailure) -> Result {
-        let trusted = getenv("SSL_CERT_FILE").map { String(cString: $0) }
-        return try await IssuerClient.connected(as: "bramble/\(Version.current)", trusting: trusted, work)
+    private func withTransport<Result: Sendable>(
+        _ body: (@escaping ACMETransport) async throws(ACMEError) -> Result
+    ) async throws(ACMEError) -> Result {
+        let trustRootsFile = getenv("SSL_CERT_FILE").map { String(cString: $0) }
+        return try await ACMEHTTPTransport.withTransport(
+            as: "bramble/\(Version.current)", trusting: trustRootsFile, body)
     }
 
-    private func visit(
-        _ step: IssuanceCare.Step, _ account: Issuance.Account, _ issuance: Issuance
-    ) async throws(IssuerFailure) -> Outcome {
-        try await connected { (send) async throws(IssuerFailure) -> Outcome in
-            var visit = try await IssuerVisit(account, details: details, by: send)
-            if step == .collect, let order = issuance.order { return .issued(try await visit.collect(order)) }
+    private func sendRequests(
+        _ step: RenewalSchedule.Step, _ account: Issuance.Account, _ issuance: Issuance
+    ) async throws(ACMEError) -> Outcome {
+        try await withTransport { (send) async throws(ACMEError) -> Outcome in
+            var client = try await ACMEClient(account, accountOptions: accountOptions, transport: send)
+            if step == .finalize, let order = issuance.order { return .issued(try await client.completeOrder(order)) }
             if step == .order {
-                let names = issuance.history(for: wish).namesToOrder
-                return .ordered(try await visit.order(wish, names: names, replacing: issuance.issued), visit.account)
+                let names = issuance.history(for: desiredCertificate).namesToOrder
+                return .ordered(
+                    try await client.createOrder(desiredCertificate, names: names, replacing: issuance.issued),
+                    client.account)
             }
-            try await visit.register()
-            return .registered(visit.account)
+            try await client.registerAccount()
+            return .registered(client.account)
         }
     }
 
-    private func share(_ outcome: Outcome, _ before: Issuance.Account) async -> Bool {
+    private func replicate(_ outcome: Outcome, _ previousAccount: Issuance.Account) async -> Bool {
         switch outcome {
         case .registered(let account):
-            return await share({ $0.share(account, at: $1) }, until: { $0.account == account })
+            return await replicate({ $0.replicate(account, at: $1) }, until: { $0.account == account })
         case .ordered(let order, let account):
-            if account != before { mailbox.post(.site { $0.share(account, at: $1) }) }
-            return await share({ $0.share(order, at: $1) }, until: { $0.order == order })
+            if account != previousAccount { mailbox.post(.updateSite { $0.replicate(account, at: $1) }) }
+            return await replicate({ $0.replicate(order, at: $1) }, until: { $0.order == order })
         case .issued(let issued):
-            let before = history
-            let history = before.succeeding(at: Int64(Glibc.time(nil)), names: issued.names)
-            log(history, after: before)
-            return await share(
-                { $0.share(history, issued, endsOrder: true, at: $1) },
+            let previous = history
+            let history = previous.recordingSuccess(at: Int64(Glibc.time(nil)), names: issued.names)
+            log(history, after: previous)
+            return await replicate(
+                { $0.replicate(history, issued, endsOrder: true, at: $1) },
                 until: { $0.issued == issued && $0.order == nil })
         }
     }
 
-    private var issuance: Issuance { facts.now.node?.site.issuance ?? Issuance(kept: nil) }
-    private var history: IssuanceHistory { issuance.history(for: wish) }
+    private var issuance: Issuance { daemonState.snapshot.node?.site.issuance ?? Issuance(persisted: nil) }
+    private var history: IssuanceHistory { issuance.history(for: desiredCertificate) }
 
     /// All nodes know of a failure, so that none asks too often. People find it in the log when it is a new one.
-    private func note(
-        _ failure: IssuerFailure, during step: IssuanceCare.Step, _ order: Issuance.Order?
+    private func recordFailure(
+        _ failure: ACMEError, during step: RenewalSchedule.Step, _ order: Issuance.Order?
     ) async -> Bool {
         // The daemon stops, or another node has finished what both have tried.
-        guard !Task.isCancelled, step != .collect || facts.now.node?.site.issuance.order == order else { return true }
-        let (before, time) = (history, Int64(Glibc.time(nil)))
+        guard !Task.isCancelled, step != .finalize || daemonState.snapshot.node?.site.issuance.order == order else {
+            return true
+        }
+        let (previous, time) = (history, Int64(Glibc.time(nil)))
         let next =
-            failure.names.isEmpty
-            ? before.failing(failure.reason, failure.detail, pause: failure.pause, at: time)
-            : IssuanceSchedule(issuance, for: wish).history(after: failure.names, pause: failure.pause, at: time)
-        log(next, after: before)
-        let endsOrder = step == .collect && (failure.endsOrder || !failure.names.isEmpty)
-        return await share({ $0.share(next, nil, endsOrder: endsOrder, at: $1) }, until: { $0.history == next })
+            failure.failedNames.isEmpty
+            ? previous.recordingFailure(failure.reason, failure.detail, retryAfter: failure.retryAfter, at: time)
+            : IssuanceSchedule(issuance, for: desiredCertificate).history(
+                after: failure.failedNames, retryAfter: failure.retryAfter, at: time)
+        log(next, after: previous)
+        let invalidatesOrder = step == .finalize && (failure.invalidatesOrder || !failure.failedNames.isEmpty)
+        return await replicate(
+            { $0.replicate(next, nil, endsOrder: invalidatesOrder, at: $1) }, until: { $0.history == next })
     }
 
-    private func log(_ next: IssuanceHistory, after before: IssuanceHistory) {
-        guard let new = next.failure, before.failure?.reason != new.reason else { return }
-        logger.warning("\(IssuanceNotice(new, wish, failed: next.failedNames).text)")
+    private func log(_ next: IssuanceHistory, after previous: IssuanceHistory) {
+        guard let new = next.failure, previous.failure?.reason != new.reason else { return }
+        logger.warning("\(CertificateWarning(new, desiredCertificate, failed: next.failedNames).text)")
     }
 
     /// Gives all nodes something, and waits until this one has it: what comes next follows from that.
-    private func share(
-        _ change: @escaping @Sendable (inout SiteAgreement, Instant) -> [SiteAgreement.Action],
-        until isThere: (Issuance) -> Bool
+    private func replicate(
+        _ change: @escaping @Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action],
+        until isApplied: (Issuance) -> Bool
     ) async -> Bool {
-        mailbox.post(.site(change))
+        mailbox.post(.updateSite(change))
         for _ in 0..<100 {
-            if let node = facts.now.node, isThere(node.site.issuance) { return true }
-            guard await rest(.milliseconds(100)) else { return true }
+            if let node = daemonState.snapshot.node, isApplied(node.site.issuance) { return true }
+            guard await sleepUnlessCancelled(.milliseconds(100)) else { return true }
         }
         logger.warning(
             "the nodes can't share what belongs to the certificate for public names. This node tries again in ten minutes"
@@ -200,7 +220,7 @@ struct IssuanceDesk: Sendable {
 }
 
 extension ServerCertificate {
-    fileprivate init(_ issued: Issuance.Issued) {
-        self.init(chain: issued.chain, key: IssuerVisit.text(ofKey: issued.key) ?? [])
+    fileprivate init(_ issued: Issuance.IssuedCertificate) {
+        self.init(chain: issued.chain, key: ACMEClient.pem(ofKey: issued.key) ?? [])
     }
 }

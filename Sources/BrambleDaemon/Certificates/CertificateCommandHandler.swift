@@ -6,56 +6,61 @@ internal import Publishing
 internal import Settings
 
 /// Answers `bramble certificate` and `bramble certificate renew`.
-struct CertificateRequests {
+struct CertificateCommandHandler {
     private let https: Configuration.HTTPS
-    private let facts: Facts.Contents
+    private let daemonState: DaemonState.Snapshot
 
-    init(_ https: Configuration.HTTPS, facts: Facts.Contents) { (self.https, self.facts) = (https, facts) }
+    init(_ https: Configuration.HTTPS, daemonState: DaemonState.Snapshot) {
+        (self.https, self.daemonState) = (https, daemonState)
+    }
 
-    private static let off = "HTTPS is off. Turn it on with enabled = true under [https]."
+    private static let httpsOffMessage = "HTTPS is off. Turn it on with enabled = true under [https]."
 
     /// What is wanted of an issuer; nil if the certificate comes from elsewhere.
-    var wish: CertificateWish? {
-        guard https.isOn, https.certificate.isEmpty, !https.names.isEmpty else { return nil }
-        return CertificateWish(issuer: https.issuer, names: https.names)
+    var desiredCertificate: CertificateSpec? {
+        guard https.isEnabled, https.certificateFile.isEmpty, !https.names.isEmpty else { return nil }
+        return CertificateSpec(directoryURL: https.acmeDirectoryURL, names: https.names)
     }
 
     /// Why nothing can be renewed now; nil if it can.
-    var renewalRefusal: String? {
-        if !https.isOn { return Self.off }
-        if !https.certificate.isEmpty {
-            return "The certificate comes from \(https.certificate). Renew it with your CA, and replace that file."
+    var renewalRejection: String? {
+        if !https.isEnabled { return Self.httpsOffMessage }
+        if !https.certificateFile.isEmpty {
+            return "The certificate comes from \(https.certificateFile). Renew it with your CA, and replace that file."
         }
         if https.names.isEmpty {
             return
                 "The cluster renews its own certificates by itself. For one from Let's Encrypt, set names under [https]."
         }
-        return WallClock.isSet ? nil : "This node doesn't know the time yet. Check that it can reach the Internet."
+        return WallClock.isSynchronized
+            ? nil : "This node doesn't know the time yet. Check that it can reach the Internet."
     }
 
-    var reply: ControlReply {
-        guard https.isOn else { return .failed(Self.off) }
-        var reply = ControlReply.done()
-        if let wish {
-            reply.certificate = Self.report(facts.node?.site.issuance ?? Issuance(kept: nil), for: wish)
+    var statusReply: ControlReply {
+        guard https.isEnabled else { return .failure(Self.httpsOffMessage) }
+        var reply = ControlReply.success()
+        if let desiredCertificate {
+            reply.certificate = Self.makeReport(
+                daemonState.node?.site.issuance ?? Issuance(persisted: nil), for: desiredCertificate)
         } else {
-            let source: CertificateReport.Source = https.certificate.isEmpty ? .cluster : .files
-            reply.certificate = facts.certificate ?? CertificateReport(source, names: [], issuer: nil, expires: nil)
-            reply.certificate?.lastError = facts.certificateProblem
+            let source: CertificateReport.Source = https.certificateFile.isEmpty ? .cluster : .files
+            reply.certificate =
+                daemonState.certificate ?? CertificateReport(source, names: [], issuer: nil, expires: nil)
+            reply.certificate?.lastError = daemonState.certificateProblem
         }
         return reply
     }
 
-    private static func report(_ issuance: Issuance, for wish: CertificateWish) -> CertificateReport {
-        let (issued, history) = (issuance.issued, issuance.history(for: wish))
+    private static func makeReport(_ issuance: Issuance, for desired: CertificateSpec) -> CertificateReport {
+        let (issued, history) = (issuance.issued, issuance.history(for: desired))
         var report = CertificateReport(
-            .acme, names: issued?.names ?? [], issuer: issued?.wish.issuer ?? wish.issuer,
-            expires: issued?.period.upperBound)
-        report.lastError = history.failure?.text(for: wish)
+            .acme, names: issued?.names ?? [], issuer: issued?.spec.directoryURL ?? desired.directoryURL,
+            expires: issued?.validity.upperBound)
+        report.lastError = history.failure?.text(for: desired)
         report.failedNames = history.failedNames.map { .init(name: $0.name, error: $0.detail) }
-        guard WallClock.isSet else { return report }
+        guard WallClock.isSynchronized else { return report }
         let now = Int64(time(nil))
-        let next = issuance.nextTry(for: wish, at: now)
+        let next = issuance.nextAttempt(for: desired, at: now)
         (report.isRenewing, report.nextAttempt) = (next <= now, next <= now ? nil : next)
         return report
     }

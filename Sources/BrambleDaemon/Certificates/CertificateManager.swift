@@ -13,60 +13,62 @@ internal import Wire
 
 /// Gives the web server its certificate: from the files that the settings name, or else from the cluster's own authority, and for public
 /// names from an issuer.
-final class CertificateDesk: Service {
+final class CertificateManager: Service {
     private let https: Configuration.HTTPS
     private let names: [String]
     private let site: ServedSite
-    private let facts: Facts
+    private let daemonState: DaemonState
     private let mailbox: Mailbox
     private let logger: Logger
     /// What the web server asks.
-    let certificates = ServerCertificates()
+    let certificates = ServerCertificateStore()
     /// For browsers.
-    private let shown = Mutex<[UInt8]?>(nil)
+    private let activeCACertificate = Mutex<[UInt8]?>(nil)
 
     /// How often it looks for changes, and how often while there is no authority yet.
-    private static let pause = (usual: Duration.seconds(30), first: Duration.milliseconds(500))
+    private static let pollInterval = (usual: Duration.seconds(30), first: Duration.milliseconds(500))
     /// How long a node shows the same certificates.
-    private static let renewal = Duration.seconds(30 * 86400)
+    private static let reissueInterval = Duration.seconds(30 * 86400)
     /// How long a certificate holds: phones accept no more than 825 days.
-    private static let lifetime: Int64 = 800 * 86400
+    private static let validitySeconds: Int64 = 800 * 86400
 
-    init(_ configuration: Configuration, site: ServedSite, facts: Facts, mailbox: Mailbox, logger: Logger) {
+    init(_ configuration: Configuration, site: ServedSite, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
         https = configuration.https
-        (names, self.site) = (Self.names(of: configuration), site)
-        (self.facts, self.mailbox, self.logger) = (facts, mailbox, logger)
+        (names, self.site) = (Self.defaultNames(of: configuration), site)
+        (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
     }
 
     /// The certificate of the authority whose certificates this node shows; nil if there is none.
-    var authority: [UInt8]? { shown.withLock { $0 } }
+    var caCertificate: [UInt8]? { activeCACertificate.withLock { $0 } }
 
     /// What an issuer gets from this node when it asks for a token, whichever node has ordered a certificate.
-    func answer(toIssuer token: String) -> String? { facts.now.node?.site.issuance.order?.answer(to: token) }
+    func keyAuthorization(forToken token: String) -> String? {
+        daemonState.snapshot.node?.site.issuance.order?.keyAuthorization(forToken: token)
+    }
 
     /// What the web server needs for HTTPS; nil if that is off.
-    var secure: HTTPServer.Secure? {
-        guard https.isOn else { return nil }
-        let (facts, logger, port) = (facts, logger, https.port)
-        var secure = HTTPServer.Secure(port: port, certificates: certificates) { result in
+    var httpsConfiguration: HTTPServer.HTTPSConfiguration? {
+        guard https.isEnabled else { return nil }
+        let (daemonState, logger, port) = (daemonState, logger, https.port)
+        var secure = HTTPServer.HTTPSConfiguration(port: port, certificates: certificates) { result in
             switch result {
             case .success:
-                facts.update { $0.httpsProblem = nil }
+                daemonState.update { $0.httpsProblem = nil }
                 logger.notice("HTTPS is on port \(port)")
             case .failure:
                 let problem =
                     "There is no HTTPS, because port \(port) can't be used: another program has it, or Bramble may not listen there. The site "
                     + "still works over HTTP. Stop the other program, or set a different port under [https]."
                 logger.warning("\(problem)")
-                facts.update { $0.httpsProblem = problem }
+                daemonState.update { $0.httpsProblem = problem }
             }
         }
-        (secure.redirects, secure.isStrict) = (https.redirects, https.isStrict)
+        (secure.redirectsHTTP, secure.sendsHSTS) = (https.redirectsHTTP, https.usesHSTS)
         return secure
     }
 
     /// What people type: the cluster's name, and this node's own.
-    private static func names(of configuration: Configuration) -> [String] {
+    private static func defaultNames(of configuration: Configuration) -> [String] {
         let labels = [configuration.floating.publishedName, configuration.node.name].compactMap { $0?.lowercased() }
         let valid = labels.filter { $0.utf8.allSatisfy { $0 < 0x80 && $0 > 0x20 } && !$0.contains(".") }
         return valid.map { $0 + ".local" } + ["localhost"]
@@ -76,51 +78,54 @@ final class CertificateDesk: Service {
         await cancelWhenGracefulShutdown {
             await withDiscardingTaskGroup { group in
                 // Also without HTTPS here: other nodes may have it, and one makes the authority for all.
-                group.addTask { await self.followAuthority() }
-                guard self.https.isOn else { return }
-                if !self.https.certificate.isEmpty {
-                    group.addTask { await self.followFiles() }
+                group.addTask { await self.maintainClusterCA() }
+                guard self.https.isEnabled else { return }
+                if !self.https.certificateFile.isEmpty {
+                    group.addTask { await self.watchCertificateFiles() }
                 } else if !self.https.names.isEmpty {
-                    let desk = IssuanceDesk(
-                        self.https, certificates: self.certificates, facts: self.facts, mailbox: self.mailbox,
+                    let worker = ACMEWorker(
+                        self.https, certificates: self.certificates, daemonState: self.daemonState,
+                        mailbox: self.mailbox,
                         logger: self.logger)
-                    group.addTask { await desk.run() }
+                    group.addTask { await worker.run() }
                 }
             }
         }
     }
 
-    private func rest(_ pause: Duration) async -> Bool { (try? await Task.sleep(for: pause)) != nil }
+    private func sleepUnlessCancelled(_ duration: Duration) async -> Bool {
+        (try? await Task.sleep(for: duration)) != nil
+    }
 
     // MARK: - Files
 
     /// Reads the files again when they change: other programs renew them.
-    private func followFiles() async {
+    private func watchCertificateFiles() async {
         var (last, problem): (ServerCertificate?, String?)
         repeat {
-            let found: (certificate: ServerCertificate?, problem: String?) = readFiles()
+            let found: (certificate: ServerCertificate?, problem: String?) = loadCertificateFiles()
             if let certificate = found.certificate, certificate != last {
-                certificates.use { _ in certificate }
-                if last != nil { logger.notice("there is a new certificate in \(https.certificate)") }
+                certificates.setSource { _ in certificate }
+                if last != nil { logger.notice("there is a new certificate in \(https.certificateFile)") }
                 last = certificate
                 let summary = certificate.leaf.flatMap(CertificateSummary.init)
                 let report = CertificateReport(
-                    .files, names: summary?.names ?? [], issuer: summary?.issuer, expires: summary?.end)
-                facts.update { $0.certificate = report }
+                    .files, names: summary?.names ?? [], issuer: summary?.issuer, expires: summary?.notAfter)
+                daemonState.update { $0.certificate = report }
             }
             if found.problem != problem {
                 problem = found.problem
                 let meanwhile = last == nil ? " Until then, there is no HTTPS." : " The old one is used until then."
                 let text = problem.map { $0 + (found.certificate == nil ? meanwhile : "") }
                 if let text { logger.error("\(text)") }
-                facts.update { $0.certificateProblem = text }
+                daemonState.update { $0.certificateProblem = text }
             }
-        } while await rest(last == nil ? .seconds(5) : Self.pause.usual)
+        } while await sleepUnlessCancelled(last == nil ? .seconds(5) : Self.pollInterval.usual)
     }
 
-    private func readFiles() -> (ServerCertificate?, String?) {
+    private func loadCertificateFiles() -> (ServerCertificate?, String?) {
         var parts: [[UInt8]] = []
-        for path in [https.certificate, https.key] {
+        for path in [https.certificateFile, https.keyFile] {
             do throws(SystemError) {
                 parts.append(try WholeFile.read(path, limit: 1 << 20))
             } catch {
@@ -129,67 +134,68 @@ final class CertificateDesk: Service {
             }
         }
         let certificate = ServerCertificate(chain: parts[0], key: parts[1])
-        return switch certificate.trouble(at: WallClock.isSet ? Int64(time(nil)) : nil) {
+        return switch certificate.warning(at: WallClock.isSynchronized ? Int64(time(nil)) : nil) {
         case nil: (certificate, nil)
-        case .unusable(let reason): (nil, "\(https.certificate) and \(https.key) can't be used: \(reason).")
+        case .unusable(let reason): (nil, "\(https.certificateFile) and \(https.keyFile) can't be used: \(reason).")
         case .expired:
-            (nil, "The certificate in \(https.certificate) has expired, so browsers refuse it. Renew it.")
+            (nil, "The certificate in \(https.certificateFile) has expired, so browsers refuse it. Renew it.")
         case .expires(let days):
             (
                 certificate,
-                "The certificate in \(https.certificate) expires in \(PlainNumbers.count(Int(days), "day")). Renew it."
+                "The certificate in \(https.certificateFile) expires in \(HumanFormat.count(Int(days), "day")). Renew it."
             )
         }
     }
 
     // MARK: - The cluster's own authority
 
-    private func followAuthority() async {
-        let isUsed = https.isOn && https.certificate.isEmpty
-        var (used, issuedAt, clockWasSet): ([UInt8]?, Instant?, Bool) = (nil, nil, false)
+    private func maintainClusterCA() async {
+        let isUsed = https.isEnabled && https.certificateFile.isEmpty
+        var (usedSecret, issuedAt, clockWasSet): ([UInt8]?, Instant?, Bool) = (nil, nil, false)
         var usedNames: [String] = []
-        var care = AuthorityCare()
+        var schedule = ClusterCASchedule()
         var secret: [UInt8]?
         // Until the cluster has an authority, HTTPS works with this one, which no browser can know.
-        let own = try? Authority(from: WallClock.buildDate)
+        let candidateCA = try? CertificateAuthority(from: WallClock.buildDate)
         repeat {
-            let (node, now, clockIsSet) = (facts.now.node, MonotonicClock.now(), WallClock.isSet)
+            let (node, now, clockIsSet) = (daemonState.snapshot.node, MonotonicClock.now(), WallClock.isSynchronized)
             secret = node?.site.authority
-            let authority = secret.flatMap { Authority(secret: $0) }
+            let authority = secret.flatMap { CertificateAuthority(secret: $0) }
             let names =
                 names
                 + localNames(
                     of: node?.site.hosts.compactMap(\.site).filter { AppSite.app(of: $0) == nil } ?? [])
-            let isOld = issuedAt.map { $0.advanced(by: Self.renewal) <= now } ?? true
-            let isOther = isOld || clockIsSet != clockWasSet || names != usedNames
-            if isUsed, let current = authority ?? own, isOther || current.secret != used {
-                issue(by: current, for: names, clockIsSet)
-                (used, issuedAt, clockWasSet, usedNames) = (current.secret, now, clockIsSet, names)
+            let isDue = issuedAt.map { $0.advanced(by: Self.reissueInterval) <= now } ?? true
+            let needsReissue = isDue || clockIsSet != clockWasSet || names != usedNames
+            if isUsed, let current = authority ?? candidateCA, needsReissue || current.secret != usedSecret {
+                installCertificates(from: current, for: names, clockIsSet)
+                (usedSecret, issuedAt, clockWasSet, usedNames) = (current.secret, now, clockIsSet, names)
             }
-            shown.withLock { $0 = isUsed ? authority?.encoded : nil }
-            switch node.flatMap({ care.advance($0, at: now) }) {
-            case .found: if let own { mailbox.post(.site { $0.found(own.secret, at: $1) }) }
-            case .confirm(let age): mailbox.post(.site { $0.confirmAuthority(age: age, at: $1) })
+            activeCACertificate.withLock { $0 = isUsed ? authority?.certificateDER : nil }
+            switch node.flatMap({ schedule.advance($0, at: now) }) {
+            case .create:
+                if let candidateCA { mailbox.post(.updateSite { $0.createAuthority(candidateCA.secret, at: $1) }) }
+            case .recordAge(let age): mailbox.post(.updateSite { $0.advanceAuthorityAge(limit: age, at: $1) })
             case nil: break
             }
-        } while await rest(secret == nil ? Self.pause.first : Self.pause.usual)
+        } while await sleepUnlessCancelled(secret == nil ? Self.pollInterval.first : Self.pollInterval.usual)
     }
 
     /// The names of hosts with a site of their own, as far as the authority may vouch for them.
     private func localNames(of sites: [HostName]) -> [String] {
-        (sites + site.otherNames(of: sites)).map(\.description).filter { $0.hasSuffix(".local") }
+        (sites + site.aliases(of: sites)).map(\.description).filter { $0.hasSuffix(".local") }
     }
 
     /// Certificates are made when a browser first asks for one of this node's addresses.
-    private func issue(by authority: Authority, for names: [String], _ clockIsSet: Bool) {
+    private func installCertificates(from authority: CertificateAuthority, for names: [String], _ clockIsSet: Bool) {
         let logger = logger
         // A day back, for browsers whose clocks are slow. A node that doesn't know the time can't tell which years are meant.
         let start = clockIsSet ? max(WallClock.buildDate, Int64(time(nil)) - 86400) : WallClock.buildDate
-        let end = clockIsSet ? start + Self.lifetime : .max
+        let end = clockIsSet ? start + Self.validitySeconds : .max
         let report = CertificateReport(.cluster, names: names, issuer: nil, expires: clockIsSet ? end : nil)
-        facts.update { $0.certificate = report }
-        certificates.use { address in
-            do throws(Authority.Failure) {
+        daemonState.update { $0.certificate = report }
+        certificates.setSource { address in
+            do throws(CertificateAuthority.Failure) {
                 let issued = try authority.issue(for: names, [address].compactMap { $0 }, during: start..<end)
                 return ServerCertificate(chain: issued.chain, key: issued.key)
             } catch {

@@ -7,7 +7,7 @@ internal import Wire
 /// gone out: so answers keep the order of their requests, and who asks without end fills nobody's memory.
 struct ControlServer {
     /// A line that is to be answered.
-    struct Question {
+    struct RequestLine {
         /// Where it came in.
         let connection: UInt64
         let line: String
@@ -16,54 +16,56 @@ struct ControlServer {
     private struct Client {
         let connection: UnixConnection
         /// The lines that are still to be asked.
-        var lines: [String] = []
+        var pendingLines: [String] = []
         /// Whether an answer is awaited.
-        var isAsking = false
+        var isAwaitingReply = false
         /// Whether no more will come.
-        var isFinished = false
+        var isInputClosed = false
         /// What the poller watches it for; nil while it does not.
-        var interest: Poller.Interest? = .reading
+        var interest: Poller.Interest? = .readable
     }
 
     private let listener: UnixListener
     private var clients: [UInt64: Client] = [:]
-    private var nextToken: UInt64 = firstConnection
+    private var nextToken: UInt64 = firstConnectionToken
 
     /// Until when nobody is let in, for the kernel has nothing left for another connection.
     private var pausedUntil: Instant?
 
     /// More than the commands of one machine will ever open; one more is closed at once.
-    private static let mostConnections = 32
-    private static let pause = Duration.seconds(1)
-    private static let listening = Poller.Token(3)
-    private static let firstConnection: UInt64 = 100
+    private static let maxConnections = 32
+    private static let acceptBackoff = Duration.seconds(1)
+    private static let listenerToken = Poller.Token(3)
+    private static let firstConnectionToken: UInt64 = 100
 
     init(path: String) throws(SystemError) {
         if let slash = path.lastIndex(of: "/"), slash != path.startIndex {
-            try Directory.make(String(path[..<slash]))
+            try Directory.create(String(path[..<slash]))
         }
         listener = try UnixListener(path: path)
     }
 
     /// Watches for connections.
-    func watch(with poller: Poller) throws(SystemError) { try poller.add(listener.descriptor, token: Self.listening) }
+    func register(with poller: Poller) throws(SystemError) {
+        try poller.add(listener.descriptor, token: Self.listenerToken)
+    }
 
     /// Deals with what the poller saw: accepts and reads. Returns the question that has come, if one has.
-    mutating func handle(_ event: Poller.Ready, poller: Poller) -> Question? {
-        if event.token == Self.listening {
+    mutating func handle(_ event: Poller.Event, poller: Poller) -> RequestLine? {
+        if event.token == Self.listenerToken {
             accept(with: poller, at: MonotonicClock.now())
             return nil
         }
-        let token = event.token.number
+        let token = event.token.rawValue
         guard var client = clients[token] else { return nil }
         do throws(SystemError) {
-            if event.canWrite { try client.connection.flush() }
-            if !client.isAsking, client.lines.isEmpty, !client.connection.hasPending {
+            if event.isWritable { try client.connection.flush() }
+            if !client.isAwaitingReply, client.pendingLines.isEmpty, !client.connection.hasPendingWrites {
                 let received = try client.connection.receive()
-                client.lines = received.lines
-                client.isFinished = received.isFinished || event.isBroken
+                client.pendingLines = received.lines
+                client.isInputClosed = received.isEOF || event.hasErrorOrHangup
             }
-            return try goOn(with: client, token, poller)
+            return try advance(with: client, token, poller)
         } catch {
             close(token, poller)
             return nil
@@ -71,13 +73,13 @@ struct ControlServer {
     }
 
     /// Answers the question that was asked there. Returns the next one, if it has come already.
-    mutating func answer(_ text: String, to token: UInt64, poller: Poller) -> Question? {
+    mutating func respond(_ text: String, to token: UInt64, poller: Poller) -> RequestLine? {
         // Whoever asked may be gone.
         guard var client = clients[token] else { return nil }
-        client.isAsking = false
+        client.isAwaitingReply = false
         do throws(SystemError) {
             try client.connection.send(text + "\n")
-            return try goOn(with: client, token, poller)
+            return try advance(with: client, token, poller)
         } catch {
             close(token, poller)
             return nil
@@ -86,41 +88,41 @@ struct ControlServer {
 
     /// Asks a client's next question, if the last answer is out, and has the poller watch it for what is to come. One that
     /// waits for an answer is not watched at all: that it has hung up would be reported without end.
-    private mutating func goOn(
+    private mutating func advance(
         with client: Client, _ token: UInt64, _ poller: Poller
-    ) throws(SystemError) -> Question? {
+    ) throws(SystemError) -> RequestLine? {
         var client = client
-        let hasPending = client.connection.hasPending
-        var question: Question?
-        if !client.isAsking, !hasPending, !client.lines.isEmpty {
-            question = Question(connection: token, line: client.lines.removeFirst())
-            client.isAsking = true
+        let hasPending = client.connection.hasPendingWrites
+        var requestLine: RequestLine?
+        if !client.isAwaitingReply, !hasPending, !client.pendingLines.isEmpty {
+            requestLine = RequestLine(connection: token, line: client.pendingLines.removeFirst())
+            client.isAwaitingReply = true
         }
-        if client.isFinished, !client.isAsking, !hasPending {
+        if client.isInputClosed, !client.isAwaitingReply, !hasPending {
             close(token, poller)
             return nil
         }
-        let interest: Poller.Interest? = hasPending ? .writing : client.isAsking ? nil : .reading
+        let interest: Poller.Interest? = hasPending ? .writable : client.isAwaitingReply ? nil : .readable
         let descriptor = client.connection.descriptor
         switch (client.interest, interest) {
         case (nil, let interest?): try poller.add(descriptor, token: .init(token), for: interest)
         case (_?, nil): try poller.remove(descriptor)
         case (let before?, let interest?) where before != interest:
-            try poller.change(descriptor, token: .init(token), for: interest)
+            try poller.modify(descriptor, token: .init(token), for: interest)
         default: break
         }
         client.interest = interest
         clients[token] = client
-        return question
+        return requestLine
     }
 
     /// When `resume` is to be called.
     var nextDeadline: Instant? { pausedUntil }
 
     /// Watches for connections again once a pause is over.
-    mutating func resume(with poller: Poller, at now: Instant) {
+    mutating func resumeAccepting(with poller: Poller, at now: Instant) {
         guard let due = pausedUntil, due <= now else { return }
-        pausedUntil = (try? watch(with: poller)) == nil ? now.advanced(by: Self.pause) : nil
+        pausedUntil = (try? register(with: poller)) == nil ? now.advanced(by: Self.acceptBackoff) : nil
     }
 
     private mutating func accept(with poller: Poller, at now: Instant) {
@@ -129,13 +131,13 @@ struct ControlServer {
         } catch {
             // Who waits goes on waiting: without a pause the poller would report it again at once, and for ever.
             try? poller.remove(listener.descriptor)
-            pausedUntil = now.advanced(by: Self.pause)
+            pausedUntil = now.advanced(by: Self.acceptBackoff)
         }
     }
 
     private mutating func acceptAll(with poller: Poller) throws(SystemError) {
         while let connection = try listener.accept() {
-            guard clients.count < Self.mostConnections else { continue }
+            guard clients.count < Self.maxConnections else { continue }
             let token = nextToken
             guard (try? poller.add(connection.descriptor, token: .init(token))) != nil else { continue }
             nextToken += 1

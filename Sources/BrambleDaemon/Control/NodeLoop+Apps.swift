@@ -13,31 +13,32 @@ extension NodeLoop {
         let members = node.snapshot.members
         let id = try name.map { try NodeLookup.find($0, among: members.map(NodeLookup.Candidate.init)) }
         let target = id.flatMap(NodeID.init) ?? node.session.node
-        let title =
+        let displayName =
             target == node.session.node ? "this node" : members.first { $0.id == target }?.info.name ?? target.short
-        let standings = setup.facts.now.apps.standings
-        guard let standing = standings.first(where: { $0.route.name == app }) else {
-            let names = standings.map(\.route.name)
-            let rest =
-                names.isEmpty ? "There is no [[app]] in the settings." : "The apps are \(PlainNumbers.list(names))."
-            return .failed("there is no app called \(VisibleText.of(app)). \(rest)")
+        let appStates = setup.daemonState.snapshot.apps.statuses
+        guard let appState = appStates.first(where: { $0.route.name == app }) else {
+            let names = appStates.map(\.route.name)
+            let hint =
+                names.isEmpty ? "There is no [[app]] in the settings." : "The apps are \(HumanFormat.list(names))."
+            return .failure("there is no app called \(TerminalText.escape(app)). \(hint)")
         }
         guard let actions = node.setAppDraining(draining, of: app, on: target) else {
-            return .failed(
-                "\(VisibleText.of(title)) doesn't answer, so nothing was changed. It gets no requests anyway")
+            return .failure(
+                "\(TerminalText.escape(displayName)) doesn't answer, so nothing was changed. It gets no requests anyway"
+            )
         }
         perform(actions)
-        let isLast = !standing.copies.contains {
-            $0.copy.node != target && $0.copy.problem == nil && !$0.copy.isResting
+        let isLast = !appState.upstreams.contains {
+            $0.state.node != target && $0.state.problem == nil && !$0.state.isDraining
         }
-        let argument = name.map { " \(VisibleText.of($0))" } ?? ""
-        var text = "\(app) on \(VisibleText.of(title)) is going back into service"
+        let argument = name.map { " \(TerminalText.escape($0))" } ?? ""
+        var text = "\(app) on \(TerminalText.escape(displayName)) is going back into service"
         if draining {
             text =
-                "\(app) on \(VisibleText.of(title)) is going out of service, until you run `bramble resume --app \(app)\(argument)`"
+                "\(app) on \(TerminalText.escape(displayName)) is going out of service, until you run `bramble resume --app \(app)\(argument)`"
             if isLast { text += ". No other copy can answer, so it still gets requests" }
         }
-        var reply = ControlReply.done(text)
+        var reply = ControlReply.success(text)
         reply.node = "\(target)"
         return reply
     }

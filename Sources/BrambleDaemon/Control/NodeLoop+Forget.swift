@@ -16,33 +16,34 @@ extension NodeLoop {
         let isGone = gone.contains { $0.name == name }
         let candidates = isGone ? gone : members.map(NodeLookup.Candidate.init) + unseen
         let found = try NodeLookup.find(name, among: candidates)
-        let title = VisibleText.of(candidates.first { $0.id == found }?.title(among: candidates) ?? name)
+        let displayName = TerminalText.escape(
+            candidates.first { $0.id == found }?.displayName(among: candidates) ?? name)
         if let member = members.first(where: { "\($0.id)" == found }), member.state.isPresent {
-            return .failed(refusal(of: member, title))
+            return .failure(forgetRejectionMessage(of: member, displayName))
         }
         guard let id = NodeID(found), let actions = node.forget(id, at: now) else {
-            return .failed("can't forget \(title): this node is stopping; ask another one")
+            return .failure("can't forget \(displayName): this node is stopping; ask another one")
         }
         perform(actions)
-        var reply = ControlReply.done(
-            "\(title) is forgotten on every node. If it ever comes back, it becomes a member again")
+        var reply = ControlReply.success(
+            "\(displayName) is forgotten on every node. If it ever comes back, it becomes a member again")
         reply.node = found
         return reply
     }
 
-    private func refusal(of member: Member, _ title: String) -> String {
+    private func forgetRejectionMessage(of member: Member, _ displayName: String) -> String {
         if member.id == node.session.node {
-            return "can't forget \(title): it's the node that you're asking. Nothing was changed"
+            return "can't forget \(displayName): it's the node that you're asking. Nothing was changed"
         }
         guard member.state == .alive else {
             return
-                "\(title) stopped answering only a moment ago and may still be there. Nothing was changed; try again "
+                "\(displayName) stopped answering only a moment ago and may still be there. Nothing was changed; try again "
                 + "in a few seconds"
         }
         let all = node.snapshot.members.map(NodeLookup.Candidate.init)
         let name = NodeLookup.Candidate(member).argument(among: all)
         return
-            "\(title) is running, so it stays a member. Nothing was changed. To take it out of service, run "
+            "\(displayName) is running, so it stays a member. Nothing was changed. To take it out of service, run "
             + "`bramble drain \(name)`. To forget it, stop bramble there first"
     }
 }

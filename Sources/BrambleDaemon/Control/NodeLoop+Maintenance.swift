@@ -10,7 +10,7 @@ internal import Wire
 /// Taking nodes out of service and putting them back.
 extension NodeLoop {
     /// A node that was out of service when it stopped stays so: whoever works on it may restart it as often as needed.
-    func resumeDrain(at now: Instant) {
+    func restoreDrainState(at now: Instant) {
         let wasDraining = setup.files.isDraining
         if wasDraining {
             logger.notice(
@@ -20,9 +20,9 @@ extension NodeLoop {
     }
 
     /// The node has gone out of service, or come back: its web server and its files follow.
-    func follow(_ isDraining: Bool) {
-        followLingering()
-        setup.keeper.keep(isDraining: isDraining)
+    func applyDrainState(_ isDraining: Bool) {
+        updateDrainMode()
+        setup.fileWriter.save(isDraining: isDraining)
     }
 
     /// Takes a node, this one if `name` is nil, out of service, or puts it back.
@@ -31,38 +31,39 @@ extension NodeLoop {
         let id = try name.map { try NodeLookup.find($0, among: members.map(NodeLookup.Candidate.init)) }
         let target = id.flatMap(NodeID.init) ?? node.session.node
         let name = members.first { $0.id == target }?.info.name
-        let title = target == node.session.node ? "this node" : name ?? target.short
+        let displayName = target == node.session.node ? "this node" : name ?? target.short
         // What is known here of another may be old.
-        let isSo = target == node.session.node && node.isDraining == draining
-        let (hearing, actions) = node.setDraining(draining, of: target, at: now)
+        let isUnchanged = target == node.session.node && node.isDraining == draining
+        let (delivery, actions) = node.setDraining(draining, of: target, at: now)
         perform(actions)
-        switch hearing {
-        case .now: break
-        case .later: return .done(DrainText.later(draining, members.first { $0.id == target }, among: members))
-        case .never:
-            return .failed(
-                "\(title) runs an older version of Bramble and can't be reached, so it can't be "
+        switch delivery {
+        case .immediate: break
+        case .deferred:
+            return .success(DrainMessages.deferred(draining, members.first { $0.id == target }, among: members))
+        case .undeliverable:
+            return .failure(
+                "\(displayName) runs an older version of Bramble and can't be reached, so it can't be "
                     + "\(draining ? "taken out of service" : "put back into service"). The other nodes carry on without it. "
                     + "Start it, then try again.")
         }
         let text =
-            isSo
-            ? "\(title) is already \(draining ? "out of service" : "in service"); nothing was changed"
-            : draining ? drained(title, target, members) : "\(title) is going back into service"
-        var reply = ControlReply.done(text)
+            isUnchanged
+            ? "\(displayName) is already \(draining ? "out of service" : "in service"); nothing was changed"
+            : draining ? drainStartedMessage(displayName, target, members) : "\(displayName) is going back into service"
+        var reply = ControlReply.success(text)
         reply.node = "\(target)"
         return reply
     }
 
-    private func drained(_ title: String, _ target: NodeID, _ members: [Member]) -> String {
+    private func drainStartedMessage(_ displayName: String, _ target: NodeID, _ members: [Member]) -> String {
         let all = members.map(NodeLookup.Candidate.init)
         let other = target == node.session.node ? nil : all.first { $0.id == "\(target)" }
         let named = other.map { " " + $0.argument(among: all) } ?? ""
         let text =
-            "\(title) is going out of service. It stays out of service until you run `bramble resume\(named)`, even if it "
+            "\(displayName) is going out of service. It stays out of service until you run `bramble resume\(named)`, even if it "
             + "restarts"
         let others = members.filter {
-            $0.id != target && $0.state == .alive && $0.info.serving && !$0.info.draining
+            $0.id != target && $0.state == .alive && $0.info.isServing && !$0.info.isDraining
         }
         return others.isEmpty && !floating.isEmpty
             ? text + ". No other node serves the site: until one does, no node has a floating address" : text
@@ -72,61 +73,63 @@ extension NodeLoop {
     func resign(_ address: String?, at now: Instant) -> ControlReply {
         let ip = address.flatMap(IPAddress.init)
         if let address, ip == nil {
-            return .failed("\(VisibleText.of(address)) isn't an IP address; nothing was changed")
+            return .failure("\(TerminalText.escape(address)) isn't an IP address; nothing was changed")
         }
-        let held = node.snapshot.floating.filter { $0.state == .active }.map(\.address.ip)
-        let wanted = address == nil ? held : held.filter { $0 == ip }
-        guard !wanted.isEmpty else {
-            let what = address.map { "the floating address \(VisibleText.of($0))" } ?? "any floating address"
-            return .failed("this node doesn't have \(what), so there is nothing to give up. \(holders)")
+        let held = node.snapshot.floatingAddresses.filter { $0.state == .active }.map(\.address.ip)
+        let desired = address == nil ? held : held.filter { $0 == ip }
+        guard !desired.isEmpty else {
+            let what = address.map { "the floating address \(TerminalText.escape($0))" } ?? "any floating address"
+            return .failure("this node doesn't have \(what), so there is nothing to give up. \(holdersHint)")
         }
-        let heirs = node.snapshot.members.filter {
-            $0.id != node.session.node && $0.state == .alive && $0.info.serving && !$0.info.draining
+        let successors = node.snapshot.members.filter {
+            $0.id != node.session.node && $0.state == .alive && $0.info.isServing && !$0.info.isDraining
         }
-        guard !heirs.isEmpty else {
-            return .failed(
+        guard !successors.isEmpty else {
+            return .failure(
                 "no other node serves the site, so none could take over; nothing was changed. `bramble status` shows "
                     + "the other nodes")
         }
-        if let refusal = comesBack(wanted, among: heirs) { return .failed(refusal) }
+        if let rejection = preemptionRejection(desired, among: successors) { return .failure(rejection) }
         perform(node.resign(ip, at: now) ?? [])
-        return .done("this node is giving up \(PlainNumbers.list(wanted.map(\.description))) and stays in service")
+        return .success("this node is giving up \(HumanFormat.list(desired.map(\.description))) and stays in service")
     }
 
     /// Which other nodes hold what: that is where to ask.
-    private var holders: String {
-        let own = node.snapshot.floating.filter { $0.state == .active }.map(\.address.ip.description)
-        let names = node.snapshot.floating.compactMap { floating -> String? in
+    private var holdersHint: String {
+        let own = node.snapshot.floatingAddresses.filter { $0.state == .active }.map(\.address.ip.description)
+        let names = node.snapshot.floatingAddresses.compactMap { floating -> String? in
             guard let holder = floating.holder, holder != node.session.node else { return nil }
             let name = node.snapshot.members.first { $0.id == holder }?.info.name ?? holder.short
-            return "\(VisibleText.of(name)) has \(floating.address.ip)"
+            return "\(TerminalText.escape(name)) has \(floating.address.ip)"
         }
-        if names.isEmpty { return own.isEmpty ? "No node has one right now" : "It has \(PlainNumbers.list(own))" }
+        if names.isEmpty { return own.isEmpty ? "No node has one right now" : "It has \(HumanFormat.list(own))" }
         return "\(names.joined(separator: ", ")): run this there"
     }
 
     /// Why giving these addresses up would be undone at once, if it would: with preemption the highest priority leads.
-    private func comesBack(_ wanted: [IPAddress], among heirs: [Member]) -> String? {
+    private func preemptionRejection(_ desired: [IPAddress], among successors: [Member]) -> String? {
         guard setup.configuration.floating.preempt else { return nil }
-        let best = heirs.map(\.info.priority).max() ?? 0
-        let kept = node.snapshot.floating.filter { wanted.contains($0.address.ip) && $0.priority > best }
+        let best = successors.map(\.info.priority).max() ?? 0
+        let kept = node.snapshot.floatingAddresses.filter { desired.contains($0.address.ip) && $0.priority > best }
         guard let priority = kept.first?.priority else { return nil }
         return
             "with [floating] preempt = true, the node with the highest priority leads. This node has \(priority), so "
-            + "it would take \(PlainNumbers.list(kept.map(\.address.ip.description))) back at once. Nothing was "
+            + "it would take \(HumanFormat.list(kept.map(\.address.ip.description))) back at once. Nothing was "
             + "changed. To let another node lead, take this one out of service with `bramble drain`, and put it back "
             + "with `bramble resume`"
     }
 }
 
 /// What people are told who take nodes out of service.
-enum DrainText {
+enum DrainMessages {
     /// The node is off, and will follow.
-    static func later(_ draining: Bool, _ member: Member?, among members: [Member]) -> String {
+    static func deferred(_ draining: Bool, _ member: Member?, among members: [Member]) -> String {
         guard let member else { return "" }
         let all = members.map(NodeLookup.Candidate.init)
-        let (title, name) = (VisibleText.of(member.info.name), NodeLookup.Candidate(member).argument(among: all))
-        let why = member.state == .left ? "bramble is stopped on \(title)" : "\(title) doesn't answer"
+        let (displayName, name) = (
+            TerminalText.escape(member.info.name), NodeLookup.Candidate(member).argument(among: all)
+        )
+        let why = member.state == .left ? "bramble is stopped on \(displayName)" : "\(displayName) doesn't answer"
         return draining
             ? "\(why). When it comes back, it stays out of service until you run `bramble resume \(name)`"
             : "\(why). When it comes back, it's in service"
@@ -137,7 +140,7 @@ extension Configuration {
     /// The longest that an orderly stop may take: what is under way with an address that was handed over is finished
     /// first. Then the hooks of the last change run beside the web server's last responses, after one that may be
     /// running.
-    var longestStop: Duration {
-        http.drainTimeout + max(http.drainTimeout, (hooks.deadline + HookRun.grace) * 2) + .seconds(5)
+    var maxShutdownDuration: Duration {
+        http.drainTimeout + max(http.drainTimeout, (hooks.timeout + RunningHook.gracePeriod) * 2) + .seconds(5)
     }
 }

@@ -8,19 +8,19 @@ internal import Wire
 
 extension NodeLoop {
     /// Carries out what somebody asks for at the control socket.
-    func answer(_ request: ControlRequest) -> ControlReply {
-        do { return try carryOut(request) } catch { return .failed("\(error)") }
+    func handleControlRequest(_ request: ControlRequest) -> ControlReply {
+        do { return try execute(request) } catch { return .failure("\(error)") }
     }
 
-    private func carryOut(_ request: ControlRequest) throws -> ControlReply {
+    private func execute(_ request: ControlRequest) throws -> ControlReply {
         let now = MonotonicClock.now()
         switch request {
         case .status, .visits:
-            // The report is made on another thread (`ControlDesk`).
-            publish(at: now)
-            return .done()
+            // The report is made on another thread (`ControlSocketHandler`).
+            publishState(at: now)
+            return .success()
         case .identify(let name, let seconds): return try identify(name, seconds: seconds, at: now)
-        case .identified(let number): return identified(number)
+        case .identifyResult(let number): return identifyResult(number)
         case .drain(let name): return try setDraining(true, name, at: now)
         case .resume(let name): return try setDraining(false, name, at: now)
         case .drainApp(let app, let name): return try setDraining(true, app: app, on: name)
@@ -30,29 +30,29 @@ extension NodeLoop {
         case .rotateKey: return rotateKey(at: now)
         case .dropKey(let force): return dropKey(force: force, at: now)
         case .admit(let fingerprint): return admit(fingerprint, at: now)
-        case .pair(let wish): return pair(wish, at: now)
+        case .pair(let pairingRequest): return pair(pairingRequest, at: now)
         case .rollBack(let release, let host): return rollBack(release, of: host, at: now)
         case .removeRelease(let release, let host): return removeRelease(release, of: host, at: now)
         case .removeSite(let host): return removeSite(of: host, at: now)
-        case .newToken(let name, let digest): return newToken(name, digest, at: now)
+        case .newToken(let name, let digest): return addToken(name, digest, at: now)
         case .tokens: return listTokens()
         case .revokeToken(let name): return revokeToken(name, at: now)
-        case .certificate: return certificateRequests(at: now).reply
+        case .certificate: return certificateRequests(at: now).statusReply
         case .renewCertificate:
             let requests = certificateRequests(at: now)
-            if let refusal = requests.renewalRefusal { return .failed(refusal) }
-            if let wish = requests.wish {
-                perform(node.changeSite(at: now) { $0.requestRenewal(for: wish, at: now) })
+            if let rejection = requests.renewalRejection { return .failure(rejection) }
+            if let renewal = requests.desiredCertificate {
+                perform(node.updateSite(at: now) { $0.requestRenewal(for: renewal, at: now) })
             }
-            return certificateRequests(at: now).reply
+            return certificateRequests(at: now).statusReply
         case .reload:
-            setup.reloader.reload()
-            return .done("reloading the settings; the log shows the result")
+            setup.reloader.requestReload()
+            return .success("reloading the settings; the log shows the result")
         }
     }
 
-    private func certificateRequests(at now: Instant) -> CertificateRequests {
-        publish(at: now)
-        return CertificateRequests(setup.configuration.https, facts: setup.facts.now)
+    private func certificateRequests(at now: Instant) -> CertificateCommandHandler {
+        publishState(at: now)
+        return CertificateCommandHandler(setup.configuration.https, daemonState: setup.daemonState.snapshot)
     }
 }

@@ -11,18 +11,18 @@ internal import Wire
 ///
 /// The node thread writes what the node knows; the web server, the publisher of the site and the self-check write
 /// what became of them; the web server's endpoints read it all.
-final class Facts: Sendable {
+final class DaemonState: Sendable {
     /// Everything that is shared.
-    struct Contents: Sendable {
+    struct Snapshot: Sendable {
         /// The node as it was when the node thread last looked.
         var node: NodeSnapshot?
         /// When that was.
-        var seenAt = Instant.zero
+        var nodeUpdatedAt = Instant.zero
         /// Datagrams left out before the node saw them: copies of one that had come, our own broadcasts, and what the
         /// kernel dropped, because it was none of Bramble's or because too much came.
-        var leftOut: (copies: UInt64, echoes: UInt64, unread: UInt64) = (0, 0, 0)
+        var droppedDatagrams: (copies: UInt64, echoes: UInt64, unread: UInt64) = (0, 0, 0)
         /// The lifelines that this node holds, and those that are held to it.
-        var lifelines = LifelineFacts()
+        var lifelines = LifelineStats()
         /// Advertisements of standard mode that were left out before the node saw them, by reason.
         var advertisementDrops: [String: UInt64] = [:]
         /// Whether the web server listens.
@@ -42,51 +42,51 @@ final class Facts: Sendable {
         /// Why no site is served, if none is.
         var siteProblem: String?
         /// What is served.
-        var site: SiteFacts?
+        var site: ServedReleaseInfo?
         /// Why the site's directory could not become a new release, if it could not; an older one is served.
         var siteWarning: String?
         /// The releases of which this node's disk lacks files, with the first that is damaged or gone.
-        var gaps: [ReleaseID: String] = [:]
+        var incompleteReleases: [ReleaseID: String] = [:]
         /// Why other nodes can't get the site from this one, if they can't.
         var exchangeProblem: String?
         /// The names of the nodes whose releases this one could not get, because it can't connect to them.
-        var closedPorts: [String] = []
+        var unreachablePeers: [String] = []
         /// Whether the node thread runs at real-time priority.
         var isRealTime = false
         /// What shows the signals.
-        var lights = "off"
+        var lightOutputNames = "off"
         /// Why they show nothing, if they should.
         var lightsProblem: String?
         /// The quiet hours of lights that there are, and whether they keep them dark now.
-        var quietHours: (standing: QuietHours.Standing, hours: QuietHours?) = (.lit, nil)
+        var quietHours: (standing: QuietHours.Status, hours: QuietHours?) = (.lit, nil)
         /// What the web server has done.
-        var traffic: (@Sendable () -> HTTPServer.Traffic)?
+        var readTraffic: (@Sendable () -> HTTPServer.TrafficStatistics)?
         /// How it stands with the apps.
-        var apps = AppFacts()
+        var apps = AppsSnapshot()
         /// Whether an app that ran on this node does so no more, or one runs on no node.
-        var lacksApp = false
+        var hasAppOutage = false
         /// Who may see all this in a browser.
-        var insiders = Insiders()
+        var trustedClients = TrustedClients()
         /// What people should know of the interfaces now.
         var networkWarnings: [String] = []
         /// Why this node answers for the floating addresses only while it holds them; nil if it answers together with others.
-        var shareObstacle: String?
+        var sharingProblem: String?
         /// This node's own address on the network of the floating addresses.
         var shareAddress: IPAddress?
         /// What there is beside the web server at the floating addresses.
         var services: [Configuration.Service] = []
         /// The cluster's name on the LAN and how it stands with it; nil where none is published.
-        var name: (name: String, standing: NameStanding)?
+        var mdnsName: (name: String, standing: MDNSStatus)?
         /// What the user's hooks have done.
-        var hooks = HookFacts()
+        var hooks = HookStats()
         /// What stands against the configuration file as it is now; the one in force is an older one.
         var configurationProblems: [String] = []
         /// Whether it is in force; if not, what it said before is.
-        var fileIsRefused = false
+        var isConfigRejected = false
         /// What the system around the daemon has to say.
         var systemNotices: [String] = []
         /// The keys that the configuration file names.
-        var fileKeys: SealingKeys?
+        var configuredKeys: SealingKeys?
         /// What people should know of the file and the keys that the node keeps.
         var keyWarnings: [String] = []
         /// What the node may not do, and other things that people should know.
@@ -94,16 +94,16 @@ final class Facts: Sendable {
     }
 
     /// What visitors did in the last day. It has a lock of its own.
-    let visits = VisitBook()
-    private let contents = Mutex(Contents())
+    let visits = VisitStatistics()
+    private let storage = Mutex(Snapshot())
 
     /// A copy of everything.
-    var now: Contents { contents.withLock { $0 } }
+    var snapshot: Snapshot { storage.withLock { $0 } }
 
     /// Changes something. Make what is new before the call: the node thread may be waiting meanwhile. What was there before
     /// is freed afterwards.
-    func update(_ change: (inout Contents) -> Void) {
-        let before = contents.withLock { contents in
+    func update(_ change: (inout Snapshot) -> Void) {
+        let before = storage.withLock { contents in
             let before = contents
             change(&contents)
             return before
@@ -112,29 +112,29 @@ final class Facts: Sendable {
     }
 
     /// Notes how the configuration file is now.
-    func note(problems: [ConfigurationProblem], isRefused: Bool) {
-        let before =
+    func recordConfiguration(problems: [ConfigurationProblem], isRejected: Bool) {
+        let rejectionAdvice =
             "The old settings still apply. When you have fixed bramble.toml, run `sudo systemctl reload bramble`."
-        let texts = problems.map(\.description) + (isRefused ? [before] : [])
+        let texts = problems.map(\.description) + (isRejected ? [rejectionAdvice] : [])
         update {
             $0.configurationProblems = texts
-            $0.fileIsRefused = isRefused
+            $0.isConfigRejected = isRejected
         }
     }
 }
 
 /// The release that this node serves.
-struct SiteFacts: Hashable, Sendable {
+struct ServedReleaseInfo: Hashable, Sendable {
     /// The release ID, 64 hexadecimal digits.
     var release: String
     /// How many files it has.
-    var files: Int
+    var fileCount: Int
     /// Their bytes in all.
-    var bytes: UInt64
+    var byteCount: UInt64
     /// When it began to be served.
     var activatedAt: Instant
     /// What its directory has and the release has not.
-    var leftOut = LeftOut()
+    var excludedFiles = SkipSummary()
 
     /// The first eight bytes of the release ID: what rides on gossip.
     var shortRelease: UInt64 { UInt64(release.prefix(16), radix: 16) ?? 0 }

@@ -13,7 +13,7 @@ struct SelfCheck: Sendable {
     /// The name that the answer must carry in `X-Served-By`.
     var nodeName: String
     /// How long each step may take.
-    var patience: Duration = .seconds(2)
+    var timeout: Duration = .seconds(2)
 
     /// Checks a web server that is configured so, under the name of this node.
     ///
@@ -28,20 +28,20 @@ struct SelfCheck: Sendable {
     }
 
     /// The same check, where these addresses have come to float since.
-    func avoiding(_ more: [IPAddress]) -> SelfCheck {
-        var check = SelfCheck(http, floating: floating + more, nodeName: nodeName)
-        check.patience = patience
+    func excluding(_ addresses: [IPAddress]) -> SelfCheck {
+        var check = SelfCheck(http, floating: floating + addresses, nodeName: nodeName)
+        check.timeout = timeout
         return check
     }
 
     /// What came of it.
     enum Outcome: Hashable, Sendable {
         /// The server answered as this node.
-        case answered
+        case responded
         /// This machine does not have the address, or not yet; the text is for people.
-        case addressNotHere(String)
+        case addressNotLocal(String)
         /// It had not in time; the text is for people.
-        case late(String)
+        case timedOut(String)
         /// It did not; the text is for people.
         case failed(String)
     }
@@ -53,9 +53,9 @@ struct SelfCheck: Sendable {
             address.ip.isIPv4 ? AF_INET : AF_INET6, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard socket >= 0 else { return failure("the self-check can't open a socket") }
         defer { close(socket) }
-        limitWaiting(socket)
-        guard isHere(socket) else {
-            return .addressNotHere(
+        setTimeouts(socket)
+        guard bindToLocalAddress(socket) else {
+            return .addressNotLocal(
                 "this machine doesn't have the address \(address.ip). Correct `addresses` under [http], or leave the "
                     + "list empty to listen on all addresses")
         }
@@ -71,20 +71,20 @@ struct SelfCheck: Sendable {
         do throws(SystemError) {
             head = try readHead(socket)
         } catch {
-            let problem = "this node's web server didn't send a complete answer: \(reason(error.code))"
-            return error.code == EAGAIN ? .late(problem) : .failed(problem)
+            let problem = "this node's web server didn't send a complete answer: \(describe(error.code))"
+            return error.code == EAGAIN ? .timedOut(problem) : .failed(problem)
         }
         guard head.hasPrefix("HTTP/1.1 "), head.lowercased().contains("x-served-by: \(nodeName.lowercased())\r\n")
         else {
             return .failed("another web server seems to answer at \(address) instead of this node's")
         }
-        return .answered
+        return .responded
     }
 
     private var noSignal: Int32 { Int32(MSG_NOSIGNAL) }
 
-    private func limitWaiting(_ socket: Int32) {
-        let (seconds, attoseconds) = patience.components
+    private func setTimeouts(_ socket: Int32) {
+        let (seconds, attoseconds) = timeout.components
         var limit = timeval(tv_sec: Int(seconds), tv_usec: Int(attoseconds / 1_000_000_000_000))
         for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
             setsockopt(socket, SOL_SOCKET, option, &limit, socklen_t(MemoryLayout<timeval>.size))
@@ -92,33 +92,33 @@ struct SelfCheck: Sendable {
     }
 
     /// Whether the address is this machine's; only then is what answers there this machine. The request leaves from it.
-    private func isHere(_ socket: Int32) -> Bool {
+    private func bindToLocalAddress(_ socket: Int32) -> Bool {
         call(Glibc.bind, socket, port: 0) || errno != EADDRNOTAVAIL
     }
 
     private func connectToSelf(_ socket: Int32) -> Bool { call(Glibc.connect, socket, port: address.port) }
 
-    private typealias Call = (Int32, UnsafePointer<sockaddr>, socklen_t) -> Int32
+    private typealias SocketCall = (Int32, UnsafePointer<sockaddr>, socklen_t) -> Int32
 
     /// Calls one of the system's functions that take an address. True if it went well.
-    private func call(_ function: Call, _ socket: Int32, port: UInt16) -> Bool {
+    private func call(_ function: SocketCall, _ socket: Int32, port: UInt16) -> Bool {
         switch address.ip {
         case .v4(let number):
-            var four = sockaddr_in()
-            four.sin_family = sa_family_t(AF_INET)
-            four.sin_port = port.bigEndian
-            four.sin_addr.s_addr = number.bigEndian
-            return call(function, socket, &four)
+            var ipv4 = sockaddr_in()
+            ipv4.sin_family = sa_family_t(AF_INET)
+            ipv4.sin_port = port.bigEndian
+            ipv4.sin_addr.s_addr = number.bigEndian
+            return call(function, socket, &ipv4)
         case .v6:
-            var six = sockaddr_in6()
-            six.sin6_family = sa_family_t(AF_INET6)
-            six.sin6_port = port.bigEndian
-            withUnsafeMutableBytes(of: &six.sin6_addr) { $0.copyBytes(from: address.ip.bytes) }
-            return call(function, socket, &six)
+            var ipv6 = sockaddr_in6()
+            ipv6.sin6_family = sa_family_t(AF_INET6)
+            ipv6.sin6_port = port.bigEndian
+            withUnsafeMutableBytes(of: &ipv6.sin6_addr) { $0.copyBytes(from: address.ip.bytes) }
+            return call(function, socket, &ipv6)
         }
     }
 
-    private func call<Address>(_ function: Call, _ socket: Int32, _ address: inout Address) -> Bool {
+    private func call<Address>(_ function: SocketCall, _ socket: Int32, _ address: inout Address) -> Bool {
         withUnsafePointer(to: &address) {
             $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
                 function(socket, $0, socklen_t(MemoryLayout<Address>.size)) == 0
@@ -131,23 +131,23 @@ struct SelfCheck: Sendable {
         var chunk = [UInt8](repeating: 0, count: 2048)
         while head.count < 16384 {
             let count = recv(socket, &chunk, chunk.count, 0)
-            guard count >= 0 else { throw .current("read the answer") }
+            guard count >= 0 else { throw .fromErrno("read the answer") }
             guard count > 0 else { break }
             head += chunk[..<count]
             let text = String(decoding: head, as: UTF8.self)
             if let end = text.firstRange(of: "\r\n\r\n") { return String(text[..<end.upperBound]) }
         }
-        throw SystemError(call: "read the answer", code: ECONNRESET)
+        throw SystemError(operation: "read the answer", code: ECONNRESET)
     }
 
     /// The failure of the last call, whose error number is read before the words are put together.
-    private func failure(_ what: @autoclosure () -> String) -> Outcome {
+    private func failure(_ message: @autoclosure () -> String) -> Outcome {
         let code = errno
-        return .failed("\(what()): \(reason(code))")
+        return .failed("\(message()): \(describe(code))")
     }
 
     /// What a call met; the time-out of a socket has a strange name in the system's own words.
-    private func reason(_ code: Int32) -> String {
-        code == EAGAIN ? "no answer for \(patience)" : SystemError(call: "", code: code).reason
+    private func describe(_ code: Int32) -> String {
+        code == EAGAIN ? "no answer for \(timeout)" : SystemError(operation: "", code: code).reason
     }
 }

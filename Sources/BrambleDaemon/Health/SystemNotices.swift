@@ -9,19 +9,19 @@ struct SystemNotices: Sendable {
     var directory = "/run/bramble-notices"
 
     /// As many as a person reads, and as long.
-    static let most = 8
-    static let longest = 400
+    static let maxCount = 8
+    static let maxLength = 400
 
     /// Whether one of them is about the node's data: they could not be read, or it began anew without them.
-    var tellOfLostData: Bool { Directory.names(in: directory).contains("data") }
+    var reportsDataLoss: Bool { Directory.names(in: directory).contains("data") }
 
     /// The texts, in the order of the files' names, each on one line. A file that can't be read says nothing.
     func read() -> [String] {
-        Directory.names(in: directory).sorted().prefix(Self.most).compactMap { name in
-            guard let bytes = try? WholeFile.read("\(directory)/\(name)", limit: Self.longest) else { return nil }
+        Directory.names(in: directory).sorted().prefix(Self.maxCount).compactMap { name in
+            guard let bytes = try? WholeFile.read("\(directory)/\(name)", limit: Self.maxLength) else { return nil }
             let lines = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline)
             let text = lines.joined(separator: " ")
-            return text.isEmpty ? nil : VisibleText.of(text)
+            return text.isEmpty ? nil : TerminalText.escape(text)
         }
     }
 }

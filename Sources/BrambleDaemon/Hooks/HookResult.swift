@@ -39,8 +39,8 @@ struct HookResult: Hashable, Sendable {
             }
         }
 
-        init(_ ending: ChildProcess.Ending) {
-            switch ending {
+        init(_ termination: ChildProcess.ExitStatus) {
+            switch termination {
             case .exited(0): self = .succeeded
             case .exited(let code): self = .failed(code)
             case .signalled(let number): self = .signalled(number)
@@ -49,9 +49,9 @@ struct HookResult: Hashable, Sendable {
 
         /// What became of a program that did not start.
         init(_ error: SystemError) {
-            switch error.reasonNotToRun {
+            switch error.spawnFailure {
             case .missing: self = .notFound
-            case .refused: self = .notExecutable(error.reason)
+            case .notExecutable: self = .notExecutable(error.reason)
             case .other: self = .notStarted(error.reason)
             }
         }
@@ -65,14 +65,15 @@ struct HookResult: Hashable, Sendable {
     var endedAt: Instant
 
     /// One sentence for the log and the status: what happened, and what to do.
-    func text(command: [String], deadline: Duration) -> String {
+    func message(command: [String], deadline: Duration) -> String {
         let program = "\(call.kind.key) (\(command.first ?? "?")) for \(call.address)"
         switch outcome {
         case .succeeded: return "hook \(program): done in \(duration.wholeNanoseconds / 1_000_000) ms"
         case .failed(let code): return "hook \(program) failed: it ended with exit status \(code)"
         case .signalled(let number): return "hook \(program) failed: it was killed by signal \(number)"
         case .timedOut:
-            return "hook \(program) failed: it took longer than \(DurationText.write(deadline)) and was stopped. Allow "
+            return
+                "hook \(program) failed: it took longer than \(DurationFormat.format(deadline)) and was stopped. Allow "
                 + "more time in [hooks] deadline, or let the hook start a service for long work"
         case .notFound:
             return "hook \(program) failed: the program, or the interpreter in its first line, doesn't exist"
@@ -86,29 +87,29 @@ struct HookResult: Hashable, Sendable {
 
 extension SystemError {
     /// Why a program could not be started.
-    enum ReasonNotToRun { case missing, refused, other }
+    enum SpawnFailure { case missing, notExecutable, other }
 
     /// Why a program could not be started, by the error number of the attempt.
-    var reasonNotToRun: ReasonNotToRun {
+    var spawnFailure: SpawnFailure {
         switch code {
         case ENOENT, ENOTDIR: .missing
-        case EACCES, EPERM, ENOEXEC, EISDIR: .refused
+        case EACCES, EPERM, ENOEXEC, EISDIR: .notExecutable
         default: .other
         }
     }
 }
 
 /// What the hooks have done so far.
-struct HookFacts: Sendable {
+struct HookStats: Sendable {
     /// The last result of each hook.
-    var last: [HookKind: HookResult] = [:]
+    var lastResults: [HookKind: HookResult] = [:]
     /// How many runs ended so, by hook and name of the outcome.
     var counts: [HookKind: [String: UInt64]] = [:]
     /// How many were replaced by a later one before they ran.
-    var superseded: UInt64 = 0
+    var supersededCount: UInt64 = 0
 
-    mutating func note(_ result: HookResult) {
-        last[result.call.kind] = result
+    mutating func record(_ result: HookResult) {
+        lastResults[result.call.kind] = result
         counts[result.call.kind, default: [:]][result.outcome.name, default: 0] += 1
     }
 }

@@ -12,42 +12,42 @@ internal import Wire
 /// At the end of the daemon what waits is still run, each within its deadline: the last thing that a leader's hooks hear
 /// is that it leads no more.
 final class HookRunner: ThreadService {
-    private struct Inbox {
+    private struct PendingCalls {
         var calls: [(call: HookCall, nodeID: String)] = []
-        var isEnding = false
+        var isStopping = false
     }
 
     private let hooks: Configuration.Hooks
     private let nodeName: String
-    private let facts: Facts
+    private let daemonState: DaemonState
     private let logger: Logger
-    private let giveUpPrivileges: @Sendable () -> SystemError?
-    private let inbox = Mutex(Inbox())
-    private let wakeUp: WakeUp
+    private let dropPrivileges: @Sendable () -> SystemError?
+    private let inbox = Mutex(PendingCalls())
+    private let wakeUp: EventFD
 
     /// More than one for each address never waits here for long; this only bounds what a stuck thread would pile up.
-    private static let mostNotes = 1024
+    private static let maxPendingCalls = 1024
 
-    /// `giveUpPrivileges` is for tests.
+    /// `dropPrivileges` is for tests.
     init(
-        _ hooks: Configuration.Hooks, nodeName: String, facts: Facts, logger: Logger,
-        giveUpPrivileges: @escaping @Sendable () -> SystemError? = { Capabilities.giveUp() }
+        _ hooks: Configuration.Hooks, nodeName: String, daemonState: DaemonState, logger: Logger,
+        dropPrivileges: @escaping @Sendable () -> SystemError? = { Capabilities.dropAll() }
     ) throws(SystemError) {
-        self.giveUpPrivileges = giveUpPrivileges
+        self.dropPrivileges = dropPrivileges
         self.hooks = hooks
         self.nodeName = nodeName
-        self.facts = facts
+        self.daemonState = daemonState
         self.logger = logger
-        wakeUp = try WakeUp()
+        wakeUp = try EventFD()
     }
 
     /// Notes what happened, and has the hook that belongs to it run soon; never blocks.
-    func note(_ event: Event, on nodeID: NodeID) {
+    func enqueueHook(_ event: Event, on nodeID: NodeID) {
         guard case .transition(let address, let from, let to, let reason) = event,
             let call = HookCall(address.ip, from: from, to: to, reason), !call.kind.command(in: hooks).isEmpty
         else { return }
         inbox.withLock {
-            if $0.calls.count == Self.mostNotes { $0.calls.removeFirst() }
+            if $0.calls.count == Self.maxPendingCalls { $0.calls.removeFirst() }
             $0.calls.append((call, "\(nodeID)"))
         }
         wakeUp.signal()
@@ -55,85 +55,85 @@ final class HookRunner: ThreadService {
 
     let threadName = "bramble-hooks"
 
-    func end() {
-        inbox.withLock { $0.isEnding = true }
+    func requestStop() {
+        inbox.withLock { $0.isStopping = true }
         wakeUp.signal()
     }
 
-    func work() {
-        let refusal = giveUpPrivileges()
-        if let refusal, HookKind.allCases.contains(where: { !$0.command(in: hooks).isEmpty }) {
-            logger.error("hooks don't run, because they would have bramble's privileges: \(refusal)")
+    func threadMain() {
+        let privilegeError = dropPrivileges()
+        if let privilegeError, HookKind.allCases.contains(where: { !$0.command(in: hooks).isEmpty }) {
+            logger.error("hooks don't run, because they would have bramble's privileges: \(privilegeError)")
         }
         do {
-            var desk = try HookDesk(wakeUp: wakeUp)
+            var supervisor = try HookSupervisor(wakeUp: wakeUp)
             while true {
-                let (calls, isEnding) = takeNotes()
-                for note in calls { desk.queue.add(note.call) }
-                if let last = calls.last { desk.nodeID = last.nodeID }
-                let superseded = desk.queue.superseded
-                facts.update { $0.hooks.superseded = superseded }
-                start(&desk, unless: refusal)
-                if isEnding, desk.queue.isEmpty { return }
-                try desk.wait()
-                attend(&desk)
+                let (calls, isStopping) = takePendingCalls()
+                for pending in calls { supervisor.queue.add(pending.call) }
+                if let last = calls.last { supervisor.nodeID = last.nodeID }
+                let superseded = supervisor.queue.supersededCount
+                daemonState.update { $0.hooks.supersededCount = superseded }
+                startPending(&supervisor, unless: privilegeError)
+                if isStopping, supervisor.queue.isEmpty { return }
+                try supervisor.wait()
+                pollRunning(&supervisor)
             }
         } catch {
             logger.error("hooks no longer run: \(error)")
         }
     }
 
-    private func takeNotes() -> ([(call: HookCall, nodeID: String)], isEnding: Bool) {
+    private func takePendingCalls() -> ([(call: HookCall, nodeID: String)], isEnding: Bool) {
         wakeUp.clear()
         return inbox.withLock { inbox in
             defer { inbox.calls = [] }
-            return (inbox.calls, inbox.isEnding)
+            return (inbox.calls, inbox.isStopping)
         }
     }
 
     /// Starts whatever may run now; or nothing, and says so.
-    private func start(_ desk: inout HookDesk, unless refusal: SystemError?) {
-        while let call = desk.queue.next() {
+    private func startPending(_ supervisor: inout HookSupervisor, unless privilegeError: SystemError?) {
+        while let call = supervisor.queue.next() {
             let now = MonotonicClock.now()
-            let environment = call.environment(nodeName: nodeName, nodeID: desk.nodeID)
-            if let refusal {
-                desk.queue.ended(call.address)
-                let why = "it would have bramble's privileges: \(refusal)"
+            let environment = call.environment(nodeName: nodeName, nodeID: supervisor.nodeID)
+            if let privilegeError {
+                supervisor.queue.markFinished(call.address)
+                let why = "it would have bramble's privileges: \(privilegeError)"
                 report(HookResult(call: call, outcome: .notStarted(why), duration: .zero, endedAt: now))
                 continue
             }
             do throws(SystemError) {
                 let child = try ChildProcess(call.kind.command(in: hooks), environment: environment)
-                desk.take(HookRun(call, child, at: now, deadline: now.advanced(by: hooks.deadline)))
+                supervisor.add(RunningHook(call, child, at: now, deadline: now.advanced(by: hooks.timeout)))
             } catch {
-                desk.queue.ended(call.address)
+                supervisor.queue.markFinished(call.address)
                 report(HookResult(call: call, outcome: .init(error), duration: .zero, endedAt: now))
             }
         }
     }
 
     /// Looks after what runs: its output, its end, its deadline.
-    private func attend(_ desk: inout HookDesk) {
+    private func pollRunning(_ supervisor: inout HookSupervisor) {
         let now = MonotonicClock.now()
-        for index in desk.runs.indices.reversed() {
-            print(desk.runs[index].readLines(), of: desk.runs[index].call)
-            desk.runs[index].enforceDeadline(at: now)
-            guard let outcome = desk.runs[index].outcome() else { continue }
-            print(desk.runs[index].lastLines(), of: desk.runs[index].call)
-            let run = desk.end(index)
+        for index in supervisor.runs.indices.reversed() {
+            logOutput(supervisor.runs[index].readLines(), of: supervisor.runs[index].call)
+            supervisor.runs[index].enforceDeadline(at: now)
+            guard let outcome = supervisor.runs[index].outcome() else { continue }
+            logOutput(supervisor.runs[index].readRemainingLines(), of: supervisor.runs[index].call)
+            let run = supervisor.remove(index)
             report(
                 HookResult(
                     call: run.call, outcome: outcome, duration: run.startedAt.duration(to: now), endedAt: now))
         }
     }
 
-    private func print(_ lines: [String], of call: HookCall) {
+    private func logOutput(_ lines: [String], of call: HookCall) {
         for line in lines { logger.info("hook \(call.kind.key) for \(call.address) says: \(line)") }
     }
 
     private func report(_ result: HookResult) {
-        facts.update { $0.hooks.note(result) }
-        let text = result.text(command: result.call.kind.command(in: hooks), deadline: hooks.deadline)
+        daemonState.update { $0.hooks.record(result) }
+        let text = result.message(command: result.call.kind.command(in: hooks), deadline: hooks.timeout)
         if result.outcome == .succeeded { logger.info("\(text)") } else { logger.warning("\(text)") }
     }
 }

@@ -8,14 +8,14 @@ internal import WebServer
 internal import Wire
 
 /// Collects the wishes to read the configuration anew, from wherever they come.
-final class Reloader: Sendable {
+final class ConfigurationReloader: Sendable {
     private let file: ConfigurationFile
     private let current: Mutex<Configuration>
     private let files: NodeFiles
     private let threshold: LogThreshold
     private let logger: Logger
-    let wishes: AsyncStream<Void>
-    private let wish: AsyncStream<Void>.Continuation
+    let requests: AsyncStream<Void>
+    private let requestContinuation: AsyncStream<Void>.Continuation
 
     init(
         _ file: ConfigurationFile, current: Configuration, files: NodeFiles, threshold: LogThreshold, logger: Logger
@@ -25,45 +25,45 @@ final class Reloader: Sendable {
         self.threshold = threshold
         self.logger = logger
         self.current = Mutex(current)
-        (wishes, wish) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
+        (requests, requestContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
     /// Asks for the configuration to be read anew.
-    func reload() { wish.yield() }
+    func requestReload() { requestContinuation.yield() }
 
     /// What came of reading the file anew.
     enum Outcome {
         /// The file is good: what changed, and what else to say about it.
         case accepted(Configuration, [SettingChange], warnings: [ConfigurationProblem])
         /// It is not; the configuration before stays in force.
-        case refused([ConfigurationProblem])
+        case rejected([ConfigurationProblem])
     }
 
     /// Reads the file. A bad one changes nothing.
     func read() -> Outcome {
-        let reading = file.read()
-        guard let configuration = reading.configuration else { return .refused(reading.problems) }
+        let readResult = file.read()
+        guard let configuration = readResult.configuration else { return .rejected(readResult.problems) }
         // A node that has paired needs none in the file.
-        let needsKey = current.withLock { $0.cluster.sealingKeys != nil } || !configuration.cluster.pairing
-        guard configuration.cluster.sealingKeys != nil || !needsKey else { return .refused([keyIsGone]) }
+        let needsKey = current.withLock { $0.cluster.sealingKeys != nil } || !configuration.cluster.allowsPairing
+        guard configuration.cluster.sealingKeys != nil || !needsKey else { return .rejected([keyRemovedProblem]) }
         threshold.set(configuration.log.level)
-        keep(reading.text)
+        saveLastGood(readResult.text)
         return current.withLock { current in
             let changes = current.changes(to: configuration)
             current = configuration
-            return .accepted(configuration, changes, warnings: reading.problems)
+            return .accepted(configuration, changes, warnings: readResult.problems)
         }
     }
 
-    private func keep(_ text: String?) {
+    private func saveLastGood(_ text: String?) {
         guard let text else { return }
-        do throws(NodeFilesError) { try files.keep(configuration: text) } catch { logger.warning("\(error)") }
+        do throws(NodeFilesError) { try files.save(configuration: text) } catch { logger.warning("\(error)") }
     }
 
-    private var keyIsGone: ConfigurationProblem {
+    private var keyRemovedProblem: ConfigurationProblem {
         ConfigurationProblem(
             file: file.path ?? "bramble.toml", path: "cluster.key",
-            complaint: "the cluster key is gone; this node keeps using the old one and stays in its cluster",
+            message: "the cluster key is gone; this node keeps using the old one and stays in its cluster",
             advice: "Put the line that `sudo bramble key show` prints back into [cluster]."
         )
     }
@@ -72,22 +72,23 @@ final class Reloader: Sendable {
 /// Reads the configuration anew when it is asked to, by SIGHUP or through the control socket, and applies what can
 /// change in a running node. The site's directory is read anew too.
 struct ReloadService: Service {
-    private let reloader: Reloader
-    private let publisher: SitePublisher
+    private let reloader: ConfigurationReloader
+    private let publisher: FolderPublisher
     private let site: ServedSite
     private let privatePages: PrivatePages
-    private let apps: AppKeeper
-    private let programs: ProgramKeeper
-    private let services: ServiceKeeper
-    private let names: NameService
+    private let apps: AppHealthMonitor
+    private let programs: ProgramDeployer
+    private let services: ServiceHealthMonitor
+    private let names: MDNSService
     private let mailbox: Mailbox
-    private let facts: Facts
+    private let daemonState: DaemonState
     private let logger: Logger
 
     init(
-        _ reloader: Reloader, publisher: SitePublisher, site: ServedSite, privatePages: PrivatePages,
-        apps: AppKeeper, programs: ProgramKeeper, services: ServiceKeeper, names: NameService, mailbox: Mailbox,
-        facts: Facts, logger: Logger
+        _ reloader: ConfigurationReloader, publisher: FolderPublisher, site: ServedSite, privatePages: PrivatePages,
+        apps: AppHealthMonitor, programs: ProgramDeployer, services: ServiceHealthMonitor, names: MDNSService,
+        mailbox: Mailbox,
+        daemonState: DaemonState, logger: Logger
     ) {
         self.reloader = reloader
         self.publisher = publisher
@@ -96,16 +97,16 @@ struct ReloadService: Service {
         self.services = services
         self.names = names
         self.mailbox = mailbox
-        self.facts = facts
+        self.daemonState = daemonState
         self.logger = logger
     }
 
     func run() async throws {
-        let (reloader, wishes) = (reloader, reloader.wishes)
+        let (reloader, requests) = (reloader, reloader.requests)
         let hangups = await UnixSignalsSequence(trapping: .sighup)
         await withDiscardingTaskGroup { group in
-            group.addTask { for await _ in hangups.cancelOnGracefulShutdown() { reloader.reload() } }
-            group.addTask { for await _ in wishes.cancelOnGracefulShutdown() { reload() } }
+            group.addTask { for await _ in hangups.cancelOnGracefulShutdown() { reloader.requestReload() } }
+            group.addTask { for await _ in requests.cancelOnGracefulShutdown() { reload() } }
         }
     }
 
@@ -113,25 +114,25 @@ struct ReloadService: Service {
         Systemd.notify(.reloading)
         defer { Systemd.notify(.ready) }
         switch reloader.read() {
-        case .refused(let problems):
+        case .rejected(let problems):
             for problem in problems { logger.error("\(problem)") }
             logger.error("the old settings still apply")
-            facts.note(problems: problems, isRefused: true)
+            daemonState.recordConfiguration(problems: problems, isRejected: true)
         case .accepted(let configuration, let changes, let warnings):
             // Before all that takes time: a page that is to be private is so at once.
-            privatePages.protect(configuration.protect.map { PrivateArea($0) })
+            privatePages.setAreas(configuration.protect.map { PrivateArea($0) })
             for warning in warnings { logger.warning("\(warning)") }
             for change in changes { logger.notice("\(change)") }
-            facts.note(problems: warnings, isRefused: false)
-            facts.update { $0.insiders.follow(configuration) }
-            if let sealingKeys = configuration.cluster.sealingKeys { mailbox.post(.rotate(sealingKeys)) }
-            mailbox.post(.privacy(configuration.privacy))
-            mailbox.post(.keepQuiet(configuration.lights.quiet))
-            names.rename(configuration.floating.publishedName)
-            site.follow(configuration)
-            apps.follow(configuration)
-            programs.follow(configuration.apps)
-            services.follow(configuration.services)
+            daemonState.recordConfiguration(problems: warnings, isRejected: false)
+            daemonState.update { $0.trustedClients.apply(configuration) }
+            if let sealingKeys = configuration.cluster.sealingKeys { mailbox.post(.setConfiguredKeys(sealingKeys)) }
+            mailbox.post(.setPrivatePagesFingerprint(configuration.privatePagesFingerprint))
+            mailbox.post(.setQuietHours(configuration.lights.quietHours))
+            names.setLabel(configuration.floating.publishedName)
+            site.applySettings(configuration)
+            apps.apply(configuration)
+            programs.apply(configuration.apps)
+            services.apply(configuration.services)
             publisher.publish(configuration.site.directory)
         }
     }

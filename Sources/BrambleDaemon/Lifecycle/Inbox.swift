@@ -7,13 +7,13 @@ internal import Wire
 final class Inbox<Content: Sendable>: Sendable {
     private let content: Mutex<Content>
     /// To be watched, or waited for, by the thread that works. To be cleared before it looks.
-    let wakeUp: WakeUp
-    private let ended: WakeUp
+    let wakeUp: EventFD
+    private let stopped: EventFD
 
     init(_ content: Content) throws(SystemError) {
         self.content = Mutex(content)
-        wakeUp = try WakeUp()
-        ended = try WakeUp()
+        wakeUp = try EventFD()
+        stopped = try EventFD()
     }
 
     /// Changes what is to be done, and wakes the thread.
@@ -23,12 +23,12 @@ final class Inbox<Content: Sendable>: Sendable {
     }
 
     /// Looks at it, or takes something out, and wakes nobody.
-    func take<Part: Sendable>(_ part: (inout Content) -> Part) -> Part { content.withLock { part(&$0) } }
+    func withLock<Value: Sendable>(_ body: (inout Content) -> Value) -> Value { content.withLock { body(&$0) } }
 
     /// The thread has ended: its last word.
-    func end() { ended.signal() }
+    func markStopped() { stopped.signal() }
 
     /// Waits until the thread has ended, or until the instant has come; says whether it has.
     @discardableResult
-    func waitForEnd(until instant: Instant) -> Bool { ended.wait(until: instant) }
+    func waitForStop(until deadline: Instant) -> Bool { stopped.wait(until: deadline) }
 }

@@ -10,184 +10,186 @@ internal import Wire
 /// Writes the node's own files on a thread of its own: peers, keys, lease, pairing, what all nodes
 /// share, whether the node is out of service, and a new identity. A card may take a second to sync, and the node thread has none
 /// to give.
-final class FileKeeper: ThreadService {
+final class NodeFileWriter: ThreadService {
     private let files: NodeFiles
     private let logger: Logger
-    private let waiting = Mutex(Waiting())
-    private let wakeUp: WakeUp
+    private let pending = Mutex(PendingWrites())
+    private let wakeUp: EventFD
 
     /// What waits to be kept. Newer things replace older ones.
-    private struct Waiting: Sendable {
+    private struct PendingWrites: Sendable {
         var peers: [KnownPeer]?
         var isDraining: Bool?
         var drainedApps: Set<String>?
         var lease: LeaseRecord?
-        var keys: Keys?
-        var pairing: Pairing?
-        var site: Site?
-        var renewed: (@Sendable (RenewedIdentity) -> Void)?
-        var isEnding = false
+        var keys: KeysWrite?
+        var pairing: PairingWrite?
+        var site: SiteWrite?
+        var identityCompletion: (@Sendable (RenewedIdentity) -> Void)?
+        var isStopping = false
     }
 
     /// Keys to be kept, and whom to tell whether they are.
-    private struct Keys: Sendable {
+    private struct KeysWrite: Sendable {
         let ring: KeyRing?
-        let isDone: @Sendable (Bool) -> Void
+        let completion: @Sendable (Bool) -> Void
     }
 
     /// The same of pairing.
-    private struct Pairing: Sendable {
+    private struct PairingWrite: Sendable {
         let file: PairingFile
-        let isDone: @Sendable (Bool) -> Void
+        let completion: @Sendable (Bool) -> Void
     }
 
     /// The same of what all nodes share.
-    private struct Site: Sendable {
+    private struct SiteWrite: Sendable {
         let bytes: [UInt8]
-        let isDone: @Sendable (Bool) -> Void
+        let completion: @Sendable (Bool) -> Void
     }
 
     init(_ files: NodeFiles, logger: Logger) throws(SystemError) {
         self.files = files
         self.logger = logger
-        wakeUp = try WakeUp()
+        wakeUp = try EventFD()
     }
 
     /// Has these peers kept, soon. What waited to be kept before is forgotten: a newer list replaces it.
-    func keep(_ peers: [KnownPeer]) { keep { $0.peers = peers } }
+    func save(_ peers: [KnownPeer]) { enqueue { $0.peers = peers } }
 
     /// Has it kept, soon, whether the node is out of service.
-    func keep(isDraining: Bool) { keep { $0.isDraining = isDraining } }
+    func save(isDraining: Bool) { enqueue { $0.isDraining = isDraining } }
 
     /// Has it kept, soon, which apps are out of service on this node.
-    func keep(drainedApps: Set<String>) { keep { $0.drainedApps = drainedApps } }
+    func save(drainedApps: Set<String>) { enqueue { $0.drainedApps = drainedApps } }
 
     /// Has this record of the cluster's lease kept, soon.
-    func keep(_ lease: LeaseRecord) { keep { $0.lease = lease } }
+    func save(_ lease: LeaseRecord) { enqueue { $0.lease = lease } }
 
     /// Has the cluster's keys kept, soon, or with nil set aside; then says whether they are. Of those that waited nothing
     /// is said.
-    func keep(_ ring: KeyRing?, then isDone: @escaping @Sendable (Bool) -> Void) {
-        keep { $0.keys = Keys(ring: ring, isDone: isDone) }
+    func save(_ ring: KeyRing?, then completion: @escaping @Sendable (Bool) -> Void) {
+        enqueue { $0.keys = KeysWrite(ring: ring, completion: completion) }
     }
 
     /// Has this of pairing kept, soon, and after the keys that wait; then says whether it is.
-    func keep(_ pairing: PairingFile, then isDone: @escaping @Sendable (Bool) -> Void) {
-        keep { $0.pairing = Pairing(file: pairing, isDone: isDone) }
+    func save(_ pairing: PairingFile, then completion: @escaping @Sendable (Bool) -> Void) {
+        enqueue { $0.pairing = PairingWrite(file: pairing, completion: completion) }
     }
 
     /// Has this kept, soon, of what all nodes share; then says whether it is. Of what waited nothing is said.
-    func keep(site bytes: [UInt8], then isDone: @escaping @Sendable (Bool) -> Void) {
-        keep { $0.site = Site(bytes: bytes, isDone: isDone) }
+    func save(site bytes: [UInt8], then completion: @escaping @Sendable (Bool) -> Void) {
+        enqueue { $0.site = SiteWrite(bytes: bytes, completion: completion) }
     }
 
     /// Has the node's identity replaced by a new one, and hands it over.
-    func renewIdentity(then begin: @escaping @Sendable (RenewedIdentity) -> Void) { keep { $0.renewed = begin } }
+    func renewIdentity(then completion: @escaping @Sendable (RenewedIdentity) -> Void) {
+        enqueue { $0.identityCompletion = completion }
+    }
 
-    private func keep(_ change: (inout Waiting) -> Void) {
-        waiting.withLock { change(&$0) }
+    private func enqueue(_ change: (inout PendingWrites) -> Void) {
+        pending.withLock { change(&$0) }
         wakeUp.signal()
     }
 
     let threadName = "bramble-files"
 
-    func run() async throws { try await runThread(waitingAtMost: .seconds(3)) }
+    func run() async throws { try await runThread(stopTimeout: .seconds(3)) }
 
-    func end() { keep { $0.isEnding = true } }
+    func requestStop() { enqueue { $0.isStopping = true } }
 
-    func work() {
+    func threadMain() {
         guard let poller = try? Poller(), (try? poller.add(wakeUp.descriptor, token: .init(0))) != nil else { return }
         while true {
             _ = try? poller.wait(until: nil)
             wakeUp.clear()
-            if writeAll() { return }
+            if flush() { return }
         }
     }
 
     /// Writes all that waits. Whether it was the last.
-    func writeAll() -> Bool {
-        let work = waiting.withLock { waiting in
-            defer { waiting = Waiting(isEnding: waiting.isEnding) }
-            return waiting
+    func flush() -> Bool {
+        let batch = pending.withLock { queued in
+            defer { queued = PendingWrites(isStopping: queued.isStopping) }
+            return queued
         }
-        if let peers = work.peers { write(peers) }
-        let isServiceKept = work.isDraining.map(write(isDraining:)) ?? true
-        if let apps = work.drainedApps { write(drainedApps: apps) }
-        if let lease = work.lease { write(lease) }
+        if let peers = batch.peers { write(peers) }
+        let isDrainStateSaved = batch.isDraining.map(write(isDraining:)) ?? true
+        if let apps = batch.drainedApps { write(drainedApps: apps) }
+        if let lease = batch.lease { write(lease) }
         // The shared records say the same of the node's service, and never before this: see `Node.restoreDraining`.
-        if let site = work.site { isServiceKept ? write(site) : site.isDone(false) }
+        if let site = batch.site { isDrainStateSaved ? write(site) : site.completion(false) }
         // A record of pairing without the keys that go with it would name another cluster than they do.
-        let areKeysKept = work.keys.map(write) ?? true
-        if let pairing = work.pairing { areKeysKept ? write(pairing) : pairing.isDone(false) }
+        let areKeysSaved = batch.keys.map(write) ?? true
+        if let pairing = batch.pairing { areKeysSaved ? write(pairing) : pairing.completion(false) }
         // The last of all: what was kept for the old one does not undo it.
-        if let begin = work.renewed { begin(renewIdentity()) }
-        return work.isEnding
+        if let completion = batch.identityCompletion { completion(renewIdentity()) }
+        return batch.isStopping
     }
 
     private func write(isDraining: Bool) -> Bool {
         do {
-            try files.keep(isDraining: isDraining)
+            try files.save(isDraining: isDraining)
             return true
         } catch {
             logger.warning("\(error) After a restart, this node will be \(isDraining ? "in" : "out of") service again.")
             // It is tried again with the next that is to be kept of the site.
-            waiting.withLock { $0.isDraining = $0.isDraining ?? isDraining }
+            pending.withLock { $0.isDraining = $0.isDraining ?? isDraining }
             return false
         }
     }
 
     private func write(drainedApps: Set<String>) {
-        do { try files.keep(drainedApps: drainedApps) } catch {
+        do { try files.save(drainedApps: drainedApps) } catch {
             logger.warning("\(error) After a restart, the apps on this node will be in service as they were before.")
         }
     }
 
     private func write(_ peers: [KnownPeer]) {
         do {
-            try files.keep(peers)
+            try files.save(peers)
         } catch {
             logger.warning("\(error) After a restart, this node has to look for the other nodes again.")
         }
     }
 
-    private func write(_ keys: Keys) -> Bool {
+    private func write(_ keys: KeysWrite) -> Bool {
         do {
-            try files.keep(keys.ring)
-            keys.isDone(true)
+            try files.save(keys.ring)
+            keys.completion(true)
             return true
         } catch {
             logger.error("\(error)")
             // Nobody asks again that those of a former cluster be set aside.
-            if keys.ring == nil { waiting.withLock { $0.keys = $0.keys ?? keys } }
-            keys.isDone(false)
+            if keys.ring == nil { pending.withLock { $0.keys = $0.keys ?? keys } }
+            keys.completion(false)
             return false
         }
     }
 
-    private func write(_ pairing: Pairing) {
+    private func write(_ pairing: PairingWrite) {
         do {
-            try files.keep(pairing.file)
-            pairing.isDone(true)
+            try files.save(pairing.file)
+            pairing.completion(true)
         } catch {
             logger.error(
                 "\(error) This node keeps trying; until then, a restart would undo the pairing.")
-            pairing.isDone(false)
+            pairing.completion(false)
         }
     }
 
-    private func write(_ site: Site) {
+    private func write(_ site: SiteWrite) {
         do {
-            try files.keep(site: site.bytes)
-            site.isDone(true)
+            try files.save(sharedState: site.bytes)
+            site.completion(true)
         } catch {
             logger.error("\(error) Until then this node can't get a new release.")
-            site.isDone(false)
+            site.completion(false)
         }
     }
 
     private func write(_ lease: LeaseRecord) {
         do {
-            try files.keep(lease)
+            try files.save(lease)
         } catch {
             logger.warning("\(error) The DHCP server still knows the cluster's address.")
         }
@@ -200,7 +202,7 @@ final class FileKeeper: ThreadService {
             // Without a file for it the new ID lasts for this run only, which is better than two nodes with one.
             logger.error("\(error)")
             var random = SystemRandomNumberGenerator()
-            let session = Session(node: NodeID(using: &random), boot: 1, salt: random.next())
+            let session = Session(node: NodeID(using: &random), bootCounter: 1, salt: random.next())
             return RenewedIdentity(session: session, pairingSecret: PairingFile(using: &random).secret)
         }
     }

@@ -12,29 +12,29 @@ struct NodeThread: ThreadService {
     init(_ setup: NodeSetup) { self.setup = setup }
 
     func run() async throws {
-        let farewell = setup.farewell
-        let ending = try await withTaskCancellationHandler {
+        let shutdown = setup.shutdown
+        let exitReason = try await withTaskCancellationHandler {
             try await withGracefulShutdownHandler {
                 try await runThread()
             } onGracefulShutdown: {
-                farewell.stop()
+                shutdown.startFinalStop()
             }
         } onCancel: {
-            farewell.beginAnew()
+            shutdown.startRestart()
         }
-        guard case .failed(let error) = ending else { return }
-        farewell.beginAnew()
-        throw Obstacle("\(error)", remedy: .time(.seconds(10)), in: setup.configuration)
+        guard case .failed(let error) = exitReason else { return }
+        shutdown.startRestart()
+        throw StartupError("\(error)", retry: .afterDelay(.seconds(10)), in: setup.configuration)
     }
 
     let threadName = "bramble-node"
 
-    func end() { setup.mailbox.post(.stop) }
+    func requestStop() { setup.mailbox.post(.stop) }
 
-    func work() -> NodeLoop.Ending {
+    func threadMain() -> NodeLoop.ExitReason {
         let grant = RealTime.request(priority: Self.realTimePriority)
         let warnings = grant.isComplete ? [] : ["\(grant)"]
-        setup.facts.update {
+        setup.daemonState.update {
             $0.isRealTime = grant.priority != nil
             $0.warnings += warnings
         }

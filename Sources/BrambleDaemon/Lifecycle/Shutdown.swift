@@ -5,35 +5,35 @@ internal import Synchronization
 ///
 /// That the daemon stops is said only when it was asked to: from then on its time is counted, and it is killed if it lives
 /// longer. When a service fails, the others end as well, and the daemon begins anew: it is as ready as before.
-final class Farewell: Sendable {
-    private enum Reason { case order, failure }
+final class Shutdown: Sendable {
+    private enum Reason { case requested, failure }
 
     private let reason = Mutex<Reason?>(nil)
     /// The longest that the services may take.
-    private let longest: Duration
+    private let maxDuration: Duration
 
-    init(longest: Duration) { self.longest = longest }
+    init(maxDuration: Duration) { self.maxDuration = maxDuration }
 
     /// Whether the services are to end.
-    var isBegun: Bool { reason.withLock { $0 != nil } }
+    var isInProgress: Bool { reason.withLock { $0 != nil } }
 
     /// Whether the daemon ends with them.
-    var isForGood: Bool { reason.withLock { $0 == .order } }
+    var isFinal: Bool { reason.withLock { $0 == .requested } }
 
     /// The daemon was asked to stop.
-    func stop() {
-        reason.withLock { $0 = .order }
-        Systemd.notify(.stopping, .status("resigning"), .needsTime(longest))
+    func startFinalStop() {
+        reason.withLock { $0 = .requested }
+        Systemd.notify(.stopping, .status("resigning"), .extendTimeout(maxDuration))
     }
 
     /// A service has failed. Until the next ones have begun nobody makes full turns, which must not look like hanging.
-    func beginAnew() {
-        let isNews = reason.withLock { reason in
+    func startRestart() {
+        let isFirst = reason.withLock { reason in
             defer { reason = reason ?? .failure }
             return reason == nil
         }
-        guard isNews else { return }
+        guard isFirst else { return }
         Systemd.notify(.status("a part of bramble has failed, so all of it restarts"))
-        if Systemd.watchdogInterval() != nil { Systemd.notify(.watchdogInterval(longest)) }
+        if Systemd.watchdogInterval() != nil { Systemd.notify(.watchdogInterval(maxDuration)) }
     }
 }

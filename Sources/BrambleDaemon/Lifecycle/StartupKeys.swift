@@ -4,7 +4,7 @@ internal import Wire
 
 /// The keys that a node starts with: those that its configuration names, those that it has kept since they were rotated, and
 /// the one that it has agreed on by pairing.
-struct StartKeys {
+struct StartupKeys {
     /// The keys of the file, or where it names none that of the cluster.
     let sealingKeys: SealingKeys
     /// The keys in force, since they were rotated.
@@ -16,72 +16,72 @@ struct StartKeys {
 
     /// Reads what the node keeps, and has on the disk what follows from it.
     init(_ configuration: Configuration, _ files: NodeFiles) throws(NodeFilesError) {
-        if let named = configuration.cluster.sealingKeys {
-            sealingKeys = named
-            takeRing(files)
-            fixPairing(configuration, files)
+        if let configuredKeys = configuration.cluster.sealingKeys {
+            sealingKeys = configuredKeys
+            loadKeyRing(files)
+            reconcilePairing(configuration, files)
         } else {
-            let kept: KeyRing?
+            let storedRing: KeyRing?
             do throws(NodeFilesError) {
-                kept = try files.keyRing()
+                storedRing = try files.loadKeyRing()
             } catch {
-                kept = nil
+                storedRing = nil
                 warnings.append("\(error)")
             }
-            let file = try files.pairing(beside: kept)
-            guard let identity = file.identity else { throw .unreadablePairing(files.directory + "/pairing") }
-            (sealingKeys, ring) = (SealingKeys(file.record.key), kept?.isRotated == true ? kept : nil)
-            pairing = PairingSetup(identity: identity, record: file.record, nonces: Self.nonces)
-            if file.record.isConfigured { stayWithoutLine() }
+            let file = try files.loadOrCreatePairing(matching: storedRing)
+            guard let identity = file.identity else { throw .corruptPairing(files.directory + "/pairing") }
+            (sealingKeys, ring) = (SealingKeys(file.record.key), storedRing?.isRotated == true ? storedRing : nil)
+            pairing = PairingSetup(identity: identity, record: file.record, makeNonce: Self.makeNonce)
+            if file.record.isConfigured { handleRemovedKey() }
         }
     }
 
     /// The keys that the node keeps, if they are in force beside those of the file.
-    private mutating func takeRing(_ files: NodeFiles) {
+    private mutating func loadKeyRing(_ files: NodeFiles) {
         do throws(NodeFilesError) {
-            guard let before = try files.keyRing() else { return }
+            guard let stored = try files.loadKeyRing() else { return }
             // Keys that are not on the disk are not used.
-            ring = before
-            let (next, standing) = before.with(file: sealingKeys)
-            if standing == .foreign {
+            ring = stored
+            let (merged, keyStatus) = stored.applying(file: sealingKeys)
+            if keyStatus == .foreign {
                 ring = nil
-                warnings.append(NodeLoop.movedAway)
+                warnings.append(NodeLoop.clusterChangedWarning)
             }
-            if next != before { try files.keep(next.isRotated ? next : nil) }
-            if standing != .foreign { ring = next }
+            if merged != stored { try files.save(merged.isRotated ? merged : nil) }
+            if keyStatus != .foreign { ring = merged }
         } catch {
             warnings.append("\(error)")
         }
     }
 
     /// What is kept of pairing follows the configuration, so that no former group comes back when it names no key any more.
-    private mutating func fixPairing(_ configuration: Configuration, _ files: NodeFiles) {
+    private mutating func reconcilePairing(_ configuration: Configuration, _ files: NodeFiles) {
         do throws(NodeFilesError) {
             let record = PairingRecord(configured: ring?.newest.key ?? sealingKeys.newest)
-            let stored = configuration.cluster.pairing ? try files.pairing() : try files.storedPairing()
+            let stored = configuration.cluster.allowsPairing ? try files.loadOrCreatePairing() : try files.loadPairing()
             guard let stored else { return }
             let file = PairingFile(secret: stored.secret, record: record)
-            if file != stored { try files.keep(file) }
-            guard configuration.cluster.pairing, let identity = file.identity else { return }
-            pairing = PairingSetup(identity: identity, key: record.key, nonces: Self.nonces)
+            if file != stored { try files.save(file) }
+            guard configuration.cluster.allowsPairing, let identity = file.identity else { return }
+            pairing = PairingSetup(identity: identity, key: record.key, makeNonce: Self.makeNonce)
         } catch {
             warnings.append("\(error) Until then this node lets nobody in.")
         }
     }
 
     /// The file named the key once. Whoever has taken the line away may have done so by mistake.
-    private mutating func stayWithoutLine() {
-        pairing?.record.standing = .closed
-        warnings.append(Self.lineIsGone)
+    private mutating func handleRemovedKey() {
+        pairing?.record.state = .closed
+        warnings.append(Self.keyRemovedWarning)
     }
 
-    static let lineIsGone =
+    static let keyRemovedWarning =
         "bramble.toml no longer has a cluster key. This node keeps using the old one and stays in its cluster. If the "
         + "line was removed by mistake, put it back: `sudo bramble key show` prints it. If you want this node to look "
         + "for other nodes without a key, stop bramble, remove the files pairing and keys in the [node] data "
         + "directory, and start bramble."
 
-    private static let nonces: @Sendable () -> PairingNonce = {
+    private static let makeNonce: @Sendable () -> PairingNonce = {
         var random = SystemRandomNumberGenerator()
         return PairingNonce(using: &random)
     }

@@ -6,57 +6,57 @@ internal import Wire
 /// A service whose work is done by one thread.
 protocol ThreadService: Service {
     /// What the work comes to.
-    associatedtype Ending: Sendable
+    associatedtype ThreadResult: Sendable
     /// The thread's name.
     var threadName: String { get }
     /// The work, on its thread.
-    func work() -> Ending
+    func threadMain() -> ThreadResult
     /// Asks the work to end; called on any thread, and perhaps twice.
-    func end()
+    func requestStop()
 }
 
 extension ThreadService {
     /// Starts the thread, asks it to end when the service is to, and waits until it has.
-    func runThread() async throws -> Ending {
-        let thread = try NamedThread(name: threadName) { work() }
+    func runThread() async throws -> ThreadResult {
+        let thread = try NamedThread(name: threadName) { threadMain() }
         return await withTaskCancellationHandler {
             await withGracefulShutdownHandler {
                 await thread.value()
             } onGracefulShutdown: {
-                end()
+                requestStop()
             }
         } onCancel: {
-            end()
+            requestStop()
         }
     }
 }
 
-extension ThreadService where Ending == Void {
+extension ThreadService where ThreadResult == Void {
     func run() async throws { try await runThread() }
 
     /// The same for work that writes to a disk. A stop must not wait for a card that does not answer any more: after `patience`, what it
     /// has not taken is left.
-    func runThread(waitingAtMost patience: Duration) async throws {
-        let hasEnded = Flag()
+    func runThread(stopTimeout timeout: Duration) async throws {
+        let exited = AtomicFlag()
         _ = try NamedThread(name: threadName) {
-            self.work()
-            hasEnded.raise()
+            self.threadMain()
+            exited.set()
         }
         try? await gracefulShutdown()
-        end()
-        let deadline = MonotonicClock.now().advanced(by: patience)
+        requestStop()
+        let deadline = MonotonicClock.now().advanced(by: timeout)
         // In a task of its own, for this one may have been cancelled.
         await Task {
-            while !hasEnded.isRaised, MonotonicClock.now() < deadline { try? await Task.sleep(for: .milliseconds(10)) }
+            while !exited.isSet, MonotonicClock.now() < deadline { try? await Task.sleep(for: .milliseconds(10)) }
         }.value
     }
 }
 
 /// Says once, to any thread, that something has happened.
-private final class Flag: Sendable {
+private final class AtomicFlag: Sendable {
     private let value = Atomic(false)
 
-    var isRaised: Bool { value.load(ordering: .acquiring) }
+    var isSet: Bool { value.load(ordering: .acquiring) }
 
-    func raise() { value.store(true, ordering: .releasing) }
+    func set() { value.store(true, ordering: .releasing) }
 }

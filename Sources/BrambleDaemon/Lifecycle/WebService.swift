@@ -9,37 +9,38 @@ internal import WebServer
 /// end.
 struct WebService: Service {
     private let http: Configuration.HTTP
-    private let secure: HTTPServer.Secure?
+    private let tls: HTTPServer.HTTPSConfiguration?
     private let log: AccessLog?
     private let site: ServedSite
     private let endpoints: NodeEndpoints
-    private let facts: Facts
+    private let daemonState: DaemonState
     private let drain: DrainSwitch
     private let privatePages: PrivatePages
-    private let apps: Apps
+    private let apps: AppRegistry
     private let logger: Logger
 
-    private static let pause = Duration.seconds(2)
+    private static let bindRetryDelay = Duration.seconds(2)
 
     init(
-        _ http: Configuration.HTTP, secure: HTTPServer.Secure? = nil, log: AccessLog? = nil, site: ServedSite,
-        endpoints: NodeEndpoints, facts: Facts,
-        drain: DrainSwitch = DrainSwitch(), privatePages: PrivatePages = PrivatePages(), apps: Apps = Apps(),
+        _ http: Configuration.HTTP, tls: HTTPServer.HTTPSConfiguration? = nil, log: AccessLog? = nil, site: ServedSite,
+        endpoints: NodeEndpoints, daemonState: DaemonState,
+        drain: DrainSwitch = DrainSwitch(), privatePages: PrivatePages = PrivatePages(),
+        apps: AppRegistry = AppRegistry(),
         logger: Logger
     ) {
         (self.privatePages, self.apps) = (privatePages, apps)
         self.drain = drain
         self.http = http
-        (self.secure, self.log) = (secure, log)
+        (self.tls, self.log) = (tls, log)
         self.site = site
         self.endpoints = endpoints
-        self.facts = facts
+        self.daemonState = daemonState
         self.logger = logger
     }
 
     func run() async throws {
         defer {
-            facts.update { $0.traffic = nil }
+            daemonState.update { $0.readTraffic = nil }
             drain.server = nil
         }
         while true {
@@ -48,18 +49,18 @@ struct WebService: Service {
                 configuration.port = http.port
                 configuration.addresses = http.addresses
                 configuration.shutdownTimeout = http.drainTimeout
-                configuration.secure = secure
+                configuration.https = tls
                 configuration.apply(http.limits)
                 configuration.trustedProxies = http.trustedProxies
                 configuration.signInProxies = http.signInProxies
                 (configuration.privatePages, configuration.apps) = (privatePages, apps)
                 if let log { configuration.accessLog = { log.add($0) } }
-                configuration.visits = facts.visits
-                let facts = facts
+                configuration.visits = daemonState.visits
+                let daemonState = daemonState
                 let server = HTTPServer(
                     configuration: configuration, site: site, endpoints: endpoints, logger: logger
                 ) { _ in
-                    facts.update {
+                    daemonState.update {
                         $0.isListening = true
                         $0.httpProblem = nil
                     }
@@ -67,11 +68,13 @@ struct WebService: Service {
                 // Not the server itself: it holds the facts, which would then hold each other for ever.
                 let traffic = server.trafficReader
                 let (apps, limit) = (apps, http.drainTimeout)
-                facts.update {
-                    $0.traffic = { [weak drain] in
+                daemonState.update {
+                    $0.readTraffic = { [weak drain] in
                         var now = traffic()
                         // What apps answer for other nodes gets as much time as this node's own visitors.
-                        if let time = drain?.timeOutOfService, time < limit { now.requestsInFlight += apps.guests() }
+                        if let time = drain?.timeOutOfService, time < limit {
+                            now.requestsInFlight += apps.inboundTunnelCount()
+                        }
                         return now
                     }
                 }
@@ -79,20 +82,20 @@ struct WebService: Service {
                 return try await server.run()
             } catch let error as BindError {
                 let problem = "\(error)"
-                if facts.now.httpProblem == nil { logger.error("\(problem)") }
-                facts.update {
+                if daemonState.snapshot.httpProblem == nil { logger.error("\(problem)") }
+                daemonState.update {
                     $0.isListening = false
                     $0.httpProblem = problem
                 }
-                guard await rests() else { return }
+                guard await waitBeforeRetry() else { return }
             }
         }
     }
 
     /// Waits a while; false if the daemon is stopping.
-    private func rests() async -> Bool {
+    private func waitBeforeRetry() async -> Bool {
         do {
-            try await cancelWhenGracefulShutdown { try await Task.sleep(for: Self.pause) }
+            try await cancelWhenGracefulShutdown { try await Task.sleep(for: Self.bindRetryDelay) }
             return true
         } catch {
             return false
@@ -103,16 +106,16 @@ struct WebService: Service {
 extension HTTPServer.Configuration {
     /// How much visitors may ask of the node, as the settings say.
     fileprivate mutating func apply(_ limits: Configuration.HTTP.Limits) {
-        (maximumConnections, maximumPerVisitor) = (limits.connections, limits.connectionsPerVisitor)
+        (maximumConnections, maximumConnectionsPerClient) = (limits.maxConnections, limits.maxConnectionsPerClient)
         (headTimeout, idleTimeout) = (limits.requestTimeout, limits.idleTimeout)
-        (writeTimeout, maximumUnread) = (limits.answerTimeout, limits.unread)
-        (uploadTimeout, maximumUpload) = (limits.uploadTimeout, UInt64(limits.upload))
+        (writeTimeout, maximumBufferedBytes) = (limits.writeTimeout, limits.maxBufferedBytes)
+        (uploadTimeout, maximumUploadSize) = (limits.uploadTimeout, UInt64(limits.maxUploadSize))
     }
 }
 
 extension PrivateArea {
     /// What the settings say.
-    init(_ area: Configuration.PrivateArea) {
+    init(_ area: Configuration.ProtectedArea) {
         self.init(path: area.path, users: area.users.mapValues { PasswordHash($0) })
     }
 }
@@ -120,18 +123,18 @@ extension PrivateArea {
 /// Has the web server finish with its clients, or lets them stay again; for any thread, and without waiting.
 final class DrainSwitch: Sendable {
     /// What it is turned to.
-    enum Setting {
+    enum Mode {
         case off
         /// An address has moved: clients come anew when they have what they asked for, however long that takes; whoever
         /// is at another address of this node loses nothing.
-        case politely
+        case unbounded
         /// The node goes out of service: what is not finished in time is ended.
         case bounded
     }
 
     private struct State {
         var server: HTTPServer?
-        var setting = Setting.off
+        var mode = Mode.off
         var boundedSince: ContinuousClock.Instant?
     }
 
@@ -143,7 +146,7 @@ final class DrainSwitch: Sendable {
         set {
             state.withLock {
                 $0.server = newValue
-                if $0.setting != .off { newValue?.beginDrain(isBounded: $0.setting == .bounded) }
+                if $0.mode != .off { newValue?.beginDrain(isBounded: $0.mode == .bounded) }
             }
         }
     }
@@ -152,14 +155,14 @@ final class DrainSwitch: Sendable {
     var timeOutOfService: Duration? { state.withLock { $0.boundedSince?.duration(to: .now) } }
 
     /// Turns it.
-    func set(_ setting: Setting) {
+    func set(_ mode: Mode) {
         state.withLock {
-            $0.setting = setting
-            $0.boundedSince = setting == .bounded ? $0.boundedSince ?? .now : nil
-            if setting == .off {
+            $0.mode = mode
+            $0.boundedSince = mode == .bounded ? $0.boundedSince ?? .now : nil
+            if mode == .off {
                 $0.server?.endDrain()
             } else {
-                $0.server?.beginDrain(isBounded: setting == .bounded)
+                $0.server?.beginDrain(isBounded: mode == .bounded)
             }
         }
     }

@@ -4,9 +4,9 @@ internal import WebServer
 internal import Wire
 
 /// A request as a line of a log.
-struct AccessLine {
+struct AccessLogFormatter {
     let format: Configuration.HTTP.LogFormat
-    let shortensAddresses: Bool
+    let anonymizesAddresses: Bool
 
     private struct Record: Codable {
         let time: String
@@ -22,31 +22,31 @@ struct AccessLine {
         let https: Bool
     }
 
-    func text(_ entry: AccessEntry) -> String {
-        let address = entry.address.map { shortensAddresses ? Self.network(of: $0) : $0 }
+    func line(_ entry: AccessLogEntry) -> String {
+        let address = entry.address.map { anonymizesAddresses ? Self.network(of: $0) : $0 }
         switch format {
         case .combined:
             return
-                "\(address.map(\.description) ?? "-") - \(Self.word(entry.user)) [\(LogOutput.text(of: entry.time, "%d/%b/%Y:%H:%M:%S %z") ?? "-")] "
+                "\(address.map(\.description) ?? "-") - \(Self.unquotedField(entry.user)) [\(LogOutput.timestamp(of: entry.time, "%d/%b/%Y:%H:%M:%S %z") ?? "-")] "
                 + "\(Self.quoted(entry.request)) \(entry.status) \(entry.bytes) \(Self.quoted(entry.referrer)) "
                 + Self.quoted(entry.userAgent)
         case .json:
             let record = Record(
-                time: LogOutput.text(of: entry.time, "%Y-%m-%dT%H:%M:%S%z") ?? "-", address: address?.description,
+                time: LogOutput.timestamp(of: entry.time, "%Y-%m-%dT%H:%M:%S%z") ?? "-", address: address?.description,
                 host: entry.host, user: entry.user.isEmpty ? nil : entry.user,
                 request: entry.request, status: entry.status, bytes: entry.bytes, referrer: entry.referrer,
                 agent: entry.userAgent, https: entry.isSecure)
-            return (try? JSONText.text(record)) ?? ""
+            return (try? JSONCoding.string(record)) ?? ""
         }
     }
 
     /// What is left of an address tells where somebody is, and not who.
     private static func network(of address: IPAddress) -> IPAddress {
-        IPNetwork(address, prefix: address.isIPv4 ? 24 : 48).first
+        IPNetwork(address, prefix: address.isIPv4 ? 24 : 48).networkAddress
     }
 
     /// A name that stands without quotes: a blank in it would begin the next field.
-    private static func word(_ name: String) -> String {
+    private static func unquotedField(_ name: String) -> String {
         name.isEmpty ? "-" : String(quoted(name).dropFirst().dropLast()).replacing(" ", with: "\\x20")
     }
 

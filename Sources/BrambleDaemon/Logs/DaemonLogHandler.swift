@@ -16,10 +16,10 @@ final class LogThreshold: Sendable {
 }
 
 /// The daemon's log. A logger may have a level of its own; without one the threshold's holds.
-struct DaemonLog: LogHandler {
+struct DaemonLogHandler: LogHandler {
     private let threshold: LogThreshold
     private let writer: LogWriter
-    private var ownLevel: Logger.Level?
+    private var levelOverride: Logger.Level?
     var metadata: Logger.Metadata = [:]
 
     init(threshold: LogThreshold, writer: LogWriter) {
@@ -28,8 +28,8 @@ struct DaemonLog: LogHandler {
     }
 
     var logLevel: Logger.Level {
-        get { ownLevel ?? threshold.level }
-        set { ownLevel = newValue }
+        get { levelOverride ?? threshold.level }
+        set { levelOverride = newValue }
     }
 
     subscript(metadataKey key: String) -> Logger.Metadata.Value? {

@@ -3,7 +3,7 @@ internal import Glibc
 /// What all logs do in the same way.
 enum LogOutput {
     /// A time (seconds since 1970) as clocks show it here, in a format of strftime(3).
-    static func text(of time: time_t, _ format: String) -> String? {
+    static func timestamp(of time: time_t, _ format: String) -> String? {
         var (time, parts) = (time, tm())
         var text = [CChar](repeating: 0, count: 64)
         guard localtime_r(&time, &parts) != nil else { return nil }
@@ -14,15 +14,15 @@ enum LogOutput {
 
     /// Writes all of it, for as long as that takes. If that isn't possible, `errno` says why.
     static func write(_ text: String, to descriptor: Int32) -> Bool {
-        var rest = Array(text.utf8)[...]
-        while !rest.isEmpty {
-            let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
+        var remaining = Array(text.utf8)[...]
+        while !remaining.isEmpty {
+            let count = remaining.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
             if count >= 0 {
-                rest = rest.dropFirst(count)
+                remaining = remaining.dropFirst(count)
             } else if errno == EAGAIN {
                 // Another program has made the terminal or the pipe that it shares with us non-blocking.
-                var room = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
-                _ = poll(&room, 1, -1)
+                var writable = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
+                _ = poll(&writable, 1, -1)
             } else if errno != EINTR {
                 return false
             }

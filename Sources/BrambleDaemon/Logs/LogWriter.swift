@@ -22,88 +22,88 @@ final class LogWriter: Sendable {
 
     private struct Queue {
         var entries: [Entry] = []
-        var leftOut = 0
-        var isEnding = false
+        var droppedCount = 0
+        var isStopping = false
     }
 
     /// How many lines may wait: minutes of a talkative cluster, in a few hundred kilobytes.
-    static let usualCapacity = 1000
+    static let defaultCapacity = 1000
     /// How long the last lines may take.
-    static let patience = Duration.seconds(1)
+    static let flushTimeout = Duration.seconds(1)
 
     private let queue = Mutex(Queue())
     private let capacity: Int
     private let descriptor: Int32
-    private let wakeUp: WakeUp
-    private let ended: WakeUp
+    private let wakeUp: EventFD
+    private let stopped: EventFD
 
     /// Starts the thread, which writes to a descriptor that stays the caller's.
-    init(descriptor: Int32 = STDERR_FILENO, capacity: Int = usualCapacity) throws(SystemError) {
+    init(descriptor: Int32 = STDERR_FILENO, capacity: Int = defaultCapacity) throws(SystemError) {
         self.capacity = capacity
         self.descriptor = descriptor
-        wakeUp = try WakeUp()
-        ended = try WakeUp()
-        _ = try NamedThread(name: "bramble-log") { [self] in work() }
+        wakeUp = try EventFD()
+        stopped = try EventFD()
+        _ = try NamedThread(name: "bramble-log") { [self] in threadMain() }
     }
 
     /// Has a line written soon. Never blocks.
     func add(_ entry: Entry) {
         queue.withLock { queue in
             // Once some are left out, all are until the queue has been taken: what is missing is missing in one place.
-            if queue.entries.count < capacity, queue.leftOut == 0 {
+            if queue.entries.count < capacity, queue.droppedCount == 0 {
                 queue.entries.append(entry)
             } else {
-                queue.leftOut += 1
+                queue.droppedCount += 1
             }
         }
         wakeUp.signal()
     }
 
     /// Waits until everything is written, but no longer than `patience`; the thread ends with it.
-    func finish(within patience: Duration = patience) {
-        queue.withLock { $0.isEnding = true }
+    func finish(within timeout: Duration = flushTimeout) {
+        queue.withLock { $0.isStopping = true }
         wakeUp.signal()
-        _ = ended.wait(until: MonotonicClock.now().advanced(by: patience))
+        _ = stopped.wait(until: MonotonicClock.now().advanced(by: timeout))
     }
 
     // MARK: On the thread
 
-    private func work() {
+    private func threadMain() {
         guard let poller = try? Poller(), (try? poller.add(wakeUp.descriptor, token: .init(0))) != nil else { return }
         var lost = 0
         while true {
             _ = try? poller.wait(until: nil)
             wakeUp.clear()
-            let taken = queue.withLock { queue in
-                defer { (queue.entries, queue.leftOut) = ([], 0) }
+            let batch = queue.withLock { queue in
+                defer { (queue.entries, queue.droppedCount) = ([], 0) }
                 return queue
             }
             // In pieces, so that a disk that is full loses no more lines than it must.
-            for entry in taken.entries {
-                if lost > 0, write(Self.notice(of: lost)) { lost = 0 }
+            for entry in batch.entries {
+                if lost > 0, write(Self.droppedLinesEntry(count: lost)) { lost = 0 }
                 if lost > 0 || !write(entry) { lost += 1 }
             }
-            lost += taken.leftOut
-            if lost > 0, write(Self.notice(of: lost)) { lost = 0 }
-            if taken.isEnding { break }
+            lost += batch.droppedCount
+            if lost > 0, write(Self.droppedLinesEntry(count: lost)) { lost = 0 }
+            if batch.isStopping { break }
         }
-        ended.signal()
+        stopped.signal()
     }
 
     /// What stands in the place of lines that are missing.
-    static func notice(of lost: Int) -> Entry {
+    static func droppedLinesEntry(count lost: Int) -> Entry {
         let lines = lost == 1 ? "1 line is" : "\(lost) lines are"
         return Entry(level: .warning, message: "\(lines) missing here: the log couldn't be written fast enough")
     }
 
     /// The time, the level, what happened, and what belongs to it: one line, and nothing that a terminal obeys, for names
     /// in it may be a stranger's.
-    static func line(_ entry: Entry) -> String {
+    static func format(_ entry: Entry) -> String {
         let details = entry.metadata.sorted { $0.key < $1.key }.map { " \($0.key)=\($0.value)" }.joined()
         return
-            "\(LogOutput.text(of: entry.time, "%Y-%m-%dT%H:%M:%S%z") ?? "?") \(entry.level) \(VisibleText.of("\(entry.message)\(details)"))\n"
+            "\(LogOutput.timestamp(of: entry.time, "%Y-%m-%dT%H:%M:%S%z") ?? "?") \(entry.level) \(TerminalText.escape("\(entry.message)\(details)"))\n"
     }
 
     /// Says whether it could be written.
-    private func write(_ entry: Entry) -> Bool { LogOutput.write(Self.line(entry), to: descriptor) }
+    private func write(_ entry: Entry) -> Bool { LogOutput.write(Self.format(entry), to: descriptor) }
 }

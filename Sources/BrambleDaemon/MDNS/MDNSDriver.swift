@@ -4,122 +4,122 @@ internal import Logging
 internal import Wire
 
 /// Carries out what a keeper of a name decides, with a connection to the bus, and logs how it goes.
-struct NameDesk {
-    private static let bus = Poller.Token(1)
+struct MDNSDriver {
+    private static let busToken = Poller.Token(1)
 
-    private(set) var keeper: NameKeeper
+    private(set) var stateMachine: MDNSStateMachine
     private let poller: Poller
     private var client: AvahiClient?
-    private var interest = Poller.Interest.reading
+    private var interest = Poller.Interest.readable
     private let logger: Logger
     /// When there was nothing left to do.
-    private var lookedAt = Instant.zero
+    private var lastPolledAt = Instant.zero
     /// What the log was told last.
-    private var told: NameStanding?
+    private var lastLoggedStatus: MDNSStatus?
 
-    init(_ keeper: NameKeeper, poller: Poller, logger: Logger) {
-        self.keeper = keeper
+    init(_ stateMachine: MDNSStateMachine, poller: Poller, logger: Logger) {
+        self.stateMachine = stateMachine
         self.poller = poller
         self.logger = logger
     }
 
     /// Hears the news, and does what follows until nothing is left to do.
-    mutating func turn(_ wish: NameWish) {
-        keeper.want(wish)
-        hear()
-        lookedAt = MonotonicClock.now()
-        while let step = keeper.nextStep(at: lookedAt) {
-            carryOut(step)
-            hear()
-            lookedAt = MonotonicClock.now()
+    mutating func reconcile(_ desired: MDNSDesiredState) {
+        stateMachine.setDesiredState(desired)
+        receiveEvents()
+        lastPolledAt = MonotonicClock.now()
+        while let step = stateMachine.nextStep(at: lastPolledAt) {
+            execute(step)
+            receiveEvents()
+            lastPolledAt = MonotonicClock.now()
         }
-        tell(keeper.standing)
+        logStatus(stateMachine.status)
     }
 
     /// When the next turn is due though nothing has happened; has the poller watch the bus for what may happen.
-    mutating func deadline() throws(SystemError) -> Instant? {
+    mutating func prepareToWait() throws(SystemError) -> Instant? {
         if let client, client.interest != interest {
             interest = client.interest
-            try poller.change(client.descriptor, token: Self.bus, for: interest)
+            try poller.modify(client.descriptor, token: Self.busToken, for: interest)
         }
-        let deadlines = [client?.deadline, keeper.nextDeadline(after: lookedAt)]
+        let deadlines = [client?.deadline, stateMachine.nextDeadline(after: lastPolledAt)]
         return deadlines.compactMap { $0 }.min()
     }
 
-    private mutating func hear() {
+    private mutating func receiveEvents() {
         guard let client else { return }
         do throws(SystemError) {
-            for news in try client.news() { keeper.heard(news, at: MonotonicClock.now()) }
-            if client.isBegun, !keeper.isJoined { hangUp() }
+            for event in try client.readEvents() { stateMachine.handle(event, at: MonotonicClock.now()) }
+            if client.isBrowsing, !stateMachine.isConnected { closeConnection() }
         } catch {
-            part(.noBus("\(error)"))
+            handleFailure(.noBus("\(error)"))
         }
     }
 
-    private mutating func carryOut(_ step: NameKeeper.Step) {
-        do throws(AvahiFailure) {
+    private mutating func execute(_ step: MDNSStateMachine.Step) {
+        do throws(AvahiError) {
             switch step {
-            case .join: try join()
-            case .publish(let publication): try publish(publication)
+            case .connect: try connectToAvahi()
+            case .publish(let group): try publish(group)
             case .withdraw(let handle):
                 try client?.withdraw(handle)
-                keeper.withdrawn(handle)
+                stateMachine.didWithdraw(handle)
             }
         } catch {
-            part(.failed("\(error)"))
+            handleFailure(.failed("\(error)"))
         }
     }
 
-    private mutating func publish(_ publication: NameKeeper.Publication) throws(AvahiFailure) {
-        do throws(AvahiFailure) {
-            guard let handle = try client?.publish(keeper.records(of: publication)) else { throw .absent }
-            keeper.published(publication, as: handle, at: MonotonicClock.now())
+    private mutating func publish(_ group: MDNSStateMachine.RecordGroup) throws(AvahiError) {
+        do throws(AvahiError) {
+            guard let handle = try client?.publish(stateMachine.records(of: group)) else { throw .notRunning }
+            stateMachine.didPublish(group, as: handle, at: MonotonicClock.now())
         } catch {
             guard error == .collision else { throw error }
-            keeper.refused(publication, .failed("\(error)"), at: MonotonicClock.now())
+            stateMachine.publishFailed(group, .failed("\(error)"), at: MonotonicClock.now())
         }
     }
 
-    private mutating func join() throws(AvahiFailure) {
+    private mutating func connectToAvahi() throws(AvahiError) {
         do throws(SystemError) {
-            if client == nil { client = try connect() }
+            if client == nil { client = try openBusConnection() }
         } catch {
-            return part(.noBus("\(error)"))
+            return handleFailure(.noBus("\(error)"))
         }
-        do throws(AvahiFailure) {
-            if let state = try client?.begin(watching: keeper.watched) {
-                keeper.joined(state, at: MonotonicClock.now())
+        do throws(AvahiError) {
+            if let state = try client?.startBrowsing(for: stateMachine.watchedKeys) {
+                stateMachine.didConnect(state, at: MonotonicClock.now())
             }
         } catch {
-            guard error == .absent else { throw error }
+            guard error == .notRunning else { throw error }
             // The bus tells when it comes.
-            keeper.missed(.absent, at: MonotonicClock.now())
+            stateMachine.connectionFailed(.avahiNotRunning, at: MonotonicClock.now())
         }
     }
 
-    private func connect() throws(SystemError) -> AvahiClient {
+    private func openBusConnection() throws(SystemError) -> AvahiClient {
         let client = try AvahiClient()
-        try poller.add(client.descriptor, token: Self.bus)
+        try poller.add(client.descriptor, token: Self.busToken)
         return client
     }
 
-    private mutating func part(_ trouble: NameTrouble) {
-        hangUp()
-        keeper.missed(trouble, at: MonotonicClock.now())
+    private mutating func handleFailure(_ problem: MDNSProblem) {
+        closeConnection()
+        stateMachine.connectionFailed(problem, at: MonotonicClock.now())
     }
 
     /// Ends the connection: whatever Avahi did for us, or may still do, ends with it.
-    private mutating func hangUp() {
+    private mutating func closeConnection() {
         client = nil
-        interest = .reading
+        interest = .readable
     }
 
-    private mutating func tell(_ standing: NameStanding) {
-        guard standing.isNews(after: told) else { return }
-        told = standing
-        let report = NameReport(keeper.name, standing)
-        switch standing {
-        case .taken: logger.warning("\(report.problem ?? report.text)")
+    private mutating func logStatus(_ status: MDNSStatus) {
+        guard status.shouldLog(after: lastLoggedStatus) else { return }
+        lastLoggedStatus = status
+        let report = MDNSReport(stateMachine.name, status)
+        switch status {
+        case .conflict: logger.warning("\(report.problem ?? report.text)")
         case .published: logger.notice("\(report.text)")
         default: logger.info("\(report.text)")
         }

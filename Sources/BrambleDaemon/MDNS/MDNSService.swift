@@ -7,74 +7,74 @@ internal import Wire
 /// leaves its wishes here.
 ///
 /// Whatever is wrong with the bus or with Avahi, the node goes on without a name, and tries again.
-final class NameService: ThreadService {
-    private struct Inbox {
+final class MDNSService: ThreadService {
+    private struct Inputs {
         var label: String?
-        var wish = NameWish()
-        var isEnding = false
+        var desired = MDNSDesiredState()
+        var isStopping = false
     }
 
     private let port: UInt16
-    private let facts: Facts
+    private let daemonState: DaemonState
     private let logger: Logger
-    private let inbox: Mutex<Inbox>
-    private let wakeUp: WakeUp
+    private let inputs: Mutex<Inputs>
+    private let wakeUp: EventFD
 
     /// A service for the name `label`.local, or for none yet; the site is at `port`.
-    init(label: String?, port: UInt16, facts: Facts, logger: Logger) throws(SystemError) {
+    init(label: String?, port: UInt16, daemonState: DaemonState, logger: Logger) throws(SystemError) {
         self.port = port
-        self.facts = facts
+        self.daemonState = daemonState
         self.logger = logger
-        inbox = Mutex(Inbox(label: label))
-        wakeUp = try WakeUp()
+        inputs = Mutex(Inputs(label: label))
+        wakeUp = try EventFD()
     }
 
     /// Notes what is to be published from now on; never blocks.
-    func want(_ wish: NameWish) {
-        let isNew = inbox.withLock { inbox in
-            defer { inbox.wish = wish }
-            return inbox.wish != wish
+    func setDesiredState(_ desired: MDNSDesiredState) {
+        let isNew = inputs.withLock { inputs in
+            defer { inputs.desired = desired }
+            return inputs.desired != desired
         }
         if isNew { wakeUp.signal() }
     }
 
     /// Takes another name from now on, or none.
-    func rename(_ label: String?) {
-        inbox.withLock { $0.label = label }
+    func setLabel(_ label: String?) {
+        inputs.withLock { $0.label = label }
         wakeUp.signal()
     }
 
     let threadName = "bramble-names"
 
-    func end() {
-        inbox.withLock { $0.isEnding = true }
+    func requestStop() {
+        inputs.withLock { $0.isStopping = true }
         wakeUp.signal()
     }
 
-    func work() {
+    func threadMain() {
         do {
             let poller = try Poller()
             try poller.add(wakeUp.descriptor, token: .init(0))
-            var desk: NameDesk?
+            var driver: MDNSDriver?
             while true {
                 wakeUp.clear()
-                let inbox = inbox.withLock { $0 }
+                let inputs = inputs.withLock { $0 }
                 // Avahi takes everything back when the connection ends.
-                if inbox.isEnding { return }
-                if desk?.keeper.label != inbox.label { desk = inbox.label.map { newDesk($0, poller) } }
-                desk?.turn(inbox.wish)
-                let known = desk.map { ($0.keeper.name, $0.keeper.standing) }
-                facts.update { $0.name = known }
-                _ = try poller.wait(until: desk?.deadline())
+                if inputs.isStopping { return }
+                if driver?.stateMachine.label != inputs.label { driver = inputs.label.map { makeDriver($0, poller) } }
+                driver?.reconcile(inputs.desired)
+                let current = driver.map { ($0.stateMachine.name, $0.stateMachine.status) }
+                daemonState.update { $0.mdnsName = current }
+                _ = try poller.wait(until: driver?.prepareToWait())
             }
         } catch {
             logger.error("the cluster's name is no longer published: \(error)")
         }
     }
 
-    private func newDesk(_ label: String, _ poller: Poller) -> NameDesk {
+    private func makeDriver(_ label: String, _ poller: Poller) -> MDNSDriver {
         var random = SystemRandomNumberGenerator()
-        let keeper = NameKeeper(label: label, port: port, random: SeededGenerator(seed: random.next()))
-        return NameDesk(keeper, poller: poller, logger: logger)
+        let stateMachine = MDNSStateMachine(label: label, port: port, random: SeededGenerator(seed: random.next()))
+        return MDNSDriver(stateMachine, poller: poller, logger: logger)
     }
 }

@@ -1,36 +1,36 @@
 internal import Wire
 
 /// Why the name can't be published just now.
-enum NameTrouble: Hashable, Sendable {
+enum MDNSProblem: Hashable, Sendable {
     /// The system has no message bus, or it can't be reached.
     case noBus(String)
     /// avahi-daemon is not on the bus.
-    case absent
+    case avahiNotRunning
     /// It sets its machine's own name right.
-    case busy
+    case avahiBusy
     /// It refused, and said why.
     case failed(String)
 }
 
 /// How it stands with the cluster's name on the LAN, as one node sees it.
-enum NameStanding: Hashable, Sendable {
+enum MDNSStatus: Hashable, Sendable {
     /// It is being looked for.
     case starting
     /// This node says it, for these addresses of its own.
     case published([IPAddress])
     /// This node holds no floating address; by others' word the name has these of the cluster's.
-    case others([IPAddress])
+    case watching([IPAddress])
     /// A stranger has it, at these addresses.
-    case taken(by: [IPAddress])
+    case conflict(with: [IPAddress])
     /// It can't be said from here.
-    case unavailable(NameTrouble)
+    case unavailable(MDNSProblem)
 
     /// Whether people are to be told of it, who were told of `last`.
-    func isNews(after last: NameStanding?) -> Bool {
+    func shouldLog(after last: MDNSStatus?) -> Bool {
         switch (self, last) {
         case (.starting, _): false
         // Who says it is the holder's to tell, and a stranger's addresses come to be known one by one.
-        case (.others, .others?), (.taken, .taken?): false
+        case (.watching, .watching?), (.conflict, .conflict?): false
         default: self != last
         }
     }

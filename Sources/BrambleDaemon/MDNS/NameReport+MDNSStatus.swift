@@ -2,36 +2,36 @@ internal import ControlAPI
 internal import Settings
 internal import Wire
 
-extension NameReport {
+extension MDNSReport {
     /// What a node says that runs on a machine with this host name.
-    init(_ name: String, _ standing: NameStanding, hostName: String = ConfigurationFile.hostName) {
-        switch standing {
+    init(_ name: String, _ status: MDNSStatus, hostName: String = ConfigurationFile.hostName) {
+        switch status {
         case .starting: self.init(name: name, state: .starting)
         case .published(let addresses):
             self.init(name: name, state: .published, addresses: addresses.map(\.description))
-        case .others(let addresses): self.init(name: name, state: .watching, addresses: addresses.map(\.description))
-        case .taken(let strangers):
-            let addresses = strangers.map(\.description)
+        case .watching(let addresses): self.init(name: name, state: .watching, addresses: addresses.map(\.description))
+        case .conflict(let foreignAddresses):
+            let addresses = foreignAddresses.map(\.description)
             let label = hostName.prefix { $0 != "." }.lowercased()
-            let isOwn = "\(label).local" == name.lowercased()
+            let isOwnHostName = "\(label).local" == name.lowercased()
             let owner =
-                isOwn
+                isOwnHostName
                 ? "this machine itself is called \(label), so \(name) leads only to this machine"
-                : "another device (\(PlainNumbers.list(addresses))) is already called \(name)"
+                : "another device (\(HumanFormat.list(addresses))) is already called \(name)"
             self.init(
                 name: name, state: .taken, addresses: addresses,
                 problem:
                     "\(owner). The site still works at the floating address, but not under this name. Set another name "
-                    + "in [floating] mdns on every node, or rename \(isOwn ? "this machine" : "that device")")
-        case .unavailable(let trouble): self.init(name: name, state: .unavailable, problem: Self.text(trouble))
+                    + "in [floating] mdns on every node, or rename \(isOwnHostName ? "this machine" : "that device")")
+        case .unavailable(let problem): self.init(name: name, state: .unavailable, problem: Self.message(problem))
         }
     }
 
-    private static func text(_ trouble: NameTrouble) -> String {
-        switch trouble {
+    private static func message(_ problem: MDNSProblem) -> String {
+        switch problem {
         case .noBus(let error): "\(error)"
-        case .absent: "avahi-daemon isn't running (apt install avahi-daemon)"
-        case .busy: "avahi-daemon is still busy with this machine's own name"
+        case .avahiNotRunning: "avahi-daemon isn't running (apt install avahi-daemon)"
+        case .avahiBusy: "avahi-daemon is still busy with this machine's own name"
         case .failed(let text): text
         }
     }

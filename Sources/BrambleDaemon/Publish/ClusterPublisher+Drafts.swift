@@ -8,41 +8,43 @@ internal import Wire
 /// Drafts: all nodes get them, and only those see them who have the address.
 extension ClusterPublisher {
     /// How long nothing may happen before the person need wait no longer: a large draft takes its time on each node.
-    private static let patience = Duration.seconds(20)
+    private static let draftStallTimeout = Duration.seconds(20)
 
     /// Makes a draft of a release in the store, and waits until every node has it.
-    func draft(_ release: PublishedRelease, tell: @Sendable (PublishProgress) -> Bool) -> PublishOutcome {
+    func publishDraft(_ release: PublishedRelease, reportProgress: @Sendable (PublishProgress) -> Bool)
+        -> PublishOutcome
+    {
         let id = release.edition.release
-        let given = Promised<PublishedRelease>()
+        let result = LockedOptional<PublishedRelease>()
         var random = SystemRandomNumberGenerator()
         let key = DraftKey(using: &random)
         mailbox.post(
-            .site { agreement, now in
-                let (draft, actions) = agreement.draft(release, key: key, at: now)
-                given.value = draft
+            .updateSite { replication, now in
+                let (draft, actions) = replication.addDraft(release, key: key, at: now)
+                result.value = draft
                 return actions
             })
-        let longest = Self.patience + release.longestTransfer
-        var (nodes, since) = (0, MonotonicClock.now())
+        let timeout = Self.draftStallTimeout + release.maxTransferDuration
+        var (nodes, lastProgressAt) = (0, MonotonicClock.now())
         while true {
-            usleep(UInt32(Self.step.wholeNanoseconds / 1000))
-            guard let draft = given.value, let node = facts.now.node else {
-                guard tell(.staged(nodes: 1, of: 1)) else { return .refused(Self.nobodyWaits) }
+            usleep(UInt32(Self.pollInterval.wholeNanoseconds / 1000))
+            guard let draft = result.value, let node = daemonState.snapshot.node else {
+                guard reportProgress(.staged(nodes: 1, of: 1)) else { return .rejected(Self.clientGoneMessage) }
                 continue
             }
-            guard let key = draft.draft else {
-                return .refused(
+            guard let key = draft.draftKey else {
+                return .rejected(
                     "This is the same site as release \(draft.edition), so there's no draft of it. To publish it again, run "
-                        + "`bramble rollback\(draft.argument)`.")
+                        + "`bramble rollback\(draft.commandArguments)`.")
             }
             let (now, all) = (MonotonicClock.now(), node.site.nodes.count)
             let holders = node.site.nodes.count { $0.holds(id) }
-            if holders != nodes { (nodes, since) = (holders, now) }
-            guard tell(.staged(nodes: nodes, of: all)) else { return .refused(Self.nobodyWaits) }
-            guard nodes == all && nodes > 0 || since.advanced(by: longest) <= now else { continue }
+            if holders != nodes { (nodes, lastProgressAt) = (holders, now) }
+            guard reportProgress(.staged(nodes: nodes, of: all)) else { return .rejected(Self.clientGoneMessage) }
+            guard nodes == all && nodes > 0 || lastProgressAt.advanced(by: timeout) <= now else { continue }
             return .draft(
-                id, at: "\(SiteAddress.of(facts.now, port: httpPort))/.bramble/draft/\(key)", nodes: nodes,
-                missing: Latecomers.list(lacking: id, in: node))
+                id, at: "\(SiteURL.make(daemonState.snapshot, port: httpPort))/.bramble/draft/\(key)", nodes: nodes,
+                missing: LaggingNodes.list(lacking: id, in: node))
         }
     }
 }

@@ -5,9 +5,9 @@ internal import Releases
 internal import Wire
 
 /// The nodes that don't serve a release although it is live, and why: whoever published it should know.
-enum Latecomers {
+enum LaggingNodes {
     /// Each by its name, with the reason.
-    static func list(of edition: Edition, in node: NodeSnapshot) -> [String] {
+    static func list(notServing edition: Edition, in node: NodeSnapshot) -> [String] {
         node.members.compactMap { member in
             let state = node.site.nodes.first { $0.node == member.id }
             guard member.state != .left, let reason = reason(member, state, edition) else { return nil }
@@ -20,23 +20,23 @@ enum Latecomers {
         node.members.compactMap { member in
             let state = node.site.nodes.first { $0.node == member.id }
             guard member.state != .left, state?.holds(release) != true else { return nil }
-            let isFull = state?.lacksRoom(for: release) == true
-            let reason = reason(member) ?? (isFull ? SiteProblem.noSpace.text : stillGetting)
+            let isFull = state?.lacksSpace(for: release) == true
+            let reason = reason(member) ?? (isFull ? SiteProblem.noSpace.text : stillFetchingMessage)
             return "\(member.info.name) (\(reason))"
         }
     }
 
-    private static let stillGetting = "it's still getting the files"
+    private static let stillFetchingMessage = "it's still getting the files"
 
     private static func reason(_ member: Member, _ state: SiteReport.Node?, _ edition: Edition) -> String? {
         if let reason = reason(member) { return reason }
         guard state?.served != edition else { return nil }
-        return state?.problem?.text ?? stillGetting
+        return state?.problem?.text ?? stillFetchingMessage
     }
 
     /// Why a member can't get any release now.
     private static func reason(_ member: Member) -> String? {
         guard member.state.isPresent else { return "it's off or can't be reached, and gets the release when it's back" }
-        return member.info.sharesSite ? nil : "its version of Bramble can't get it. Update Bramble there"
+        return member.info.replicatesSite ? nil : "its version of Bramble can't get it. Update Bramble there"
     }
 }

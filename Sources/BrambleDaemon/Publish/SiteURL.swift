@@ -4,21 +4,21 @@ internal import Settings
 internal import Wire
 
 /// Where people find the site.
-enum SiteAddress {
+enum SiteURL {
     /// `http://bramble.local` where the cluster's name leads to it; else a floating address, or this node's own.
-    static func of(_ contents: Facts.Contents, port: UInt16) -> String {
-        "http://\(host(contents))\(port == 80 ? "" : ":\(port)")"
+    static func make(_ state: DaemonState.Snapshot, port: UInt16) -> String {
+        "http://\(host(state))\(port == 80 ? "" : ":\(port)")"
     }
 
-    private static func host(_ contents: Facts.Contents) -> String {
-        switch contents.name {
+    private static func host(_ state: DaemonState.Snapshot) -> String {
+        switch state.mdnsName {
         case (let name, .published)?: return name
-        case (let name, .others(let addresses))? where !addresses.isEmpty: return name
+        case (let name, .watching(let addresses))? where !addresses.isEmpty: return name
         default: break
         }
-        let node = contents.node
+        let node = state.node
         guard
-            let ip = node?.floating.first?.address.ip
+            let ip = node?.floatingAddresses.first?.address.ip
                 ?? node?.members.first(where: { $0.id == node?.session.node })?.address?.ip
         else {
             return ConfigurationFile.hostName

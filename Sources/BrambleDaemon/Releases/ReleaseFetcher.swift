@@ -11,81 +11,85 @@ internal import Wire
 
 /// Gets releases from other nodes, and gives them those that this node has.
 final class ReleaseFetcher: Service {
-    private struct Wish: Sendable {
+    private struct FetchRequest: Sendable {
         /// Nil: nothing is to come any more.
         let release: PublishedRelease?
         /// Whether it is to be served next; others are only to be there.
-        let isNext: Bool
+        let isForActivation: Bool
         let sources: [Peer]
         let receivers: [Peer]
     }
 
     let exchange: Exchange
-    private let holder: SiteHolder
-    private let activator: SiteActivator
+    private let releaseManager: ReleaseManager
+    private let activator: ReleaseActivator
     private let mailbox: Mailbox
-    private let facts: Facts
+    private let daemonState: DaemonState
     private let logger: Logger
-    private let wishes: AsyncStream<Wish>
-    private let wish: AsyncStream<Wish>.Continuation
+    private let requests: AsyncStream<FetchRequest>
+    private let requestContinuation: AsyncStream<FetchRequest>.Continuation
 
     /// How long to wait before the port is tried again.
-    private static let pause = Duration.seconds(5)
+    private static let listenRetryDelay = Duration.seconds(5)
 
     /// `port`: that of gossip. Releases travel over the TCP port after it. `keys` are those of the start.
     init(
-        port: UInt16, keys: SealingKeys, activator: SiteActivator, apps: Apps, mailbox: Mailbox, facts: Facts,
+        port: UInt16, keys: SealingKeys, activator: ReleaseActivator, apps: AppRegistry, mailbox: Mailbox,
+        daemonState: DaemonState,
         logger: Logger
     ) {
         exchange = Exchange(
             port: ReleasePort.after(port),
-            own: { facts.now.node?.session.node ?? NodeID(high: 0, low: 0) },
-            keys: { facts.now.node.map { $0.keyRing.sealingKeys() } ?? keys }, store: activator.holder.store,
-            logger: logger, visits: { VisitCollector.encoded(facts) }, apps: { [weak apps] in apps?.port(of: $0) })
+            localNode: { daemonState.snapshot.node?.session.node ?? NodeID(high: 0, low: 0) },
+            keys: { daemonState.snapshot.node.map { $0.keyRing.sealingKeys() } ?? keys },
+            store: activator.releaseManager.store,
+            logger: logger, visitStatistics: { VisitCollector.encodedCounts(daemonState) },
+            appPort: { [weak apps] in apps?.port(of: $0) })
         apps.exchange = exchange
-        (self.activator, holder) = (activator, activator.holder)
+        (self.activator, releaseManager) = (activator, activator.releaseManager)
         self.mailbox = mailbox
-        self.facts = facts
+        self.daemonState = daemonState
         self.logger = logger
-        (wishes, wish) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
+        (requests, requestContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
     /// Gets the release that is to be served next, in place of whatever may be on its way.
     func fetch(_ release: PublishedRelease, from sources: [SitePeer], with receivers: [SitePeer]) {
-        want(release, isNext: true, sources, receivers)
+        enqueue(release, isForActivation: true, sources, receivers)
     }
 
     /// Gets another release, so that this node has it, too.
-    func collect(_ release: PublishedRelease, from sources: [SitePeer], with receivers: [SitePeer]) {
-        want(release, isNext: false, sources, receivers)
+    func fetchInBackground(_ release: PublishedRelease, from sources: [SitePeer], with receivers: [SitePeer]) {
+        enqueue(release, isForActivation: false, sources, receivers)
     }
 
     /// Another release is not wanted any more, or not now.
-    func stopCollecting() { want(nil, isNext: false, [], []) }
+    func cancelBackgroundFetch() { enqueue(nil, isForActivation: false, [], []) }
 
-    private func want(
-        _ release: PublishedRelease?, isNext: Bool, _ sources: [SitePeer], _ receivers: [SitePeer]
+    private func enqueue(
+        _ release: PublishedRelease?, isForActivation: Bool, _ sources: [SitePeer], _ receivers: [SitePeer]
     ) {
-        wish.yield(
-            Wish(
-                release: release, isNext: isNext, sources: sources.map(Self.peer), receivers: receivers.map(Self.peer)))
+        requestContinuation.yield(
+            FetchRequest(
+                release: release, isForActivation: isForActivation, sources: sources.map(Self.peer),
+                receivers: receivers.map(Self.peer)))
     }
 
     private static func peer(_ peer: SitePeer) -> Peer {
-        Peer(node: peer.node, address: ReleasePort.of(peer.address))
+        Peer(node: peer.node, address: ReleasePort.address(peer.address))
     }
 
     func run() async throws {
-        let wishes = wishes
+        let wishes = requests
         await cancelWhenGracefulShutdown {
             await withTaskGroup { group in
                 group.addTask { await self.listen() }
                 var current: Task<Void, Never>?
-                for await wish in wishes {
+                for await request in wishes {
                     current?.cancel()
                     // The one before lets go first: both write to one disk.
                     await current?.value
-                    current = wish.release.map { release in Task { await self.carryOut(wish, release) } }
+                    current = request.release.map { release in Task { await self.execute(request, release) } }
                 }
                 current?.cancel()
                 group.cancelAll()
@@ -95,65 +99,72 @@ final class ReleaseFetcher: Service {
 
     /// Gives others what they ask for, for as long as the port can be had.
     private func listen() async {
-        var hasTold = false
+        var hasLogged = false
         while !Task.isCancelled {
-            facts.update { $0.exchangeProblem = nil }
+            daemonState.update { $0.exchangeProblem = nil }
             do {
                 try await exchange.run()
             } catch {
                 let problem = "this node can't give its site to the other nodes: \(error)"
-                if !hasTold { logger.error("\(problem)") }
-                hasTold = true
-                facts.update { $0.exchangeProblem = problem }
+                if !hasLogged { logger.error("\(problem)") }
+                hasLogged = true
+                daemonState.update { $0.exchangeProblem = problem }
             }
-            try? await Task.sleep(for: Self.pause)
+            try? await Task.sleep(for: Self.listenRetryDelay)
         }
     }
 
-    private func carryOut(_ wish: Wish, _ release: PublishedRelease) async {
+    private func execute(_ request: FetchRequest, _ release: PublishedRelease) async {
         let id = release.edition.release
         // The latest first: it is most like the new one.
-        let held = Set((try? holder.store.releases) ?? [])
-        let listed = facts.now.node?.site.allReleases.map(\.edition.release) ?? []
-        let known = listed.filter { $0 != id && held.contains($0) }
-        let toldAt = Mutex(Instant.zero)
+        let stored = Set((try? releaseManager.store.releases) ?? [])
+        let listed = daemonState.snapshot.node?.site.allReleases.map(\.edition.release) ?? []
+        let known = listed.filter { $0 != id && stored.contains($0) }
+        let reportedAt = Mutex(Instant.zero)
         do throws(FetchError) {
             let manifest = try await exchange.fetch(
-                id, from: wish.sources, with: wish.receivers, known: known,
+                id, from: request.sources, with: request.receivers, known: known,
                 // What doesn't fit is not even begun: each trial would wear out the card.
-                atMost: wish.isNext ? Directory.freeBytes(in: holder.store.path) ?? .max : holder.room(for: release)
+                atMost: request.isForActivation
+                    ? Directory.freeBytes(in: releaseManager.store.path) ?? .max
+                    : releaseManager.fetchBudget(for: release)
             ) { [mailbox] progress in
-                guard wish.isNext else { return }
+                guard request.isForActivation else { return }
                 let now = MonotonicClock.now()
-                let isNews = toldAt.withLock { toldAt in
-                    guard toldAt.advanced(by: .milliseconds(500)) <= now else { return false }
-                    toldAt = now
+                let isReportDue = reportedAt.withLock { reportedAt in
+                    guard reportedAt.advanced(by: .milliseconds(500)) <= now else { return false }
+                    reportedAt = now
                     return true
                 }
-                if isNews { mailbox.post(.site { $0.isMissing(progress.missingBytes, of: id, at: $1) }) }
+                if isReportDue {
+                    mailbox.post(.updateSite { $0.updateFetchProgress(progress.missingBytes, of: id, at: $1) })
+                }
             }
-            guard wish.isNext else {
-                holder.closeGaps(with: id)
-                return mailbox.post(.site { $0.collected(id, at: $1) })
+            guard request.isForActivation else {
+                releaseManager.markRepaired(by: id)
+                return mailbox.post(.updateSite { $0.prefetchCompleted(id, at: $1) })
             }
-            holder.hold(id)
-            activator.prepare(manifest)
+            releaseManager.pin(id)
+            activator.stage(manifest)
         } catch {
             guard let problem = SiteProblem(error) else {
                 // What has come of a release that has left the list goes as well.
-                let isListed = facts.now.node?.site.allReleases.contains { $0.edition.release == id } ?? true
-                if !wish.isNext, !isListed { activator.clear([]) }
+                let isListed = daemonState.snapshot.node?.site.allReleases.contains { $0.edition.release == id } ?? true
+                if !request.isForActivation, !isListed { activator.scheduleGarbageCollection([]) }
                 return
             }
             logger.debug("release \(release.edition) hasn't come: \(error)")
-            let isNeeded = wish.isNext || facts.now.node.map { holder.current(in: $0.site).contains(id) } ?? false
-            if problem == .noSpace, isNeeded, holder.makeRoom() {
-                activator.clear([])
-                return await carryOut(wish, release)
+            let isNeeded =
+                request.isForActivation
+                || daemonState.snapshot.node.map { releaseManager.requiredReleases(in: $0.site).contains(id) } ?? false
+            if problem == .noSpace, isNeeded, releaseManager.evictOldestRelease() {
+                activator.scheduleGarbageCollection([])
+                return await execute(request, release)
             }
             mailbox.post(
-                .site {
-                    wish.isNext ? $0.failed(id, problem, at: $1) : $0.notCollected(id, problem, at: $1)
+                .updateSite {
+                    request.isForActivation
+                        ? $0.releaseFailed(id, problem, at: $1) : $0.prefetchFailed(id, problem, at: $1)
                 })
         }
     }

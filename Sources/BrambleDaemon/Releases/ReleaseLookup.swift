@@ -7,7 +7,7 @@ internal import Wire
 enum ReleaseLookup: Hashable, Sendable {
     case found(PublishedRelease)
     /// Why there is none, or more than one.
-    case refused(String)
+    case failed(String)
 
     /// By its number, or the first digits of its ID; nil means the one before the current.
     static func find(_ name: String?, in site: SiteReport, of host: HostName? = nil) -> ReleaseLookup {
@@ -27,49 +27,52 @@ enum ReleaseLookup: Hashable, Sendable {
             let others = list.filter {
                 $0.edition.number == 0 && !$0.isDraft && $0.edition.release != current?.release
             }
-            return others.count == 1 ? .found(others[0]) : .refused(noEarlier(among: others, host))
+            return others.count == 1 ? .found(others[0]) : .failed(noEarlierReleaseMessage(among: others, host))
         }
         let byNumber = list.filter { $0.edition.number > 0 && "\($0.edition.number)" == name }
         let digits = name.lowercased()
         let byID = list.filter { digits.utf8.count >= 4 && $0.edition.release.description.hasPrefix(digits) }
         let found = byNumber.isEmpty ? byID : byNumber
         guard let first = found.first else {
-            return .refused(
-                "there is no release \(VisibleText.of(name)). `\(host.listing)` shows those that there are")
+            return .failed(
+                "there is no release \(TerminalText.escape(name)). `\(host.listReleasesCommand)` shows those that there are"
+            )
         }
         guard found.allSatisfy({ $0.edition.release == first.edition.release }) else {
-            return .refused(
+            return .failed(
                 "more than one release is called \(name): "
-                    + PlainNumbers.list(found.map(\.edition.release.short)) + ". Use the first digits of the ID")
+                    + HumanFormat.list(found.map(\.edition.release.short)) + ". Use the first digits of the ID")
         }
         return .found(first)
     }
 
     /// What nodes have brought along has no place in the order of releases, so a person has to choose.
-    private static func noEarlier(among others: [PublishedRelease], _ host: HostName?) -> String {
+    private static func noEarlierReleaseMessage(among others: [PublishedRelease], _ host: HostName?) -> String {
         guard let other = others.first else {
-            return "there is no earlier release to go back to. `\(host.listing)` shows those that there are"
+            return "there is no earlier release to go back to. `\(host.listReleasesCommand)` shows those that there are"
         }
         return
-            "there is no earlier release with a number. `\(host.listing)` also shows those without one. Choose one "
-            + "by the first digits of its ID, for example: `\(host.rollback) \(other.edition.release.short)`"
+            "there is no earlier release with a number. `\(host.listReleasesCommand)` also shows those without one. Choose one "
+            + "by the first digits of its ID, for example: `\(host.rollbackCommand) \(other.edition.release.short)`"
     }
 }
 
 extension HostName? {
     /// What a command needs to be about this host's site, with a blank before it.
-    var option: String { map { " --site \($0)" } ?? "" }
+    var siteOption: String { map { " --site \($0)" } ?? "" }
     /// The command that lists the releases of this host's site, or of an app's program.
-    var listing: String {
-        flatMap(AppSite.app).map { "bramble app releases \($0)" } ?? "bramble releases\(option)"
+    var listReleasesCommand: String {
+        flatMap(AppSite.app).map { "bramble app releases \($0)" } ?? "bramble releases\(siteOption)"
     }
     /// The same for the command that goes back to one of them.
-    var rollback: String {
-        flatMap(AppSite.app).map { "bramble app rollback \($0)" } ?? "bramble rollback\(option)"
+    var rollbackCommand: String {
+        flatMap(AppSite.app).map { "bramble app rollback \($0)" } ?? "bramble rollback\(siteOption)"
     }
 }
 
 extension PublishedRelease {
     /// What people write after `bramble rollback`, with a blank before it.
-    var argument: String { site.option + " " + (edition.number > 0 ? "\(edition.number)" : edition.release.short) }
+    var commandArguments: String {
+        site.siteOption + " " + (edition.number > 0 ? "\(edition.number)" : edition.release.short)
+    }
 }

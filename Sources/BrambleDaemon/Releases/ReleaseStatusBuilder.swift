@@ -7,33 +7,33 @@ internal import Settings
 internal import Wire
 
 /// What people are told of how the site comes to all nodes.
-enum SiteReporting {
+enum ReleaseStatusBuilder {
     /// What else should not stay as it is, as whole sentences.
     static func warnings(_ node: NodeSnapshot, _ exchangeProblem: String?) -> [String] {
-        [standstill(node), exchangeProblem.map(StatusBuilder.sentence)].compactMap { $0 }
+        [outageWarning(node), exchangeProblem.map(StatusBuilder.sentence)].compactMap { $0 }
     }
 
     /// That nodes serve different releases, or that one lacks the newest or can't get the next: whole sentences for the warnings,
     /// but for why this node itself serves nothing. `closed` are the nodes to whose TCP port of this number it can't connect.
-    static func differences(
+    static func replicationWarnings(
         _ node: NodeSnapshot, _ names: [NodeID: String], closed: [String], port: UInt16
     ) -> [String] {
         let current = node.site.nodes.compactMap(\.served).max()
         let behind = node.site.nodes.filter { $0.node != node.session.node && $0.served != current }
         let others = behind.map { other in
-            let name = VisibleText.of(names[other.node] ?? other.node.short)
-            return "\(name) isn't serving the site, because it doesn't have the newest release yet\(reason(other))."
+            let name = TerminalText.escape(names[other.node] ?? other.node.short)
+            return "\(name) isn't serving the site, because it doesn't have the newest release yet\(lagReason(other))."
         }
         // Of an earlier version, which serves its own folder.
-        let apart = node.troubles.filter { if case .site = $0.trouble { true } else { false } }
+        let legacyNodes = node.problems.filter { if case .releaseMismatch = $0.problem { true } else { false } }
             .map { StatusBuilder.sentence($0.text) }
-        return others + apart + closedPorts(node, closed, port)
+        return others + legacyNodes + firewallWarnings(node, closed, port)
     }
 
     /// Which files are damaged on this node's disk, and what becomes of them.
-    static func warnings(of gaps: [ReleaseID: String], _ node: NodeSnapshot) -> [String] {
+    static func warnings(of missingObjects: [ReleaseID: String], _ node: NodeSnapshot) -> [String] {
         let site = node.site
-        return gaps.sorted { $0.key < $1.key }.map { release, path in
+        return missingObjects.sorted { $0.key < $1.key }.map { release, path in
             let edition = site.allReleases.first { $0.edition.release == release }?.edition
             let file =
                 "A file of release \(edition.map { "\($0)" } ?? release.short) is damaged on this node's disk: \(path)."
@@ -49,41 +49,43 @@ enum SiteReporting {
         }
     }
 
-    private static func reason(_ node: SiteReport.Node) -> String {
+    private static func lagReason(_ node: SiteReport.Node) -> String {
         if let problem = node.problem { return ": \(problem.text)" }
-        return node.missing.map { ": \(PlainNumbers.size($0)) left to copy" } ?? ""
+        return node.missingBytes.map { ": \(HumanFormat.size($0)) left to copy" } ?? ""
     }
 
     /// Why nobody serves the site at all: who has the newest release is there and can't serve it, and no other node may show an
     /// older one.
-    private static func standstill(_ node: NodeSnapshot) -> String? {
+    private static func outageWarning(_ node: NodeSnapshot) -> String? {
         guard node.siteAccess == .behind, let current = node.site.nodes.compactMap(\.served).max() else { return nil }
-        let holders = node.members.filter { member in
+        let replicas = node.members.filter { member in
             member.state.isPresent && node.site.nodes.contains { $0.node == member.id && $0.served == current }
         }
-        guard !holders.isEmpty, !holders.contains(where: { $0.info.serving && !$0.info.draining }) else { return nil }
+        guard !replicas.isEmpty, !replicas.contains(where: { $0.info.isServing && !$0.info.isDraining }) else {
+            return nil
+        }
         let all = node.members.map(NodeLookup.Candidate.init)
-        let holder = holders.first(where: \.info.draining) ?? holders[0]
-        let candidate = NodeLookup.Candidate(holder)
-        let title = VisibleText.of(candidate.title(among: all))
-        let cure =
-            holder.info.draining
+        let replica = replicas.first(where: \.info.isDraining) ?? replicas[0]
+        let candidate = NodeLookup.Candidate(replica)
+        let title = TerminalText.escape(candidate.displayName(among: all))
+        let remedy =
+            replica.info.isDraining
             ? "it's out of service. To put it back, run `bramble resume \(candidate.argument(among: all))`."
             : "it can't serve the site now. `bramble status` there says why."
         let older = node.site.served.map {
             " If you'd rather show the older version that this node has, run `bramble rollback \($0.number)` here."
         }
-        return "No node serves the site: the newest release is on \(title), and \(cure)\(older ?? "")"
+        return "No node serves the site: the newest release is on \(title), and \(remedy)\(older ?? "")"
     }
 
     /// A firewall between this node and others, or one that another node tells of.
-    private static func closedPorts(_ node: NodeSnapshot, _ closed: [String], _ port: UInt16) -> [String] {
+    private static func firewallWarnings(_ node: NodeSnapshot, _ closed: [String], _ port: UInt16) -> [String] {
         let others = node.members.filter {
-            $0.id != node.session.node && $0.state == .alive && $0.info.isCutFromReleases
+            $0.id != node.session.node && $0.state == .alive && $0.info.cannotFetchReleases
         }
         var warnings: [String] = []
         if !closed.isEmpty {
-            let isCutOff = node.members.contains { $0.id == node.session.node && $0.info.isCutFromReleases }
+            let isCutOff = node.members.contains { $0.id == node.session.node && $0.info.cannotFetchReleases }
             let effect =
                 !isCutOff
                 ? "and gets new versions of your site from the other nodes"
@@ -91,22 +93,23 @@ enum SiteReporting {
                     ? "so it can't get the newest version of your site"
                     : "so it can't get the next version of your site. Until you publish one, it goes on serving"
             warnings.append(
-                "This node can't connect to TCP port \(port) of \(PlainNumbers.list(closed.map { VisibleText.of($0) })), \(effect). "
+                "This node can't connect to TCP port \(port) of \(HumanFormat.list(closed.map { TerminalText.escape($0) })), \(effect). "
                     + "Open this port in the firewalls of these nodes, and for outgoing connections on this one.")
         }
         return warnings
             + others.map {
-                "\(VisibleText.of($0.info.name)) can't connect to TCP port \(port) of any other node, so it can't get the next version of "
+                "\(TerminalText.escape($0.info.name)) can't connect to TCP port \(port) of any other node, so it can't get the next version of "
                     + "your site. Open this port in the firewalls between the nodes."
             }
     }
 }
 
-extension SiteReporting {
+extension ReleaseStatusBuilder {
     /// The sites of hosts that have one of their own; nil if there are none.
-    static func hosts(_ node: NodeSnapshot) -> [HostStatus]? {
+    static func hosts(_ node: NodeSnapshot) -> [HostSiteStatus]? {
         let hosts = node.site.hosts.compactMap(\.site).filter { AppSite.app(of: $0) == nil }
-        return hosts.isEmpty ? nil : hosts.map { HostStatus(name: $0.description, releases: releases(node, of: $0)) }
+        return hosts.isEmpty
+            ? nil : hosts.map { HostSiteStatus(name: $0.description, releases: releases(node, of: $0)) }
     }
 
     /// The list of a site's releases; nil stands for the main site.
@@ -114,10 +117,10 @@ extension SiteReporting {
         let names = node.names
         let current = host == nil ? node.site.served : node.site.hosts.first { $0.site == host }?.current?.edition
         return node.site.releases(of: host).map { release in
-            let holders = node.site.nodes.filter {
+            let replicas = node.site.nodes.filter {
                 $0.served?.release == release.edition.release || $0.holds(release.edition.release)
             }
-            let full = node.site.nodes.filter { $0.lacksRoom(for: release.edition.release) }
+            let full = node.site.nodes.filter { $0.lacksSpace(for: release.edition.release) }
             func list(_ nodes: [SiteReport.Node]) -> [String] {
                 nodes.map { names[$0.node] ?? $0.node.short }.sorted(by: NameOrder.isBefore)
             }
@@ -127,7 +130,7 @@ extension SiteReporting {
                 isCurrent: release.edition == current,
                 time: release.isTimeKnown ? release.time : nil, origin: release.origin, files: release.files,
                 bytes: release.bytes,
-                nodes: list(holders), full: full.isEmpty ? nil : list(full))
+                nodes: list(replicas), full: full.isEmpty ? nil : list(full))
         }
     }
 }

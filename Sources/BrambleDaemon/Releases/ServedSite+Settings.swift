@@ -3,9 +3,9 @@ internal import WebServer
 
 extension ServedSite {
     /// Serves the main site and those of hosts as the settings say.
-    func follow(_ configuration: Configuration) {
+    func applySettings(_ configuration: Configuration) {
         options = SiteOptions(configuration.site)
-        configureHosts(configuration.hosts.map { ($0.host, $0.names, SiteOptions($0.site)) })
+        configureHosts(configuration.hosts.map { ($0.host, $0.aliases, SiteOptions($0.site)) })
     }
 }
 

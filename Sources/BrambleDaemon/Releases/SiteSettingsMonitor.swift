@@ -5,16 +5,16 @@ internal import ServiceLifecycle
 internal import WebServer
 
 /// Says when the settings name a page that no site has: with a typing mistake under `[[protect]]`, the page that was meant is open.
-struct SiteSettingsCheck: Service {
+struct SiteSettingsMonitor: Service {
     private let privatePages: PrivatePages
     private let site: ServedSite
-    private let facts: Facts
+    private let daemonState: DaemonState
     private let logger: Logger
 
-    private static let pause = Duration.seconds(5)
+    private static let pollInterval = Duration.seconds(5)
 
-    init(_ privatePages: PrivatePages, site: ServedSite, facts: Facts, logger: Logger) {
-        (self.privatePages, self.site, self.facts, self.logger) = (privatePages, site, facts, logger)
+    init(_ privatePages: PrivatePages, site: ServedSite, daemonState: DaemonState, logger: Logger) {
+        (self.privatePages, self.site, self.daemonState, self.logger) = (privatePages, site, daemonState, logger)
     }
 
     func run() async throws {
@@ -23,25 +23,26 @@ struct SiteSettingsCheck: Service {
             while true {
                 let now = (self.privatePages.all, self.site.releases, self.site.allOptions)
                 // To look through a large site takes a while.
-                if now != seen, self.look() { seen = now }
-                try await Task.sleep(for: Self.pause)
+                if now != seen, self.updateWarnings() { seen = now }
+                try await Task.sleep(for: Self.pollInterval)
             }
         }
     }
 
     /// False if that can't be found out now.
-    private func look() -> Bool {
+    private func updateWarnings() -> Bool {
         guard let paths = privatePages.unusedPaths(in: site), let fallbacks = site.missingFallbacks else {
             return false
         }
-        let warnings = [Self.warning(paths)].compactMap { $0 } + fallbacks.map(Self.warning(ofFallback:))
-        let known = facts.now.siteSettingsWarnings
-        for warning in warnings where !known.contains(warning) { logger.warning("\(warning)") }
-        facts.update { $0.siteSettingsWarnings = warnings }
+        let warnings =
+            [Self.unusedProtectionWarning(paths)].compactMap { $0 } + fallbacks.map(Self.warning(ofFallback:))
+        let previous = daemonState.snapshot.siteSettingsWarnings
+        for warning in warnings where !previous.contains(warning) { logger.warning("\(warning)") }
+        daemonState.update { $0.siteSettingsWarnings = warnings }
         return true
     }
 
-    static func warning(_ paths: [String]) -> String? {
+    static func unusedProtectionWarning(_ paths: [String]) -> String? {
         guard !paths.isEmpty else { return nil }
         return
             "Your site has no page at \(paths.joined(separator: " or ")), so [[protect]] protects nothing there. If that's a typing "

@@ -6,77 +6,80 @@ internal import WebServer
 internal import Wire
 
 /// Has a site served as its folder is, a moment after each change.
-final class FolderReader: ThreadService {
+final class FolderReloader: ThreadService {
     let threadName = "folder"
     private let folder: String
     private let store: ObjectStore
     private let site: ServedSite
-    private let hasEnded = Atomic(false)
-    private let wakeUp: WakeUp
+    private let isStopped = Atomic(false)
+    private let wakeUp: EventFD
     /// Signalled when the server listens: nobody is told before.
-    private let listening: WakeUp
-    private let tell: @Sendable (_ problems: [String], _ isFirst: Bool) -> Void
+    private let listening: EventFD
+    private let onProblems: @Sendable (_ problems: [String], _ isFirst: Bool) -> Void
 
     /// The shortest time from one look to the next. Looking takes a sixth of the time at most.
-    private static let pause = Duration.milliseconds(250)
+    private static let minPollInterval = Duration.milliseconds(250)
     /// A file that has changed so lately may change again and look the same: clocks of file systems tick slowly.
-    private static let doubt = Duration.milliseconds(3500)
+    private static let rereadDelay = Duration.milliseconds(3500)
 
     init(
-        _ folder: String, store: ObjectStore, site: ServedSite, listening: WakeUp,
-        tell: @escaping @Sendable (_ problems: [String], _ isFirst: Bool) -> Void
+        _ folder: String, store: ObjectStore, site: ServedSite, listening: EventFD,
+        onProblems: @escaping @Sendable (_ problems: [String], _ isFirst: Bool) -> Void
     ) throws(SystemError) {
         self.listening = listening
-        (self.folder, self.store, self.site, self.tell) = (folder, store, site, tell)
-        wakeUp = try WakeUp()
+        (self.folder, self.store, self.site, self.onProblems) = (folder, store, site, onProblems)
+        wakeUp = try EventFD()
     }
 
-    func end() {
-        hasEnded.store(true, ordering: .releasing)
+    func requestStop() {
+        isStopped.store(true, ordering: .releasing)
         wakeUp.signal()
     }
 
-    private var isWanted: Bool { !hasEnded.load(ordering: .acquiring) }
+    private var isRunning: Bool { !isStopped.load(ordering: .acquiring) }
 
-    func work() {
-        var known: SiteSurvey?
-        var last: [String]?
-        var again: Instant?
-        while isWanted {
+    func threadMain() {
+        var loadedSurvey: SiteScan?
+        var lastProblems: [String]?
+        var rereadAt: Instant?
+        while isRunning {
             let start = MonotonicClock.now()
             // What can't be looked at can't be read either, and that says why.
-            let survey = try? SiteSurvey(of: folder)
-            let looked = MonotonicClock.now()
-            if survey == nil || survey != known || again.map({ $0 <= start }) ?? false {
-                let (problems, isWhole) = read()
-                guard isWanted else { return }
-                again = survey != known ? looked.advanced(by: Self.doubt) : nil
-                known = isWhole ? survey : nil
-                while last == nil, isWanted, !listening.wait(until: MonotonicClock.now().advanced(by: Self.pause)) {}
-                guard isWanted else { return }
-                if problems != last { tell(problems, last == nil) }
-                last = problems
+            let survey = try? SiteScan(of: folder)
+            let scannedAt = MonotonicClock.now()
+            if survey == nil || survey != loadedSurvey || rereadAt.map({ $0 <= start }) ?? false {
+                let (problems, isComplete) = reload()
+                guard isRunning else { return }
+                rereadAt = survey != loadedSurvey ? scannedAt.advanced(by: Self.rereadDelay) : nil
+                loadedSurvey = isComplete ? survey : nil
+                while lastProblems == nil, isRunning,
+                    !listening.wait(until: MonotonicClock.now().advanced(by: Self.minPollInterval))
+                {}
+                guard isRunning else { return }
+                if problems != lastProblems { onProblems(problems, lastProblems == nil) }
+                lastProblems = problems
             }
-            _ = wakeUp.wait(until: MonotonicClock.now().advanced(by: max(Self.pause, start.duration(to: looked) * 6)))
+            _ = wakeUp.wait(
+                until: MonotonicClock.now().advanced(by: max(Self.minPollInterval, start.duration(to: scannedAt) * 6)))
         }
     }
 
     /// Serves the folder as it is now. What people should know of it, and whether nothing has to be read again.
-    private func read() -> (problems: [String], isWhole: Bool) {
-        var prepared: ServedSite.Prepared?
+    private func reload() -> (problems: [String], isWhole: Bool) {
+        var prepared: ServedSite.PreparedRelease?
         do throws(ImportError) {
-            let publication = try store.importAndActivate(
-                folder, keepingPrevious: 1, compressing: false, while: { self.isWanted }
+            let result = try store.importAndActivate(
+                folder, keepingPrevious: 1, compressing: false, while: { self.isRunning }
             ) {
                 manifest throws(StoreError) in prepared = try site.prepare(manifest, from: store)
             }
             if let prepared { site.activate(prepared) }
-            let faults = publication.leftOut.faults.files.map { "\($0)" }
-            return (publication.warnings.map { "\($0)" } + faults, !publication.leftOut.isUnfinished)
+            let faults = result.skippedFiles.problems.files.map { "\($0)" }
+            return (result.warnings.map { "\($0)" } + faults, !result.skippedFiles.hasChangingFiles)
         } catch {
             let isServing = site.release != nil
-            if !isServing { site.unavailable(reason: error.what + ".") }
-            return ([error.what + (isServing ? ". You still see the site as it was before." : ".")], false)
+            if !isServing { site.markUnavailable(reason: error.summary + ".") }
+            return ([error.summary + (isServing ? ". You still see the site as it was before." : ".")], false)
         }
     }
 }

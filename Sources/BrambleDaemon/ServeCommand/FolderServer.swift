@@ -10,7 +10,7 @@ internal import Wire
 /// Serves one folder as it is at any moment, without a cluster, a key or settings: what `bramble serve` does.
 public struct FolderServer: Sendable {
     /// What people are told while it runs.
-    public enum News: Sendable {
+    public enum Event: Sendable {
         /// The site is at these addresses, with these problems.
         case ready(at: [String], [String])
         /// It has changed, and these are its problems now.
@@ -24,13 +24,13 @@ public struct FolderServer: Sendable {
     }
 
     /// The port that is tried first.
-    public static let usualPort: UInt16 = 8000
-    private static let securePort: UInt16 = 8443
+    public static let defaultPort: UInt16 = 8000
+    private static let defaultHTTPSPort: UInt16 = 8443
     /// So many ports are tried, one after the other.
-    private static let attempts: UInt16 = 100
+    private static let maxPortAttempts: UInt16 = 100
 
     private let folder: String
-    private let isAsked: Bool
+    private let isPortExplicit: Bool
     private let options: SiteOptions
     private let configuration: HTTPServer.Configuration
 
@@ -44,36 +44,38 @@ public struct FolderServer: Sendable {
         guard let address = IPAddress(address) else {
             throw Failure(description: "\(address) isn't an address. Write one such as 127.0.0.1 or ::1.")
         }
-        do throws(ImportError) { _ = try SiteFolder(at: folder) } catch { throw Failure(description: error.what + ".") }
-        guard Self.isHere(address) else {
+        do throws(ImportError) { _ = try SiteFolder(at: folder) } catch {
+            throw Failure(description: error.summary + ".")
+        }
+        guard Self.isLocalAddress(address) else {
             throw Failure(
                 description: "this machine doesn't have the address \(address). `ip address` shows those it has.")
         }
         var configuration = HTTPServer.Configuration()
         configuration.addresses = [address]
         configuration.shutdownTimeout = .seconds(1)
-        configuration.port = try await Self.freePort(port, from: Self.usualPort, configuration)
-        configuration.compressesLive = true
+        configuration.port = try await Self.findFreePort(port, from: Self.defaultPort, configuration)
+        configuration.compressesOnDemand = true
         if usesHTTPS {
             // The other port isn't taken yet.
-            let first = configuration.port == Self.securePort ? Self.securePort + 1 : Self.securePort
-            let port = try await Self.freePort(nil, from: first, configuration)
-            configuration.secure = HTTPServer.Secure(port: port, certificates: try Self.certificates())
+            let first = configuration.port == Self.defaultHTTPSPort ? Self.defaultHTTPSPort + 1 : Self.defaultHTTPSPort
+            let port = try await Self.findFreePort(nil, from: first, configuration)
+            configuration.https = HTTPServer.HTTPSConfiguration(port: port, certificates: try Self.makeCertificates())
         }
-        (self.folder, self.configuration, isAsked) = (folder, configuration, port != nil)
+        (self.folder, self.configuration, isPortExplicit) = (folder, configuration, port != nil)
     }
 
     /// Where browsers find it.
-    private static func places(_ configuration: HTTPServer.Configuration) -> [String] {
+    private static func urls(_ configuration: HTTPServer.Configuration) -> [String] {
         let address = configuration.addresses[0]
         let isAny = address == .v4(0) || address == .v6(0, 0)
         let host = isAny ? "localhost" : address.isIPv4 ? "\(address)" : "[\(address)]"
         return ["http://\(host):\(configuration.port)/"]
-            + (configuration.secure.map { ["https://\(host):\($0.port)/"] } ?? [])
+            + (configuration.https.map { ["https://\(host):\($0.port)/"] } ?? [])
     }
 
     /// Serves until it is told to stop, by Ctrl-C for one. Leaves nothing behind.
-    public func run(_ tell: @escaping @Sendable (News) -> Void) async throws {
+    public func run(_ onEvent: @escaping @Sendable (Event) -> Void) async throws {
         let temporary = try TemporaryFolder("bramble-serve")
         defer { temporary.remove() }
         let logger = Logger(label: "serve") { _ in SwiftLogNoOpLogHandler() }
@@ -81,8 +83,10 @@ public struct FolderServer: Sendable {
         var configuration = configuration
         while true {
             do {
-                return try await serve(configuration, from: store, logger: logger, tell)
-            } catch BindError.portInUse where !isAsked && configuration.port < Self.usualPort + Self.attempts {
+                return try await serve(configuration, from: store, logger: logger, onEvent)
+            } catch BindError.portInUse
+                where !isPortExplicit && configuration.port < Self.defaultPort + Self.maxPortAttempts
+            {
                 // Somebody has taken it since it was found.
                 configuration.port += 1
             } catch let error as BindError {
@@ -93,37 +97,37 @@ public struct FolderServer: Sendable {
 
     private func serve(
         _ configuration: HTTPServer.Configuration, from store: ObjectStore, logger: Logger,
-        _ tell: @escaping @Sendable (News) -> Void
+        _ onEvent: @escaping @Sendable (Event) -> Void
     ) async throws {
         // Files are read when they are asked for: the next change may come first.
-        let site = ServedSite(memory: .init(total: 0, recent: 64 << 20))
+        let site = ServedSite(memory: .init(preloadedBytes: 0, onDemandBytes: 64 << 20))
         site.options = options
-        let listening = try WakeUp()
+        let listening = try EventFD()
         let server = HTTPServer(configuration: configuration, site: site, endpoints: Self.endpoints, logger: logger) {
             _ in listening.signal()
         }
-        let places = Self.places(configuration)
-        let reader = try FolderReader(folder, store: store, site: site, listening: listening) { problems, isFirst in
-            tell(isFirst ? .ready(at: places, problems) : .changed(problems))
+        let urls = Self.urls(configuration)
+        let reloader = try FolderReloader(folder, store: store, site: site, listening: listening) { problems, isFirst in
+            onEvent(isFirst ? .ready(at: urls, problems) : .changed(problems))
         }
         let group = ServiceGroup(
             configuration: ServiceGroupConfiguration(
-                services: [.init(service: server), .init(service: reader)],
+                services: [.init(service: server), .init(service: reloader)],
                 gracefulShutdownSignals: [.sigterm, .sigint, .sighup], logger: logger))
         try await group.run()
     }
 
-    private static func freePort(
-        _ wanted: UInt16?, from first: UInt16, _ configuration: HTTPServer.Configuration
+    private static func findFreePort(
+        _ requested: UInt16?, from first: UInt16, _ configuration: HTTPServer.Configuration
     ) async throws(Failure) -> UInt16 {
         var configuration = configuration
-        configuration.port = wanted ?? first
+        configuration.port = requested ?? first
         while true {
             do throws(BindError) {
                 try await HTTPServer.checkBinding(configuration)
                 return configuration.port
             } catch {
-                guard case .portInUse = error, wanted == nil, configuration.port < first + attempts else {
+                guard case .portInUse = error, requested == nil, configuration.port < first + maxPortAttempts else {
                     throw failure(error)
                 }
                 configuration.port += 1
@@ -138,25 +142,25 @@ public struct FolderServer: Sendable {
                 "port \(address.port) is in use. Choose another one with --port, or leave it out."
             case .notPermitted(let address):
                 "only root may use port \(address.port). Choose one from 1024 with --port, or leave it out."
-            case .addressNotHere(let address): "this machine can't use the address \(address.ip)."
+            case .addressNotAvailable(let address): "this machine can't use the address \(address.ip)."
             case .failed(let address, let reason): "can't listen on \(address): \(reason)."
             }
         return Failure(description: text)
     }
 
     /// Whether somebody could come to this address. One that isn't here could be listened on, too.
-    private static func isHere(_ address: IPAddress) -> Bool {
+    private static func isLocalAddress(_ address: IPAddress) -> Bool {
         if address == .v4(0) || address == .v6(0, 0) { return true }
         if case .v4(let number) = address, number >> 24 == 127 { return true }
         guard let interfaces = try? InterfaceList.current() else { return true }
         return interfaces.contains { $0.addresses.contains { $0.ip == address } }
     }
 
-    private static func certificates() throws(Failure) -> ServerCertificates {
+    private static func makeCertificates() throws(Failure) -> ServerCertificateStore {
         let start = WallClock.buildDate
-        do throws(Authority.Failure) {
-            let authority = try Authority(from: start)
-            return ServerCertificates { address in
+        do throws(CertificateAuthority.Failure) {
+            let authority = try CertificateAuthority(from: start)
+            return ServerCertificateStore { address in
                 let issued = try? authority.issue(
                     for: ["localhost"], [address].compactMap { $0 }, during: start..<(start + 10 * 365 * 86400))
                 return issued.map { ServerCertificate(chain: $0.chain, key: $0.key) }
@@ -169,7 +173,8 @@ public struct FolderServer: Sendable {
     /// There is no node, so there is little to tell below `/.bramble/`.
     private static var endpoints: NodeEndpoints {
         NodeEndpoints(
-            nodeName: "bramble-serve", isInsider: { $0.isThisNode }, health: { (true, "serving") }, isLeader: { false },
+            nodeName: "bramble-serve", isTrustedClient: { $0.isThisNode }, health: { (true, "serving") },
+            isLeader: { false },
             isBackup: { false }, metrics: { "" }, status: { Array("{}".utf8) })
     }
 }

@@ -10,11 +10,11 @@ struct TemporaryFolder: Sendable {
     /// Makes one whose name begins so.
     init(_ name: String) throws(SystemError) {
         let parent = getenv("TMPDIR").map { String(cString: $0) } ?? "/var/tmp"
-        Self.sweep(parent, name)
+        Self.removeStaleFolders(parent, name)
         var template = Array("\(parent)/\(name)-\(getpid())-XXXXXX".utf8CString)
         guard mkdtemp(&template) != nil else {
             let code = errno
-            throw SystemError(call: "make a folder in \(parent)", code: code)
+            throw SystemError(operation: "make a folder in \(parent)", code: code)
         }
         path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }
@@ -22,14 +22,14 @@ struct TemporaryFolder: Sendable {
     func remove() { Self.remove(path) }
 
     /// Removes the folders of this user's processes that are no more.
-    private static func sweep(_ parent: String, _ name: String) {
-        for found in names(in: parent) {
-            let parts = found.dropFirst(name.utf8.count).split(separator: "-")
-            guard found.hasPrefix(name + "-"), parts.count == 2, let process = pid_t(parts[0]), process > 0,
+    private static func removeStaleFolders(_ parent: String, _ name: String) {
+        for entry in listEntries(in: parent) {
+            let parts = entry.dropFirst(name.utf8.count).split(separator: "-")
+            guard entry.hasPrefix(name + "-"), parts.count == 2, let process = pid_t(parts[0]), process > 0,
                 kill(process, 0) != 0, errno == ESRCH
             else { continue }
             var status = stat()
-            let path = "\(parent)/\(found)"
+            let path = "\(parent)/\(entry)"
             if lstat(path, &status) == 0, status.st_uid == geteuid(), status.st_mode & S_IFMT == S_IFDIR {
                 remove(path)
             }
@@ -39,11 +39,11 @@ struct TemporaryFolder: Sendable {
     /// From the bottom up, and along no link.
     private static func remove(_ path: String) {
         guard unlink(path) != 0, errno == EISDIR || errno == EPERM else { return }
-        for name in names(in: path) { remove("\(path)/\(name)") }
+        for name in listEntries(in: path) { remove("\(path)/\(name)") }
         rmdir(path)
     }
 
-    private static func names(in path: String) -> [String] {
+    private static func listEntries(in path: String) -> [String] {
         guard let folder = opendir(path) else { return [] }
         defer { closedir(folder) }
         var names: [String] = []

@@ -1,7 +1,7 @@
 /// What an issuer is told when the cluster's account is made.
-public struct AccountDetails: Hashable, Sendable {
+public struct ACMEAccountOptions: Hashable, Sendable {
     /// An account from the issuer's website (external account binding, RFC 8555 §7.3.4).
-    public struct External: Hashable, Sendable {
+    public struct ExternalAccount: Hashable, Sendable {
         let keyID: String
         let key: [UInt8]
 
@@ -10,8 +10,10 @@ public struct AccountDetails: Hashable, Sendable {
     }
 
     let email: String?
-    let external: External?
+    let externalAccount: ExternalAccount?
 
     /// Let's Encrypt needs neither.
-    public init(email: String? = nil, external: External? = nil) { (self.email, self.external) = (email, external) }
+    public init(email: String? = nil, externalAccount: ExternalAccount? = nil) {
+        (self.email, self.externalAccount) = (email, externalAccount)
+    }
 }

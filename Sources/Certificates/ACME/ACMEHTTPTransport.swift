@@ -8,33 +8,34 @@ internal import NIOSSL
 internal import Publishing
 
 /// Connections to an issuer over HTTPS, for as long as one visit takes.
-public enum IssuerClient {
-    private static let longestAnswer = 256 << 10
+public enum ACMEHTTPTransport {
+    private static let maxResponseSize = 256 << 10
 
     /// Does some work with connections that end with it.
     /// - Parameters:
     ///   - agent: the program's name and version (RFC 8555 §6.1).
     ///   - trusted: a file with the certificates that an issuer's server may have; nil for those that the system knows.
-    public static func connected<Result: Sendable>(
-        as agent: String, trusting trusted: String?,
-        _ work: (@escaping IssuerTransport) async throws(IssuerFailure) -> Result
-    ) async throws(IssuerFailure) -> Result {
+    public static func withTransport<Result: Sendable>(
+        as userAgent: String, trusting trustRootsFile: String?,
+        _ body: (@escaping ACMETransport) async throws(ACMEError) -> Result
+    ) async throws(ACMEError) -> Result {
         // Threads of its own: they end with the visit, and there is hardly ever one.
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         var configuration = HTTPClient.Configuration()
         configuration.redirectConfiguration = .disallow
         configuration.timeout = .init(connect: .seconds(10), read: .seconds(30))
         configuration.httpVersion = .http1Only
-        if let trusted {
+        if let trustRootsFile {
             var tls = TLSConfiguration.makeClientConfiguration()
-            tls.trustRoots = .file(trusted)
+            tls.trustRoots = .file(trustRootsFile)
             configuration.tlsConfiguration = tls
         }
         let client = HTTPClient(eventLoopGroupProvider: .shared(group), configuration: configuration)
-        let outcome: Swift.Result<Result, IssuerFailure>
-        do throws(IssuerFailure) {
+        let outcome: Swift.Result<Result, ACMEError>
+        do throws(ACMEError) {
             outcome = .success(
-                try await work { (request) async throws(IssuerFailure) in try await send(request, by: client, as: agent)
+                try await body { (request) async throws(ACMEError) in
+                    try await send(request, using: client, as: userAgent)
                 })
         } catch {
             outcome = .failure(error)
@@ -45,10 +46,10 @@ public enum IssuerClient {
     }
 
     private static func send(
-        _ request: IssuerRequest, by client: HTTPClient, as agent: String
-    ) async throws(IssuerFailure) -> IssuerResponse {
+        _ request: ACMERequest, using client: HTTPClient, as userAgent: String
+    ) async throws(ACMEError) -> ACMEResponse {
         var message = HTTPClientRequest(url: request.url)
-        message.headers.add(name: "User-Agent", value: agent)
+        message.headers.add(name: "User-Agent", value: userAgent)
         if let body = request.body {
             message.method = .POST
             message.headers.add(name: "Content-Type", value: "application/jose+json")
@@ -56,24 +57,24 @@ public enum IssuerClient {
         }
         do {
             let response = try await client.execute(message, timeout: .seconds(60))
-            let body = try await response.body.collect(upTo: longestAnswer)
-            return IssuerResponse(
+            let body = try await response.body.collect(upTo: maxResponseSize)
+            return ACMEResponse(
                 status: Int(response.status.code), nonce: response.headers.first(name: "Replay-Nonce"),
                 location: response.headers.first(name: "Location"),
-                pause: response.headers.first(name: "Retry-After").flatMap {
+                retryAfter: response.headers.first(name: "Retry-After").flatMap {
                     RetryAfter.seconds($0, now: Int64(Date().timeIntervalSince1970))
                 }, body: Array(body.readableBytesView))
         } catch {
-            throw IssuerFailure(.unreachable, explanation(of: error))
+            throw ACMEError(.unreachable, userMessage(for: error))
         }
     }
 
     /// Why there was no answer, as people say it.
-    private static func explanation(of error: any Error) -> String {
+    private static func userMessage(for error: any Error) -> String {
         switch error {
         case let error as NIOConnectionError:
             guard let last = error.connectionErrors.last?.error else { return "there is no address for \(error.host)" }
-            return explanation(of: last)
+            return userMessage(for: last)
         case let error as IOError: return String(cString: strerror(error.errnoCode))
         case let error as HTTPClientError: return error.shortDescription
         case is NIOSSLError, is NIOSSLExtraError, is BoringSSLError:

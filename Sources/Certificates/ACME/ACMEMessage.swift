@@ -1,5 +1,5 @@
 /// What an issuer says (RFC 8555 §7.1), as far as it matters here.
-enum IssuerMessage {
+enum ACMEMessage {
     struct Directory: Decodable {
         let newNonce: String
         let newAccount: String
@@ -21,7 +21,7 @@ enum IssuerMessage {
         let challenges: [Challenge]
 
         /// The challenge that asks a name's web server for a page.
-        var page: Challenge? { challenges.first { $0.type == "http-01" } }
+        var http01Challenge: Challenge? { challenges.first { $0.type == "http-01" } }
     }
 
     struct Identifier: Codable {
@@ -60,7 +60,7 @@ enum IssuerMessage {
     struct NewAccount: Encodable {
         let termsOfServiceAgreed = true
         var contact: [String]?
-        var externalAccountBinding: AccountKey.Message?
+        var externalAccountBinding: ACMEAccountKey.JWS?
     }
 
     struct NewOrder: Encodable {
@@ -68,7 +68,7 @@ enum IssuerMessage {
         var replaces: String?
     }
 
-    struct Request: Encodable {
+    struct FinalizeRequest: Encodable {
         let csr: String
     }
 }

@@ -11,22 +11,23 @@ public struct RenewalWindow: Hashable, Sendable {
     public var retryAfter: Int64?
 
     /// Asks the issuer of a certificate. It needs no account.
-    public init(of issued: Issuance.Issued, by send: IssuerTransport) async throws(IssuerFailure) {
-        let directory = try await IssuerExchange.directory(at: issued.wish.issuer, send)
-        guard let base = directory.renewalInfo, let identifier = Self.identifier(of: issued) else { return }
+    public init(of issued: Issuance.IssuedCertificate, transport send: ACMETransport) async throws(ACMEError) {
+        let directory = try await ACMESession.fetchDirectory(at: issued.spec.directoryURL, send)
+        guard let base = directory.renewalInfo, let identifier = Self.certificateID(of: issued) else { return }
         let url = base + (base.hasSuffix("/") ? "" : "/") + identifier
-        try IssuerExchange.check(url)
-        let response = try await send(IssuerRequest(url: url))
-        guard response.status == 200 else { throw IssuerFailure(response) }
-        let window = try IssuerExchange.read(IssuerMessage.RenewalInfo.self, response).suggestedWindow
-        guard let start = Self.seconds(window.start), let end = Self.seconds(window.end), start < end else {
-            throw IssuerFailure(.other, "the issuer's renewal window isn't valid")
+        try ACMESession.validateURL(url)
+        let response = try await send(ACMERequest(url: url))
+        guard response.status == 200 else { throw ACMEError(response) }
+        let window = try ACMESession.decode(ACMEMessage.RenewalInfo.self, response).suggestedWindow
+        guard let start = Self.parseTimestamp(window.start), let end = Self.parseTimestamp(window.end), start < end
+        else {
+            throw ACMEError(.other, "the issuer's renewal window isn't valid")
         }
-        (period, retryAfter) = (start..<end, response.pause)
+        (period, retryAfter) = (start..<end, response.retryAfter)
     }
 
     /// The authority key identifier and the serial number (§4.1); nil if the certificate lacks the first.
-    static func identifier(of issued: Issuance.Issued) -> String? {
+    static func certificateID(of issued: Issuance.IssuedCertificate) -> String? {
         let documents = try? PEMDocument.parseMultiple(pemString: String(decoding: issued.chain, as: UTF8.self))
         guard let certificate = documents?.first.flatMap({ try? Certificate(pemDocument: $0) }),
             let authority = try? certificate.extensions.authorityKeyIdentifier?.keyIdentifier
@@ -34,11 +35,11 @@ public struct RenewalWindow: Hashable, Sendable {
         // As DER has it: a positive number with its highest bit set gets a zero in front.
         let serial = certificate.serialNumber.bytes
         let padding: [UInt8] = serial.first.map { $0 < 0x80 } == true ? [] : [0]
-        return Base64URL.text(authority) + "." + Base64URL.text(padding + serial)
+        return Base64URL.encode(authority) + "." + Base64URL.encode(padding + serial)
     }
 
     /// An RFC 3339 time. Boulder writes nanoseconds.
-    private static func seconds(_ text: String) -> Int64? {
+    private static func parseTimestamp(_ text: String) -> Int64? {
         let whole = text.prefix(19) + text.dropFirst(19).drop { $0 == "." || $0.isNumber }
         guard let seconds = (try? Date(String(whole), strategy: .iso8601))?.timeIntervalSince1970, abs(seconds) < 1e12
         else { return nil }

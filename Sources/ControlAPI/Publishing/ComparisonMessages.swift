@@ -2,7 +2,7 @@ public import Releases
 public import Wire
 
 /// What a command says first that wants to see what is in releases: one JSON object on a line of its own.
-public struct ComparisonWish: Codable, Hashable, Sendable {
+public struct ComparisonRequest: Codable, Hashable, Sendable {
     /// The older release: its number, or the first digits of its ID; nil for the one before the current.
     public var before: String?
     /// The newer one; nil for the current one.
@@ -17,7 +17,7 @@ public struct ComparisonWish: Codable, Hashable, Sendable {
     private var comparesHost: Bool?
 
     /// Whether it is such a wish, and no other message.
-    public var isOne: Bool { compares == true || comparesHost == true }
+    public var isComparison: Bool { compares == true || comparesHost == true }
 
     /// All of it.
     public init(
@@ -32,7 +32,7 @@ public struct ComparisonWish: Codable, Hashable, Sendable {
 }
 
 /// The daemon's first word.
-public struct ComparisonHead: Codable, Hashable, Sendable {
+public struct ComparisonHeader: Codable, Hashable, Sendable {
     /// What people call the older release, if there is one.
     public var before: String?
     /// What they call the newer one.
@@ -55,14 +55,14 @@ public enum ComparisonLine: Equatable {
     /// That was all of it. When a command has put it into the folder, it says so in the same way.
     case end
 
-    private static let nothing = "-"
+    private static let noObject = "-"
 
     /// The line without its end.
     public var text: String {
         switch self {
         case .file(let path, let before, let new):
-            "\(before?.description ?? Self.nothing) \(new?.description ?? Self.nothing) \(OneLine.escape(path))"
-        case .failed(let reason): "failed " + OneLine.escape(reason)
+            "\(before?.description ?? Self.noObject) \(new?.description ?? Self.noObject) \(LineEscaping.escape(path))"
+        case .failed(let reason): "failed " + LineEscaping.escape(reason)
         case .end: "end"
         }
     }
@@ -75,12 +75,12 @@ public enum ComparisonLine: Equatable {
         }
         let parts = text.split(separator: " ", maxSplits: 2, omittingEmptySubsequences: false)
         if parts.first == "failed" {
-            self = .failed(OneLine.unescape(text.dropFirst("failed ".count)))
+            self = .failed(LineEscaping.unescape(text.dropFirst("failed ".count)))
             return
         }
         guard parts.count == 3 else { return nil }
         let objects = parts.prefix(2).map { ObjectID($0) }
-        guard zip(parts, objects).allSatisfy({ $0 == Self.nothing || $1 != nil }) else { return nil }
-        self = .file(path: OneLine.unescape(parts[2]), before: objects[0], new: objects[1])
+        guard zip(parts, objects).allSatisfy({ $0 == Self.noObject || $1 != nil }) else { return nil }
+        self = .file(path: LineEscaping.unescape(parts[2]), before: objects[0], new: objects[1])
     }
 }

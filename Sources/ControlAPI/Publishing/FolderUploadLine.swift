@@ -2,13 +2,13 @@ public import Releases
 
 /// What a command says of a folder whose files it hands over, a line each. It is no JSON but for what is rare: a site may have
 /// a hundred thousand files.
-public enum FolderLine: Equatable {
+public enum FolderUploadLine: Equatable {
     /// A file at this path, which comes open with the line.
     case file(path: String)
     /// Something that the site does without.
-    case leftOut(SkippedFile)
+    case skipped(SkippedFile)
     /// All that came before is to be forgotten.
-    case startAgain
+    case restart
     /// That was all of it.
     case end
 
@@ -16,9 +16,9 @@ public enum FolderLine: Equatable {
     public var text: String {
         get throws {
             switch self {
-            case .file(let path): "file " + OneLine.escape(path)
-            case .leftOut(let file): "left " + (try JSONText.text(file))
-            case .startAgain: "again"
+            case .file(let path): "file " + LineEscaping.escape(path)
+            case .skipped(let file): "left " + (try JSONCoding.string(file))
+            case .restart: "again"
             case .end: "end"
             }
         }
@@ -27,12 +27,12 @@ public enum FolderLine: Equatable {
     /// Nil for a line that is none of these.
     public init?(_ text: String) {
         if text.hasPrefix("file ") {
-            self = .file(path: OneLine.unescape(text.dropFirst(5)))
+            self = .file(path: LineEscaping.unescape(text.dropFirst(5)))
         } else if text.hasPrefix("left ") {
-            guard let file = try? JSONText.decode(SkippedFile.self, from: text.dropFirst(5).utf8) else { return nil }
-            self = .leftOut(file)
+            guard let file = try? JSONCoding.decode(SkippedFile.self, from: text.dropFirst(5).utf8) else { return nil }
+            self = .skipped(file)
         } else if text == "again" {
-            self = .startAgain
+            self = .restart
         } else if text == "end" {
             self = .end
         } else {

@@ -1,5 +1,5 @@
 /// Keeps a path on one line, whatever is in it.
-enum OneLine {
+enum LineEscaping {
     private static let backslash = UInt8(ascii: "\\")
     private static let newline = UInt8(ascii: "\n")
     private static let carriageReturn = UInt8(ascii: "\r")
@@ -22,9 +22,9 @@ enum OneLine {
     static func unescape(_ text: Substring) -> String {
         guard text.utf8.contains(backslash) else { return String(text) }
         var bytes: [UInt8] = []
-        var rest = text.utf8[...]
-        while let byte = rest.popFirst() {
-            guard byte == backslash, let next = rest.popFirst() else {
+        var remaining = text.utf8[...]
+        while let byte = remaining.popFirst() {
+            guard byte == backslash, let next = remaining.popFirst() else {
                 bytes.append(byte)
                 continue
             }

@@ -3,7 +3,7 @@ internal import Settings
 public import Wire
 
 /// How a person wants a site published.
-public struct PublishWish: Codable, Hashable, Sendable {
+public struct PublishOptions: Codable, Hashable, Sendable {
     /// Whether it is to be published although a guard would refuse it.
     public var isForced: Bool
     /// Whether nobody has named a folder, so that it is the node's own site folder: that may be older than what is live.
@@ -18,7 +18,7 @@ public struct PublishWish: Codable, Hashable, Sendable {
     public var site: String?
 
     /// The longest origin that is kept, in characters.
-    public static let longestOrigin = 200
+    public static let maxOriginLength = 200
 
     /// A wish for a site that comes from `origin`.
     public init(
@@ -70,9 +70,9 @@ public struct PublishProgress: Codable, Hashable, Sendable {
     public var text: String {
         let all = total ?? done
         return switch step {
-        case .reading: "Reading: \(PlainNumbers.count(done, "file"))"
-        case .staged: "Copied to \(done) of \(PlainNumbers.count(all, "node"))"
-        case .live: "Live on \(done) of \(PlainNumbers.count(all, "node"))"
+        case .reading: "Reading: \(HumanFormat.count(done, "file"))"
+        case .staged: "Copied to \(done) of \(HumanFormat.count(all, "node"))"
+        case .live: "Live on \(done) of \(HumanFormat.count(all, "node"))"
         }
     }
 }
@@ -107,7 +107,7 @@ public struct PublishOutcome: Codable, Hashable, Sendable {
     }
 
     /// It is live on so many nodes.
-    public static func done(
+    public static func published(
         number: UInt64, release: ReleaseID, nodes: Int, missing: [String] = [], isUnchanged: Bool = false
     ) -> PublishOutcome {
         PublishOutcome(
@@ -123,7 +123,7 @@ public struct PublishOutcome: Codable, Hashable, Sendable {
     }
 
     /// It was not published, because of this.
-    public static func refused(_ reason: String, fault: Fault? = nil) -> PublishOutcome {
+    public static func rejected(_ reason: String, fault: Fault? = nil) -> PublishOutcome {
         PublishOutcome(refusal: reason, fault: fault)
     }
 }
@@ -137,13 +137,13 @@ public struct PublishReport: Codable, Hashable, Sendable {
     /// The sum of their sizes in bytes.
     public var bytes: UInt64?
     /// What it does without.
-    public var leftOut: LeftOutStatus?
+    public var leftOut: SkippedFilesStatus?
     /// What people should know although all went well.
     public var warnings: [String]?
 
     /// All of it.
     public init(
-        outcome: PublishOutcome, files: Int? = nil, bytes: UInt64? = nil, leftOut: LeftOutStatus? = nil,
+        outcome: PublishOutcome, files: Int? = nil, bytes: UInt64? = nil, leftOut: SkippedFilesStatus? = nil,
         warnings: [String]? = nil
     ) {
         self.outcome = outcome
@@ -173,10 +173,10 @@ public struct PublishReply: Codable, Hashable, Sendable {
 }
 
 /// What a command says first: one JSON object on a line of its own. The folder or the archive comes with it, open.
-public struct PublishOpening: Codable, Hashable, Sendable {
+public struct PublishRequest: Codable, Hashable, Sendable {
     /// How the site comes.
     public enum Source: String, Codable, Hashable, Sendable {
-        /// ``FolderLine``s follow.
+        /// ``FolderUploadLine``s follow.
         case folder
         /// The daemon reads it by itself.
         case archive
@@ -184,7 +184,7 @@ public struct PublishOpening: Codable, Hashable, Sendable {
         case hostFolder = "host_folder"
         case hostArchive = "host_archive"
 
-        fileprivate var forHost: Source { self == .folder ? .hostFolder : .hostArchive }
+        fileprivate var hostVariant: Source { self == .folder ? .hostFolder : .hostArchive }
     }
 
     /// How the site comes.
@@ -192,15 +192,15 @@ public struct PublishOpening: Codable, Hashable, Sendable {
     /// What people call it.
     public var name: String
     /// How it is to be published.
-    public var wish: PublishWish
+    public var wish: PublishOptions
     /// Whether it's a folder without a first page, which may be refused before all of it is read.
     public var lacksFirstPage: Bool?
 
     /// All of it.
-    public init(source: Source, name: String, wish: PublishWish, lacksFirstPage: Bool? = nil) {
-        self.source = wish.site == nil ? source : source.forHost
+    public init(source: Source, name: String, options: PublishOptions, lacksFirstPage: Bool? = nil) {
+        self.source = options.site == nil ? source : source.hostVariant
         self.name = name
-        self.wish = wish
+        self.wish = options
         self.lacksFirstPage = lacksFirstPage
     }
 }

@@ -5,17 +5,17 @@ internal import Settings
 /// Where a site comes from, in words for the list of releases.
 public enum PublishOrigin {
     /// `folder public on oak`, `archive site.zip on oak`, or for `-` `archive sent to oak`.
-    public static func of(_ site: String) -> String {
+    public static func describe(_ site: String) -> String {
         let host = ConfigurationFile.hostName
         if site == "-" { return "archive sent to \(host)" }
         var status = stat()
         let isFolder = stat(site, &status) != 0 || status.st_mode & S_IFMT == S_IFDIR
-        return "\(isFolder ? "folder" : "archive") \(name(of: site)) on \(host)"
+        return "\(isFolder ? "folder" : "archive") \(lastComponent(of: site)) on \(host)"
     }
 
     /// The last part of a path. For `.`, that is the name of the folder that it stands for.
-    private static func name(of path: String) -> String {
-        let whole = RealPath.of(path)
-        return whole.split(separator: "/").last.map(String.init) ?? whole
+    private static func lastComponent(of path: String) -> String {
+        let resolved = RealPath.resolve(path)
+        return resolved.split(separator: "/").last.map(String.init) ?? resolved
     }
 }

@@ -7,7 +7,7 @@ extension PublishReport {
         self.init(outcome: outcome)
         guard let site else { return }
         (files, bytes) = (site.manifest.files.count, site.manifest.totalSize)
-        leftOut = LeftOutStatus(site.leftOut)
+        leftOut = SkippedFilesStatus(site.skippedFiles)
         warnings = site.warnings.map(\.description)
     }
 
@@ -30,14 +30,14 @@ extension PublishReport {
                         + "(chmod -R a+rX), then publish again.")
             }
         }
-        return (lines + (warnings ?? []).map { "Warning: \($0)" }).map(VisibleText.of)
+        return (lines + (warnings ?? []).map { "Warning: \($0)" }).map(TerminalText.escape)
     }
 
     private var summary: String {
         let name = (outcome.number.map { "Release \($0)" } ?? "The site") + (outcome.site.map { " of \($0)" } ?? "")
-        let nodes = outcome.nodes.map { PlainNumbers.count($0, "node") }
+        let nodes = outcome.nodes.map { HumanFormat.count($0, "node") }
         let size = files.map { files in
-            PlainNumbers.count(files, "file") + (bytes.map { ", " + PlainNumbers.size($0) } ?? "")
+            HumanFormat.count(files, "file") + (bytes.map { ", " + HumanFormat.size($0) } ?? "")
         }
         if outcome.draft != nil {
             let name = "Draft \(outcome.release.map { String($0.prefix(8)) } ?? "")"
@@ -45,7 +45,7 @@ extension PublishReport {
                 "\(name) is ready\(nodes.map { " on \($0)" } ?? "")\(size.map { " (\($0))" } ?? ""). Visitors still see the old site."
         }
         let state = "is live\(nodes.map { " on \($0)" } ?? "")"
-        let news = outcome.unchanged == true ? "Nothing has changed: " : ""
-        return "\(news)\(name) \(state)\(size.map { " (\($0))" } ?? "")."
+        let unchangedPrefix = outcome.unchanged == true ? "Nothing has changed: " : ""
+        return "\(unchangedPrefix)\(name) \(state)\(size.map { " (\($0))" } ?? "")."
     }
 }

@@ -1,9 +1,9 @@
 /// Where sites are handed to the daemon.
 public enum PublishSocket {
     /// The path of the one that belongs to the daemon with this control socket: `/run/bramble/publish.sock`.
-    public static func path(beside control: String) -> String {
-        let usual = "control.sock"
-        guard control == usual || control.hasSuffix("/" + usual) else { return control + ".publish" }
-        return control.dropLast(usual.count) + "publish.sock"
+    public static func path(forControlSocket control: String) -> String {
+        let defaultName = "control.sock"
+        guard control == defaultName || control.hasSuffix("/" + defaultName) else { return control + ".publish" }
+        return control.dropLast(defaultName.count) + "publish.sock"
     }
 }

@@ -1,7 +1,7 @@
 /// An app and its copies, as one node sees them.
 public struct AppStatus: Codable, Hashable, Sendable {
     /// The app on one node, or a server outside the cluster that answers for it.
-    public struct Copy: Codable, Hashable, Sendable {
+    public struct Instance: Codable, Hashable, Sendable {
         /// What a copy does.
         public enum State: String, Codable, Sendable {
             /// It gets requests.
@@ -35,9 +35,9 @@ public struct AppStatus: Codable, Hashable, Sendable {
         /// The same of a release that didn't answer its check there; nil for none.
         public var refusedRelease: String?
         /// What it did in the last hour for the visitors of all nodes; nil if an earlier version says this.
-        public var hour: AppNumbers?
+        public var hour: AppTrafficStats?
         /// The same for the last ten seconds.
-        public var now: AppNumbers?
+        public var now: AppTrafficStats?
         /// True if its node is off or can't be reached; else nil.
         public var absent: Bool?
 
@@ -62,7 +62,7 @@ public struct AppStatus: Codable, Hashable, Sendable {
     /// The port at which it listens on each node.
     public var port: UInt16
     /// Its copies, by the names of their nodes, and then the servers that answer if none of them can.
-    public var copies: [Copy]
+    public var copies: [Instance]
     /// The first digits of the release that all nodes are to run; nil if nobody has published a program.
     public var release: String?
     /// The releases of its program, the current one first; nil if there are none.
@@ -74,12 +74,12 @@ public struct AppStatus: Codable, Hashable, Sendable {
     /// How many requests a copy gets at once from each node; nil if there is no limit.
     public var limit: Int?
     /// What all copies and backups did together in the last hour; nil if an earlier version says this.
-    public var hour: AppNumbers?
+    public var hour: AppTrafficStats?
     /// The same for the last ten seconds.
-    public var now: AppNumbers?
+    public var now: AppTrafficStats?
 
     /// All of it.
-    public init(name: String, places: [String], port: UInt16, copies: [Copy], waiting: Int? = nil) {
+    public init(name: String, places: [String], port: UInt16, copies: [Instance], waiting: Int? = nil) {
         (self.name, self.places, self.port) = (name, places, port)
         (self.copies, self.waiting) = (copies, waiting)
     }

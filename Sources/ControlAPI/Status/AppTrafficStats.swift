@@ -1,5 +1,5 @@
 /// What an app or one of its copies did in some time, for the visitors of all nodes.
-public struct AppNumbers: Codable, Hashable, Sendable {
+public struct AppTrafficStats: Codable, Hashable, Sendable {
     /// Requests that were given to it.
     public var requests: UInt64 = 0
     /// Those that it hasn't answered, or only in part.
@@ -67,7 +67,7 @@ public struct AppNumbers: Codable, Hashable, Sendable {
     public init() {}
 
     /// How often a visitor saw an error.
-    public var noticed: UInt64 { (failures - min(failures, repeated)) &+ errors &+ turnedAway }
+    public var clientVisibleErrors: UInt64 { (failures - min(failures, repeated)) &+ errors &+ turnedAway }
 
     enum CodingKeys: String, CodingKey {
         case requests, failures, repeated, abandoned, upgrades, successes, redirects, errors, connections, queued,

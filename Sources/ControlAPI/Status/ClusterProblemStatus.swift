@@ -2,7 +2,7 @@ public import NodeCore
 public import Wire
 
 /// Something that is wrong between a node and others.
-public struct TroubleStatus: Codable, Hashable, Sendable {
+public struct ClusterProblemStatus: Codable, Hashable, Sendable {
     /// `isolated`, `duplicate_identity`, `member_dead`, `member_hung`, `udp_blocked`, `one_way`, `mtu`, `key_changed`,
     /// `other_key`, `dropped_key`, `forged`, `other_version` or `other_site`.
     public var kind: String
@@ -16,12 +16,12 @@ public struct TroubleStatus: Codable, Hashable, Sendable {
     public var sinceSeconds: UInt64
 
     /// The report of a trouble at `now`; `names` are those of the members.
-    public init(_ report: NodeSnapshot.TroubleReport, _ names: [NodeID: String], at now: Instant) {
-        kind = report.trouble.name
-        memberID = report.trouble.node.map { "\($0)" }
-        memberName = report.trouble.node.flatMap { names[$0] }
+    public init(_ report: NodeSnapshot.ProblemReport, _ names: [NodeID: String], at now: Instant) {
+        kind = report.problem.name
+        memberID = report.problem.node.map { "\($0)" }
+        memberName = report.problem.node.flatMap { names[$0] }
         text = report.text
-        sinceSeconds = report.since.elapsed(to: now)
+        sinceSeconds = report.since.elapsedSeconds(to: now)
     }
 
     enum CodingKeys: String, CodingKey {

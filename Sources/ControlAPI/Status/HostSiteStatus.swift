@@ -1,5 +1,5 @@
 /// The site of a host that has one of its own.
-public struct HostStatus: Codable, Hashable, Sendable {
+public struct HostSiteStatus: Codable, Hashable, Sendable {
     /// The host's name.
     public var name: String
     /// The releases that can be gone back to, the current one first.

@@ -3,14 +3,14 @@ public import Wire
 
 extension KeyStatus {
     /// The file names nothing that opens.
-    public static let fileIsDropped =
+    public static let droppedFileKeyWarning =
         "bramble.toml has a cluster key that was dropped. This node has the newer one on its disk, but a card made "
         + "from this file can't join. Put the line that `sudo bramble key show` prints into [cluster], on every node."
 
     /// What the keys of a file are to a ring.
-    public static func standing(of file: SealingKeys, in ring: KeyRing) -> String {
-        let standing = ring.with(file: file).standing
-        guard standing == .behind else { return "current" }
+    public static func fileStatus(of file: SealingKeys, in ring: KeyRing) -> String {
+        let status = ring.applying(file: file).standing
+        guard status == .behind else { return "current" }
         return file.keys.contains { key in ring.entries.contains { $0.key == key } } ? "behind" : "dropped"
     }
 }

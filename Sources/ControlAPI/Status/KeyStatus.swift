@@ -14,7 +14,7 @@ public struct KeyStatus: Codable, Hashable, Sendable {
     }
 
     /// A key.
-    public struct Name: Codable, Hashable, Sendable {
+    public struct KeyIdentifier: Codable, Hashable, Sendable {
         /// What people compare: sixteen hexadecimal digits.
         public var fingerprint: String
         /// What stands in clear in each datagram that it seals: eight hexadecimal digits.
@@ -28,7 +28,7 @@ public struct KeyStatus: Codable, Hashable, Sendable {
     }
 
     /// A node that lacks the newest key.
-    public struct Absentee: Codable, Hashable, Sendable {
+    public struct OutdatedMember: Codable, Hashable, Sendable {
         /// Its ID.
         public var id: String
         /// Its name.
@@ -60,15 +60,15 @@ public struct KeyStatus: Codable, Hashable, Sendable {
     /// How often keys were changed or dropped.
     public var generation: UInt32
     /// The newest key.
-    public var newest: Name
+    public var newest: KeyIdentifier
     /// Older keys, which still open; the newest of them first.
-    public var older: [Name]
+    public var older: [KeyIdentifier]
     /// Keys that were dropped; the last one last.
-    public var dropped: [Name]
+    public var dropped: [KeyIdentifier]
     /// The members that lack the newest key, those that are away too, and those of whom it is not known.
-    public var lacking: [Absentee]
+    public var lacking: [OutdatedMember]
     /// The members that are up and have not dropped yet what this node has dropped.
-    public var notDropped: [Absentee]
+    public var notDropped: [OutdatedMember]
     /// Whether newer keys are on their way to this node's disk.
     public var isStoring: Bool
     /// What the keys in the configuration file are to these: `current`, `behind`, or `dropped` if none of them opens.
@@ -76,8 +76,9 @@ public struct KeyStatus: Codable, Hashable, Sendable {
 
     /// All of it.
     public init(
-        phase: Phase, generation: UInt32, newest: Name, older: [Name], dropped: [Name], lacking: [Absentee],
-        notDropped: [Absentee], isStoring: Bool, file: String
+        phase: Phase, generation: UInt32, newest: KeyIdentifier, older: [KeyIdentifier], dropped: [KeyIdentifier],
+        lacking: [OutdatedMember],
+        notDropped: [OutdatedMember], isStoring: Bool, file: String
     ) {
         self.phase = phase
         self.generation = generation
@@ -104,22 +105,22 @@ public struct KeyStatus: Codable, Hashable, Sendable {
         case .spreading: parts.append("new, on its way to the nodes")
         case .sealing: parts.append("in use on all running nodes")
         }
-        let awaited = lacking.filter(\.isUp).map { VisibleText.of($0.name) }
-        let away = lacking.filter { !$0.isUp }.map { VisibleText.of($0.name) }
-        if !awaited.isEmpty { parts.append("waiting for \(PlainNumbers.list(awaited))") }
+        let pending = lacking.filter(\.isUp).map { TerminalText.escape($0.name) }
+        let offline = lacking.filter { !$0.isUp }.map { TerminalText.escape($0.name) }
+        if !pending.isEmpty { parts.append("waiting for \(HumanFormat.list(pending))") }
         if !older.isEmpty {
-            let remedy = generation == 0 || !awaited.isEmpty || !away.isEmpty ? "" : " (`bramble key drop` ends that)"
+            let hint = generation == 0 || !pending.isEmpty || !offline.isEmpty ? "" : " (`bramble key drop` ends that)"
             let keys = older.count == 1 ? "the older key" : "the older keys"
             let verb = older.count == 1 ? "is" : "are"
-            parts.append("\(keys) \(PlainNumbers.list(older.map(\.fingerprint))) \(verb) still accepted\(remedy)")
+            parts.append("\(keys) \(HumanFormat.list(older.map(\.fingerprint))) \(verb) still accepted\(hint)")
         }
-        if !away.isEmpty {
-            let names = PlainNumbers.list(away)
+        if !offline.isEmpty {
+            let names = HumanFormat.list(offline)
             parts.append(
                 older.isEmpty
                     ? "\(names) missed the new key: before you start bramble there, put the line from `sudo bramble "
                         + "key show` into bramble.toml"
-                    : "\(names) will get the new key when \(away.count == 1 ? "it's" : "they're") back, unless you "
+                    : "\(names) will get the new key when \(offline.count == 1 ? "it's" : "they're") back, unless you "
                         + "drop the old one first"
             )
         }

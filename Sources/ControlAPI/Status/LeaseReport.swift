@@ -56,11 +56,11 @@ public struct LeaseReport: Codable, Hashable, Sendable {
     public var text: String {
         switch state {
         case .leased:
-            let time = remainingSeconds.map { "for another \(PlainNumbers.duration(seconds: $0))" } ?? "permanently"
+            let time = remainingSeconds.map { "for another \(HumanFormat.duration(seconds: $0))" } ?? "permanently"
             return "\(address ?? "?") from the DHCP server \(server ?? "?"), \(time)"
         case .searching:
-            let before = address.map { " (the last one was \($0))" } ?? ""
-            return "none yet\(before); \(askedBy ?? "a node") is asking the network's DHCP server"
+            let previous = address.map { " (the last one was \($0))" } ?? ""
+            return "none yet\(previous); \(askedBy ?? "a node") is asking the network's DHCP server"
         case .waiting: return "none yet\(address.map { " (the last one was \($0))" } ?? "")"
         }
     }

@@ -1,7 +1,7 @@
 /// The lifelines of one node: connections over which nothing flows, and whose end shows that a process has died.
 public struct LifelineStatus: Codable, Hashable, Sendable {
     /// The other end of lifelines.
-    public struct End: Codable, Hashable, Sendable {
+    public struct Peer: Codable, Hashable, Sendable {
         /// Its ID; nil where only its address is known.
         public var id: String?
         /// Its name; nil if no member is known there.
@@ -26,14 +26,14 @@ public struct LifelineStatus: Codable, Hashable, Sendable {
     /// Whether others can hold lifelines to this node.
     public var isListening: Bool
     /// Those that others hold to this node, by address.
-    public var heldByOthers: [End]
+    public var heldByOthers: [Peer]
     /// Those that this node holds, or wants to hold, to others.
-    public var toOthers: [End]
+    public var toOthers: [Peer]
     /// How many connections were turned away, because there was no place for them or because they talked.
     public var turnedAway: UInt64
 
     /// All of it.
-    public init(isListening: Bool, heldByOthers: [End], toOthers: [End], turnedAway: UInt64) {
+    public init(isListening: Bool, heldByOthers: [Peer], toOthers: [Peer], turnedAway: UInt64) {
         self.isListening = isListening
         self.heldByOthers = heldByOthers
         self.toOthers = toOthers

@@ -1,7 +1,7 @@
 internal import Settings
 
 /// How it stands with the cluster's name on the LAN, as one node sees it.
-public struct NameReport: Codable, Hashable, Sendable {
+public struct MDNSReport: Codable, Hashable, Sendable {
     /// How it stands.
     public enum State: String, Codable, Sendable {
         /// The node looks whether anyone has the name.
@@ -35,7 +35,7 @@ public struct NameReport: Codable, Hashable, Sendable {
 
     /// A line for people.
     public var text: String {
-        let list = PlainNumbers.list(addresses)
+        let list = HumanFormat.list(addresses)
         switch state {
         case .starting: return "\(name): checking whether another device has this name"
         case .published: return "\(name) leads to \(list), published by this node"

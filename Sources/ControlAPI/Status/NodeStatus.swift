@@ -53,7 +53,7 @@ public struct HealthStatus: Codable, Hashable, Sendable {
 }
 
 /// Datagrams that a node dropped.
-public struct DropStatus: Codable, Hashable, Sendable {
+public struct DroppedDatagramStatus: Codable, Hashable, Sendable {
     /// How many in all.
     public var total: UInt64
     /// How many for each reason; only those above 0.
@@ -74,7 +74,7 @@ public struct DropStatus: Codable, Hashable, Sendable {
 }
 
 /// A node's web server.
-public struct HTTPStatus: Codable, Hashable, Sendable {
+public struct WebServerStatus: Codable, Hashable, Sendable {
     /// Its TCP port.
     public var port: UInt16
     /// How many requests it has answered.
@@ -148,12 +148,12 @@ public struct SiteStatus: Codable, Hashable, Sendable {
     /// The releases that can be gone back to, the current one first; nil from a version that keeps no list.
     public var releases: [ReleaseStatus]?
     /// The sites of hosts that have one of their own; nil if there are none.
-    public var hosts: [HostStatus]?
+    public var hosts: [HostSiteStatus]?
     /// Which of the warnings, and of the reasons not to serve, say that nodes serve different releases, or that one lacks the newest
     /// or can't get the next; nil if none does.
     public var differences: [String]?
     /// What the directory has and the site has not; nil if nothing, or from a version that does not tell.
-    public var leftOut: LeftOutStatus?
+    public var leftOut: SkippedFilesStatus?
 
     /// A site with all of its directory's files.
     public init(

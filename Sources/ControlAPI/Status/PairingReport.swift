@@ -5,7 +5,7 @@ public import Wire
 /// How it stands with nodes that have no key in common with the one that reports.
 public struct PairingReport: Codable, Hashable, Sendable {
     /// A node that asks to be let in. Nothing proves its name and its address; `bramble admit` gives the key to the owner of the fingerprint alone.
-    public struct Asking: Codable, Hashable, Sendable {
+    public struct JoinRequest: Codable, Hashable, Sendable {
         /// Its name.
         public var name: String
         /// Where it was heard last.
@@ -23,7 +23,7 @@ public struct PairingReport: Codable, Hashable, Sendable {
     /// What this node shows where it asks to be let in.
     public var fingerprint: String
     /// Those that ask here.
-    public var asking: [Asking]
+    public var asking: [JoinRequest]
 
     enum CodingKeys: String, CodingKey {
         case standing, found, fingerprint, asking
@@ -32,12 +32,12 @@ public struct PairingReport: Codable, Hashable, Sendable {
 
     /// The report of what the node knows at `now`.
     public init(_ status: PairingStatus, at now: Instant) {
-        standing = status.standing.rawValue
-        found = status.found
-        closesInSeconds = status.closesAt.map { now.elapsed(to: $0) }
+        standing = status.state.rawValue
+        found = status.groupSize
+        closesInSeconds = status.closesAt.map { now.elapsedSeconds(to: $0) }
         fingerprint = status.fingerprint
-        asking = status.asking.map {
-            Asking(name: $0.name, address: "\($0.address.ip)", fingerprint: $0.key.fingerprint)
+        asking = status.awaitingAdmission.map {
+            JoinRequest(name: $0.name, address: "\($0.address.ip)", fingerprint: $0.key.fingerprint)
         }
     }
 
@@ -48,7 +48,7 @@ public struct PairingReport: Codable, Hashable, Sendable {
             let others = found > 1 ? "\(found) nodes found" : "no other node found yet"
             return
                 "\(others); nodes without a key can join for another "
-                + "\(PlainNumbers.duration(seconds: closesInSeconds ?? 0)) (`bramble pair close` ends this); "
+                + "\(HumanFormat.duration(seconds: closesInSeconds ?? 0)) (`bramble pair close` ends this); "
                 + "this node's fingerprint is \(fingerprint)"
         case "alone":
             return
@@ -61,7 +61,7 @@ public struct PairingReport: Codable, Hashable, Sendable {
     /// What a person should do, as whole sentences.
     public var warnings: [String] {
         asking.map {
-            "\(VisibleText.of($0.name)) at \($0.address) wants to join this cluster, but doesn't have its key. If it's "
+            "\(TerminalText.escape($0.name)) at \($0.address) wants to join this cluster, but doesn't have its key. If it's "
                 + "your node and `bramble status` there shows the same fingerprint, run `sudo bramble admit "
                 + "\($0.fingerprint)`."
         }

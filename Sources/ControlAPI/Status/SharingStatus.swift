@@ -1,7 +1,7 @@
 /// Who answers new visitors at the floating addresses.
 public struct SharingStatus: Codable, Hashable, Sendable {
     /// A node's part in that.
-    public struct Part: Codable, Hashable, Sendable {
+    public struct NodeShare: Codable, Hashable, Sendable {
         /// The node ID.
         public var id: String
         /// The node's name.
@@ -14,12 +14,12 @@ public struct SharingStatus: Codable, Hashable, Sendable {
     }
 
     /// The nodes that answer; empty while only the leader does.
-    public var nodes: [Part]
+    public var nodes: [NodeShare]
     /// Why this node answers only while it leads; nil if it always does.
     public var problem: String?
 
     /// All of it.
-    public init(nodes: [Part], problem: String? = nil) { (self.nodes, self.problem) = (nodes, problem) }
+    public init(nodes: [NodeShare], problem: String? = nil) { (self.nodes, self.problem) = (nodes, problem) }
 
     /// For people.
     public var text: String {

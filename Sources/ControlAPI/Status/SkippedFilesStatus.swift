@@ -2,7 +2,7 @@ public import Releases
 internal import Settings
 
 /// What a site's directory has and the site has not.
-public struct LeftOutStatus: Codable, Hashable, Sendable {
+public struct SkippedFilesStatus: Codable, Hashable, Sendable {
     /// A file or a folder, with all that is in it.
     public struct File: Codable, Hashable, Sendable {
         /// The path in the site's directory.
@@ -19,12 +19,12 @@ public struct LeftOutStatus: Codable, Hashable, Sendable {
         public var files: [File]
 
         /// As many as a person reads in one breath.
-        private static let most = 5
+        private static let maxShown = 5
 
         /// The first few with their reasons, and how many more there are.
         public var text: String {
-            let shown = files.prefix(Self.most).map { "\($0.path) (\($0.reason))" }
-            return PlainNumbers.list(shown + (count > shown.count ? ["\(count - shown.count) more"] : []))
+            let shown = files.prefix(Self.maxShown).map { "\($0.path) (\($0.reason))" }
+            return HumanFormat.list(shown + (count > shown.count ? ["\(count - shown.count) more"] : []))
         }
     }
 
@@ -38,12 +38,12 @@ public struct LeftOutStatus: Codable, Hashable, Sendable {
     public var hidden: Int
 
     /// What was left out, in words.
-    public init(_ leftOut: LeftOut) {
-        func list(_ list: LeftOut.List) -> List {
-            List(count: list.count, files: list.files.map { File(path: $0.path, reason: $0.reason.text) })
+    public init(_ leftOut: SkipSummary) {
+        func list(_ list: SkipSummary.CappedList) -> List {
+            List(count: list.count, files: list.files.map { File(path: $0.path, reason: $0.reason.explanation) })
         }
         count = leftOut.count
-        (faults, others, hidden) = (list(leftOut.faults), list(leftOut.others), leftOut.clutter)
+        (faults, others, hidden) = (list(leftOut.problems), list(leftOut.ignored), leftOut.clutterCount)
     }
 
     /// What is wrong, and what to do; nil if nothing is.
@@ -55,8 +55,8 @@ public struct LeftOutStatus: Codable, Hashable, Sendable {
 
     /// What is left out as it should be; nil if nothing is.
     public var text: String? {
-        let clutter = hidden == 0 ? [] : [PlainNumbers.count(hidden, "hidden file") + " such as .git"]
-        let parts = (others.count > 0 ? [others.text] : []) + clutter
+        let hiddenSummary = hidden == 0 ? [] : [HumanFormat.count(hidden, "hidden file") + " such as .git"]
+        let parts = (others.count > 0 ? [others.text] : []) + hiddenSummary
         return parts.isEmpty ? nil : parts.joined(separator: "; ")
     }
 }

@@ -18,9 +18,9 @@ public struct StatusReport: Codable, Hashable, Sendable {
     /// The address that the cluster asks a DHCP server for; nil if its addresses are configured.
     public var lease: LeaseReport?
     /// How it stands with the cluster's name on the LAN; nil where none is published.
-    public var mdns: NameReport?
+    public var mdns: MDNSReport?
     /// What is wrong between it and others, what harms most first; nil from a version that does not tell.
-    public var troubles: [TroubleStatus]?
+    public var troubles: [ClusterProblemStatus]?
     /// How it stands with nodes that have no key; nil where nobody is let in.
     public var pairing: PairingReport?
     /// The site that it serves.
@@ -32,9 +32,9 @@ public struct StatusReport: Codable, Hashable, Sendable {
     /// Whether it may serve.
     public var health: HealthStatus
     /// Datagrams that it dropped.
-    public var drops: DropStatus
+    public var drops: DroppedDatagramStatus
     /// Its web server.
-    public var http: HTTPStatus
+    public var http: WebServerStatus
     /// Its lights.
     public var lights: LightStatus
     /// Its hooks, one entry for each that is configured; nil if none is.
@@ -49,7 +49,8 @@ public struct StatusReport: Codable, Hashable, Sendable {
     /// A report of the current version.
     public init(
         node: NodeStatus, cluster: ClusterStatus, floating: [FloatingStatus], site: SiteStatus, health: HealthStatus,
-        drops: DropStatus, http: HTTPStatus, lights: LightStatus, hooks: [HookStatus]? = nil, realTime: Bool,
+        drops: DroppedDatagramStatus, http: WebServerStatus, lights: LightStatus, hooks: [HookStatus]? = nil,
+        realTime: Bool,
         lifelines: LifelineStatus? = nil,
         warnings: [String]
     ) {
@@ -82,8 +83,10 @@ public struct StatusReport: Codable, Hashable, Sendable {
     /// releases, or that one lacks the newest or can't get the next; else 1.
     public var exitStatus: Int32 {
         if isHealthy { return 0 }
-        let known = Set(site.differences ?? [])
-        let isAll = known.isSuperset(of: warnings) && known.isSuperset(of: health.reasons) && site.problem == nil
-        return isAll ? 3 : 1
+        let releaseProblems = Set(site.differences ?? [])
+        let hasOnlyReleaseProblems =
+            releaseProblems.isSuperset(of: warnings) && releaseProblems.isSuperset(of: health.reasons)
+            && site.problem == nil
+        return hasOnlyReleaseProblems ? 3 : 1
     }
 }

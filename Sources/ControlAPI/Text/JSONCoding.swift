@@ -1,7 +1,7 @@
 internal import FoundationEssentials
 
 /// JSON as it leaves and enters the process: sorted keys, no escaped slashes, one line unless asked otherwise.
-public enum JSONText {
+public enum JSONCoding {
     /// The value as UTF-8.
     public static func encode(_ value: some Encodable, isPretty: Bool = false) throws -> [UInt8] {
         let encoder = JSONEncoder()
@@ -11,12 +11,14 @@ public enum JSONText {
     }
 
     /// The value as text.
-    public static func text(_ value: some Encodable, isPretty: Bool = false) throws -> String {
+    public static func string(_ value: some Encodable, isPretty: Bool = false) throws -> String {
         String(decoding: try encode(value, isPretty: isPretty), as: UTF8.self)
     }
 
     /// The value that these bytes stand for.
-    public static func decode<Value: Decodable>(_ kind: Value.Type, from bytes: some Sequence<UInt8>) throws -> Value {
-        try JSONDecoder().decode(kind, from: Data(bytes))
+    public static func decode<Value: Decodable>(_ valueType: Value.Type, from bytes: some Sequence<UInt8>) throws
+        -> Value
+    {
+        try JSONDecoder().decode(valueType, from: Data(bytes))
     }
 }

@@ -4,33 +4,33 @@ internal import Synchronization
 internal import Wire
 
 /// A connection to another node, for questions.
-struct Connection: Sendable {
+struct ExchangeConnection: Sendable {
     fileprivate let peer: Wire.SocketAddress
     fileprivate let key: ClusterKey
     var stream: ByteStream
 }
 
 /// The connections to other nodes. Each is kept for a while after its use: the next release often comes soon.
-final class Connections: Sendable {
+final class ExchangeConnectionPool: Sendable {
     private static let connectTimeout = TimeAmount.seconds(2)
     /// How long another node may say nothing. Its disk may take a while.
-    private static let silence = TimeAmount.seconds(5)
-    private static let keptFor = TimeAmount.seconds(30)
+    private static let readTimeout = TimeAmount.seconds(5)
+    private static let idleTimeout = TimeAmount.seconds(30)
 
-    private struct Idle {
-        let connection: Connection
-        let end: Scheduled<Void>
+    private struct IdleConnection {
+        let connection: ExchangeConnection
+        let closeTask: Scheduled<Void>
     }
 
     private let keys: @Sendable () -> SealingKeys
-    private let idle = Mutex<[Idle]>([])
+    private let idle = Mutex<[IdleConnection]>([])
 
     init(keys: @escaping @Sendable () -> SealingKeys) { self.keys = keys }
 
     deinit { for idle in idle.withLock({ $0 }) { idle.connection.stream.close() } }
 
     /// A connection to the exchange that listens there. It is the caller's until it is given back or closed.
-    func take(to peer: Wire.SocketAddress) async throws -> Connection {
+    func checkOut(to peer: Wire.SocketAddress) async throws -> ExchangeConnection {
         let sealingKeys = keys()
         if let connection = takeIdle(to: peer, sealingKeys) { return connection }
         // The other node may not have the newest key yet.
@@ -41,28 +41,28 @@ final class Connections: Sendable {
     }
 
     /// All that was asked on it has been answered: it can be used again.
-    func giveBack(_ connection: Connection) {
-        let end = connection.stream.close(in: Self.keptFor)
+    func checkIn(_ connection: ExchangeConnection) {
+        let closeTask = connection.stream.close(in: Self.idleTimeout)
         idle.withLock { idle in
             idle.removeAll { !$0.connection.stream.isOpen }
-            idle.append(Idle(connection: connection, end: end))
+            idle.append(IdleConnection(connection: connection, closeTask: closeTask))
         }
     }
 
-    private func takeIdle(to peer: Wire.SocketAddress, _ sealingKeys: SealingKeys) -> Connection? {
-        let found = idle.withLock { idle -> Idle? in
-            let place = idle.lastIndex { idle in
+    private func takeIdle(to peer: Wire.SocketAddress, _ sealingKeys: SealingKeys) -> ExchangeConnection? {
+        let found = idle.withLock { idle -> IdleConnection? in
+            let index = idle.lastIndex { idle in
                 idle.connection.peer == peer && idle.connection.stream.isOpen
                     && sealingKeys.keys.contains(idle.connection.key)
             }
-            return place.map { idle.remove(at: $0) }
+            return index.map { idle.remove(at: $0) }
         }
-        found?.end.cancel()
+        found?.closeTask.cancel()
         return found?.connection
     }
 
-    private func open(to peer: Wire.SocketAddress, with key: ClusterKey) async throws -> Connection {
-        let bootstrap = ClientBootstrap(group: Threads.network)
+    private func open(to peer: Wire.SocketAddress, with key: ClusterKey) async throws -> ExchangeConnection {
+        let bootstrap = ClientBootstrap(group: ExchangeThreads.network)
             .connectTimeout(Self.connectTimeout)
             .channelOption(.autoRead, value: false)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -70,9 +70,9 @@ final class Connections: Sendable {
         do {
             stream = try await bootstrap.connect(to: NIOCore.SocketAddress(peer)) { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    let inlet = Inlet()
-                    try channel.pipeline.syncOperations.addHandlers(StreamSecurity.client(key), inlet)
-                    return ByteStream(channel, inlet, ByteStream.Limits(reading: Self.silence))
+                    let readBuffer = ReadBufferHandler()
+                    try channel.pipeline.syncOperations.addHandlers(PeerTLS.makeClientHandler(key), readBuffer)
+                    return ByteStream(channel, readBuffer, ByteStream.Timeouts(read: Self.readTimeout))
                 }
             }
         } catch {
@@ -80,15 +80,15 @@ final class Connections: Sendable {
         }
         do {
             // Whether it succeeds shows in the answer.
-            _ = stream.write(ByteBuffer(bytes: Frames.greeting))
-            guard try await stream.read(Frames.greeting.count).elements == Frames.greeting else {
+            _ = stream.write(ByteBuffer(bytes: Frames.preamble))
+            guard try await stream.read(Frames.preamble.count).elements == Frames.preamble else {
                 throw StreamError.malformed
             }
         } catch {
             stream.close()
             throw error
         }
-        return Connection(peer: peer, key: key, stream: stream)
+        return ExchangeConnection(peer: peer, key: key, stream: stream)
     }
 }
 

@@ -9,38 +9,38 @@ internal import Wire
 struct FetchSettings: Sendable {
     var plan = FetchPlan.Settings()
     /// So many sources are asked at the same time at most: a new node in a large cluster need not trouble everybody.
-    var mostSources = 6
+    var maxSources = 6
     /// After so many objects or bytes, what has come is made durable. A power cut costs no more than this.
-    var mostUncommitted = (objects: 4096, bytes: 128 << 20 as UInt64)
+    var maxUncommitted = (objects: 4096, bytes: 128 << 20 as UInt64)
 }
 
 /// Brings releases into the store.
-struct Courier: Sendable {
-    let connections: Connections
+struct ReleaseDownloader: Sendable {
+    let pool: ExchangeConnectionPool
     let store: ObjectStore
-    let bell: ArrivalBell
+    let arrivals: ArrivalNotifier
     let logger: Logger
     let settings: FetchSettings
 
     func fetch(
-        _ release: ReleaseID, own: NodeID, from sources: [Peer], with receivers: [Peer], known: [ReleaseID],
+        _ release: ReleaseID, localNode: NodeID, from sources: [Peer], with receivers: [Peer], known: [ReleaseID],
         atMost limit: UInt64, progress: @escaping @Sendable (FetchProgress) -> Void
     ) async throws(FetchError) -> Manifest {
-        let manifest = try await manifest(of: release, from: sources, known: known)
-        let delivery = try await onDisk { [store] in try store.beginDelivery(of: manifest, atMost: limit) }
+        let manifest = try await fetchManifest(of: release, from: sources, known: known)
+        let delivery = try await onDisk { [store] in try store.startTransfer(of: manifest, maxBytes: limit) }
         var failure: FetchError?
         do throws(FetchError) {
             if !delivery.missing.isEmpty {
-                let sources = sources.prefix(settings.mostSources)
+                let sources = sources.prefix(settings.maxSources)
                 var plan = FetchPlan(
-                    missing: delivery.missing, own: own, sources: sources.map(\.node),
+                    missing: delivery.missing, localNode: localNode, sources: sources.map(\.node),
                     receivers: receivers.map(\.node), settings: settings.plan, at: .now)
                 // Of a large file that broke off, the rest is enough.
-                for (place, piece) in plan.pieces.enumerated() where !piece.isWhole {
-                    let isHere = delivery.hasPart(of: piece.object, at: piece.offset, count: UInt64(piece.count))
-                    if isHere { _ = plan.arrived(place) }
+                for (index, chunk) in plan.chunks.enumerated() where !chunk.isWholeObject {
+                    let isOnDisk = delivery.hasPart(of: chunk.object, at: chunk.offset, count: UInt64(chunk.count))
+                    if isOnDisk { _ = plan.markReceived(index) }
                 }
-                try await Transfer(self, delivery, plan, progress: progress).run(with: sources + receivers)
+                try await ChunkTransfer(self, delivery, plan, progress: progress).run(with: sources + receivers)
             }
             try await onDisk { try delivery.complete() }
         } catch {
@@ -48,13 +48,13 @@ struct Courier: Sendable {
         }
         // A full disk needs room more than what has come of this release.
         let keepsObjects = if case .store = failure { false } else { true }
-        try? await onDisk { delivery.end(keepingObjects: keepsObjects) }
-        bell.ring()
+        try? await onDisk { delivery.close(keepingObjects: keepsObjects) }
+        arrivals.notify()
         if let failure { throw failure }
         return manifest
     }
 
-    private func manifest(
+    private func fetchManifest(
         of release: ReleaseID, from sources: [Peer], known: [ReleaseID]
     ) async throws(FetchError) -> Manifest {
         if let manifest = try await onDisk({ [store] in try? store.manifest(release) }) { return manifest }
@@ -62,37 +62,37 @@ struct Courier: Sendable {
         for source in sources {
             if Task.isCancelled { throw .cancelled }
             do {
-                if let manifest = try await manifest(of: release, from: source, known: known) { return manifest }
+                if let manifest = try await fetchManifest(of: release, from: source, known: known) { return manifest }
                 isAbsent = true
             } catch {
-                noteFailure(source, error)
+                logFailure(source, error)
             }
         }
         throw Task.isCancelled ? .cancelled : isAbsent ? .missing(release) : .unreachable
     }
 
     /// Nil if the other node does not have it.
-    private func manifest(of release: ReleaseID, from source: Peer, known: [ReleaseID]) async throws -> Manifest? {
-        var connection = try await connections.take(to: source.address)
+    private func fetchManifest(of release: ReleaseID, from source: Peer, known: [ReleaseID]) async throws -> Manifest? {
+        var connection = try await pool.checkOut(to: source.address)
         do {
-            let manifest = try await connection.manifest(of: release, known: known, store: store)
-            connections.giveBack(connection)
+            let manifest = try await connection.fetchManifest(of: release, known: known, store: store)
+            pool.checkIn(connection)
             return manifest
         } catch {
             connection.stream.close()
             // A known list that is damaged on this disk must not stand in the way of a new one.
             guard case StreamError.malformed = error, !known.isEmpty else { throw error }
-            return try await self.manifest(of: release, from: source, known: [])
+            return try await self.fetchManifest(of: release, from: source, known: [])
         }
     }
 
-    func noteFailure(_ peer: Peer, _ error: any Error) {
+    func logFailure(_ peer: Peer, _ error: any Error) {
         logger.debug(
             "A node didn't send what this one asked for.",
             metadata: ["node": "\(peer.node.short)", "at": "\(peer.address)", "reason": "\(error)"])
     }
 
-    func noteDamage(_ object: ObjectID, _ peer: Peer) {
+    func logCorruptObject(_ object: ObjectID, _ peer: Peer) {
         logger.warning(
             "A node sent a damaged file, so another one is asked for it. If this happens again, check that node's disk.",
             metadata: ["node": "\(peer.node.short)", "at": "\(peer.address)", "object": "\(object)"])
@@ -101,7 +101,7 @@ struct Courier: Sendable {
     private func onDisk<Value: Sendable>(
         _ work: @escaping @Sendable () throws -> Value
     ) async throws(FetchError) -> Value {
-        do { return try await Threads.onDisk(work) } catch {
+        do { return try await ExchangeThreads.runBlocking(work) } catch {
             throw (error as? StoreError).map { .store($0) } ?? .cancelled
         }
     }

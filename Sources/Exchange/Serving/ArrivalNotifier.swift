@@ -2,34 +2,35 @@ internal import NIOCore
 internal import Synchronization
 
 /// Rings when something has come that others may be waiting for.
-final class ArrivalBell: Sendable {
+final class ArrivalNotifier: Sendable {
     private struct State {
-        var rings: UInt64 = 0
-        var waiting: [EventLoopPromise<Void>] = []
+        var generation: UInt64 = 0
+        var waiters: [EventLoopPromise<Void>] = []
     }
 
     private let state = Mutex(State())
 
     /// How often it has rung.
-    var rings: UInt64 { state.withLock { $0.rings } }
+    var generation: UInt64 { state.withLock { $0.generation } }
 
-    func ring() {
-        let waiting = state.withLock { state in
-            state.rings += 1
-            defer { state.waiting = [] }
-            return state.waiting
+    func notify() {
+        let waiters = state.withLock { state in
+            state.generation += 1
+            defer { state.waiters = [] }
+            return state.waiters
         }
-        for promise in waiting { promise.succeed() }
+        for promise in waiters { promise.succeed() }
     }
 
     /// Waits until it has rung more often than this, but not past the limit.
-    func next(after rings: UInt64, within limit: TimeAmount, on eventLoop: any EventLoop) -> EventLoopFuture<Void> {
+    func wait(after generation: UInt64, within limit: TimeAmount, on eventLoop: any EventLoop) -> EventLoopFuture<Void>
+    {
         let promise = eventLoop.makePromise(of: Void.self)
-        let isOver = state.withLock { state in
-            if state.rings == rings { state.waiting.append(promise) }
-            return state.rings != rings
+        let wasNotified = state.withLock { state in
+            if state.generation == generation { state.waiters.append(promise) }
+            return state.generation != generation
         }
-        if isOver {
+        if wasNotified {
             promise.succeed()
         } else {
             // What is decided already stays as it is.

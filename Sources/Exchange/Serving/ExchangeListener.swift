@@ -17,18 +17,22 @@ public struct ListenError: Error, Sendable, CustomStringConvertible {
 }
 
 /// The exchange's listening socket.
-enum Reception {
+enum ExchangeListener {
     /// Listens on one address, or on all of both families: those of IPv4 alone where the system has no IPv6.
-    static func open(_ address: IPAddress?, port: UInt16, to door: Door) async throws(ListenError) -> any Channel {
-        guard address == nil else { return try await bind(address ?? .v4(0), port, door) }
-        do throws(ListenError) { return try await bind(.v6(0, 0), port, door) } catch {
+    static func open(_ address: IPAddress?, port: UInt16, to authenticator: PeerAuthenticator) async throws(ListenError)
+        -> any Channel
+    {
+        guard address == nil else { return try await bind(address ?? .v4(0), port, authenticator) }
+        do throws(ListenError) { return try await bind(.v6(0, 0), port, authenticator) } catch {
             guard error.code == EAFNOSUPPORT || error.code == EADDRNOTAVAIL else { throw error }
-            return try await bind(.v4(0), port, door)
+            return try await bind(.v4(0), port, authenticator)
         }
     }
 
-    private static func bind(_ ip: IPAddress, _ port: UInt16, _ door: Door) async throws(ListenError) -> any Channel {
-        var bootstrap = ServerBootstrap(group: Threads.network)
+    private static func bind(_ ip: IPAddress, _ port: UInt16, _ authenticator: PeerAuthenticator)
+        async throws(ListenError) -> any Channel
+    {
+        var bootstrap = ServerBootstrap(group: ExchangeThreads.network)
             .serverChannelOption(.backlog, value: 64)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -38,7 +42,7 @@ enum Reception {
             .childChannelOption(KeepAlive.idle, value: 30)
             .childChannelOption(KeepAlive.interval, value: 10)
             .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture { try door.admit(channel) }
+                channel.eventLoop.makeCompletedFuture { try authenticator.configure(channel) }
             }
         if ip == .v6(0, 0) {
             let onlyIPv6 = ChannelOptions.Types.SocketOption(level: .ipv6, name: .ipv6_v6only)

@@ -4,33 +4,33 @@ internal import Synchronization
 internal import Wire
 
 /// Answers what other nodes ask, each connection on a task of its own.
-struct Host: Sendable {
+struct ExchangeServer: Sendable {
     let store: ObjectStore
     let keys: @Sendable () -> SealingKeys
-    let bell: ArrivalBell
-    let sent: SentBytes
-    let visits: @Sendable () -> [UInt8]
+    let arrivals: ArrivalNotifier
+    let sentCounter: SentByteCounter
+    let visitStatistics: @Sendable () -> [UInt8]
 
     /// Answers on this connection until it ends.
-    func serve(_ guest: Guest) async {
-        var stream = guest.stream
+    func serve(_ connection: PeerConnection) async {
+        var stream = connection.stream
         defer { stream.close() }
         do {
-            let greeting = try await stream.read(Frames.greeting.count).elements
-            try await stream.closingWhenCancelled(stream.write(ByteBuffer(bytes: Frames.greeting)))
+            let preamble = try await stream.read(Frames.preamble.count).elements
+            try await stream.closingWhenCancelled(stream.write(ByteBuffer(bytes: Frames.preamble)))
             // A node of another version has been told by now which one is spoken here.
-            guard greeting == Frames.greeting else { return }
+            guard preamble == Frames.preamble else { return }
             while true {
                 var header = try await stream.read(Frames.headerBytes)
                 let (kind, count) = (header.readInteger() ?? 0 as UInt8, header.readInteger() ?? 0 as UInt32)
                 // A key that was dropped meanwhile is good for nothing more.
-                guard count <= UInt32(Frames.longestQuestion), guest.key.isAmong(keys()) else { return }
-                let question = try await stream.read(Int(count)).elements
-                switch Frames.Question(rawValue: kind) {
-                case .manifest: try await answer(ManifestQuestion(question), on: stream)
-                case .pieces: try await answer(PiecesQuestion(question), on: stream)
-                case .visits: try await send(.visits, visits(), on: stream)
-                case nil: try await send(.notUnderstood, [], on: stream)
+                guard count <= UInt32(Frames.maxRequestBytes), connection.key.isAmong(keys()) else { return }
+                let request = try await stream.read(Int(count)).elements
+                switch Frames.RequestKind(rawValue: kind) {
+                case .manifest: try await respond(ManifestRequest(request), on: stream)
+                case .chunks: try await respond(ChunkRequest(request), on: stream)
+                case .visits: try await send(.visits, visitStatistics(), on: stream)
+                case nil: try await send(.unsupported, [], on: stream)
                 }
             }
         } catch {
@@ -38,50 +38,54 @@ struct Host: Sendable {
         }
     }
 
-    private func answer(_ question: ManifestQuestion, on stream: ByteStream) async throws {
-        let (kind, text) = try await Threads.onDisk { [store] in Self.manifest(question, from: store) }
-        try await send(kind, text, on: stream)
+    private func respond(_ request: ManifestRequest, on stream: ByteStream) async throws {
+        let (kind, payload) = try await ExchangeThreads.runBlocking { [store] in
+            Self.manifestResponse(request, from: store)
+        }
+        try await send(kind, payload, on: stream)
     }
 
-    private static func manifest(_ question: ManifestQuestion, from store: ObjectStore) -> (Frames.Answer, [UInt8]) {
-        guard let manifest = try? store.manifestToCompare(question.release) else { return (.absent, []) }
-        for known in question.known {
-            guard let old = try? store.manifestToCompare(known) else { continue }
-            let difference = ManifestDifference(from: old, to: manifest).bytes
+    private static func manifestResponse(_ request: ManifestRequest, from store: ObjectStore) -> (
+        Frames.ResponseKind, [UInt8]
+    ) {
+        guard let manifest = try? store.manifestSkippingValidation(request.release) else { return (.absent, []) }
+        for known in request.known {
+            guard let old = try? store.manifestSkippingValidation(known) else { continue }
+            let difference = ManifestDelta(from: old, to: manifest).bytes
             if difference.count < manifest.encoded.count { return (.difference, known.bytes + difference) }
         }
         return (.manifest, manifest.encoded)
     }
 
-    private func send(_ kind: Frames.Answer, _ bytes: [UInt8], on stream: ByteStream) async throws {
+    private func send(_ kind: Frames.ResponseKind, _ bytes: [UInt8], on stream: ByteStream) async throws {
         var frame = ByteBuffer(bytes: Frames.header(kind.rawValue, count: bytes.count))
         frame.writeBytes(bytes)
         try await stream.closingWhenCancelled(stream.write(frame))
     }
 
-    private func answer(_ question: PiecesQuestion, on stream: ByteStream) async throws {
-        let deadline = NIODeadline.now() + .milliseconds(Int64(question.patienceMilliseconds))
-        var reader = PieceReader(question.pieces, from: store)
+    private func respond(_ request: ChunkRequest, on stream: ByteStream) async throws {
+        let deadline = NIODeadline.now() + .milliseconds(Int64(request.maxWaitMilliseconds))
+        var reader = ChunkReader(request.chunks, from: store)
         var written = stream.eventLoop.makeSucceededVoidFuture()
         while !reader.isDone {
-            let rings = bell.rings
-            let (after, frames) = try await Threads.onDisk { [reader] in
+            let generation = arrivals.generation
+            let (after, frames) = try await ExchangeThreads.runBlocking { [reader] in
                 var reader = reader
-                let frames = try reader.next()
+                let frames = try reader.nextBatch()
                 return (reader, frames)
             }
-            sent.add(after.total - reader.total)
+            sentCounter.add(after.totalBytes - reader.totalBytes)
             reader = after
             // The disk reads the next bytes while the network takes these.
             try await stream.closingWhenCancelled(written)
             if frames.readableBytes > 0 { written = stream.write(frames) }
             guard reader.isWaiting else { continue }
             if NIODeadline.now() < deadline {
-                let ring = bell.next(after: rings, within: deadline - .now(), on: stream.eventLoop)
-                try await stream.closingWhenCancelled(ring)
-                reader.startAgain()
+                let arrival = arrivals.wait(after: generation, within: deadline - .now(), on: stream.eventLoop)
+                try await stream.closingWhenCancelled(arrival)
+                reader.retryExpected()
             } else {
-                try await stream.closingWhenCancelled(stream.write(reader.giveUp()))
+                try await stream.closingWhenCancelled(stream.write(reader.abandonExpected()))
             }
         }
         try await stream.closingWhenCancelled(written)
@@ -89,7 +93,7 @@ struct Host: Sendable {
 }
 
 /// How many bytes of files were sent to other nodes.
-final class SentBytes: Sendable {
+final class SentByteCounter: Sendable {
     private let count = Atomic<UInt64>(0)
 
     var value: UInt64 { count.load(ordering: .relaxed) }

@@ -5,23 +5,23 @@ internal import NIOCore
 /// Cancelling the task that waits for it closes it.
 struct ByteStream: Sendable {
     /// How long to wait for the other side.
-    struct Limits: Sendable {
+    struct Timeouts: Sendable {
         /// For the next bytes.
-        var reading: TimeAmount
+        var read: TimeAmount
         /// Until it has taken what was written.
-        var writing: TimeAmount = .seconds(30)
+        var write: TimeAmount = .seconds(30)
     }
 
     private let channel: any Channel
-    private let inlet: NIOLoopBound<Inlet>
-    private let limits: Limits
-    private var held = ByteBuffer()
+    private let readBuffer: NIOLoopBound<ReadBufferHandler>
+    private let timeouts: Timeouts
+    private var buffer = ByteBuffer()
 
     /// On the channel's event loop.
-    init(_ channel: any Channel, _ inlet: Inlet, _ limits: Limits) {
+    init(_ channel: any Channel, _ readBuffer: ReadBufferHandler, _ timeouts: Timeouts) {
         self.channel = channel
-        self.limits = limits
-        self.inlet = NIOLoopBound(inlet, eventLoop: channel.eventLoop)
+        self.timeouts = timeouts
+        self.readBuffer = NIOLoopBound(readBuffer, eventLoop: channel.eventLoop)
     }
 
     var eventLoop: any EventLoop { channel.eventLoop }
@@ -31,30 +31,30 @@ struct ByteStream: Sendable {
 
     /// Reads exactly so many bytes.
     mutating func read(_ count: Int) async throws -> ByteBuffer {
-        while held.readableBytes < count {
-            var more = try await next()
-            if held.readableBytes == 0 {
-                held = more
+        while buffer.readableBytes < count {
+            var more = try await readMore()
+            if buffer.readableBytes == 0 {
+                buffer = more
             } else {
                 // Else the buffer grows by all that was ever read.
-                held.discardReadBytes()
-                held.writeBuffer(&more)
+                buffer.discardReadBytes()
+                buffer.writeBuffer(&more)
             }
         }
-        guard let bytes = held.readSlice(length: count) else { throw StreamError.malformed }
+        guard let bytes = buffer.readSlice(length: count) else { throw StreamError.malformed }
         return bytes
     }
 
-    private func next() async throws -> ByteBuffer {
+    private func readMore() async throws -> ByteBuffer {
         let promise = eventLoop.makePromise(of: ByteBuffer.self)
-        eventLoop.execute { [inlet, limits] in inlet.value.next(within: limits.reading, to: promise) }
+        eventLoop.execute { [readBuffer, timeouts] in readBuffer.value.read(within: timeouts.read, to: promise) }
         return try await closingWhenCancelled(promise.futureResult)
     }
 
     /// Begins to write. The future succeeds when the other side's system has taken it, nearly.
     func write(_ bytes: ByteBuffer) -> EventLoopFuture<Void> {
         let written = channel.writeAndFlush(bytes)
-        let timeout = eventLoop.scheduleTask(in: limits.writing) { [channel] in channel.close(promise: nil) }
+        let timeout = eventLoop.scheduleTask(in: timeouts.write) { [channel] in channel.close(promise: nil) }
         written.whenComplete { _ in timeout.cancel() }
         return written
     }

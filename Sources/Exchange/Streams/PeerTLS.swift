@@ -4,28 +4,30 @@ internal import Synchronization
 internal import Wire
 
 /// TLS in which both sides prove that they have a cluster key, without certificates.
-enum StreamSecurity {
+enum PeerTLS {
     /// For a connection that came in: any of the keys will do. `proven` learns which one it was.
     ///
     /// The context is made anew for each connection: one that is shared hands out session tickets, with which a client gets in
     /// again for two hours, whatever became of its key.
-    static func server(_ sealingKeys: SealingKeys, proven: ProvenKey) throws -> NIOSSLServerHandler {
+    static func makeServerHandler(_ sealingKeys: SealingKeys, authenticatedKey: AuthenticatedKey) throws
+        -> NIOSSLServerHandler
+    {
         var configuration = configuration
-        configuration.applicationProtocols = [appProtocol]
+        configuration.applicationProtocols = [tunnelProtocol]
         configuration.pskServerProvider = { context in
             guard let key = sealingKeys.keys.first(where: { $0.fingerprint == context.clientIdentity }) else {
                 throw StreamError.keyRefused
             }
-            proven.set(key)
+            authenticatedKey.set(key)
             return PSKServerIdentityResponse(key: NIOSSLSecureBytes(key.streamSecret))
         }
         return NIOSSLServerHandler(context: try NIOSSLContext(configuration: configuration))
     }
 
-    /// For a connection to another node, with one of the keys. `leadsToApp`: it is to become one to an app there.
-    static func client(_ key: ClusterKey, leadsToApp: Bool = false) throws -> NIOSSLClientHandler {
+    /// For a connection to another node, with one of the keys. `isTunnel`: it is to become one to an app there.
+    static func makeClientHandler(_ key: ClusterKey, isTunnel: Bool = false) throws -> NIOSSLClientHandler {
         var configuration = configuration
-        if leadsToApp { configuration.applicationProtocols = [appProtocol] }
+        if isTunnel { configuration.applicationProtocols = [tunnelProtocol] }
         configuration.pskClientProvider = { _ in
             PSKClientIdentityResponse(key: NIOSSLSecureBytes(key.streamSecret), identity: key.fingerprint)
         }
@@ -33,7 +35,7 @@ enum StreamSecurity {
     }
 
     /// What a connection that leads to an app calls itself. A version without apps has never heard of it.
-    static let appProtocol = "bramble-app/1"
+    static let tunnelProtocol = "bramble-app/1"
 
     private static var configuration: TLSConfiguration {
         var configuration = TLSConfiguration.makePreSharedKeyConfiguration()
@@ -47,7 +49,7 @@ enum StreamSecurity {
 }
 
 /// The key that the other side of a connection has proven to have.
-final class ProvenKey: Sendable {
+final class AuthenticatedKey: Sendable {
     private let key = Mutex<ClusterKey?>(nil)
 
     func set(_ key: ClusterKey) { self.key.withLock { $0 = key } }

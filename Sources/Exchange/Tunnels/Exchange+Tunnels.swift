@@ -11,38 +11,38 @@ package enum TunnelError: Error {
     /// The app doesn't listen.
     case refused
     /// The node or the app doesn't answer.
-    case silent
+    case timedOut
 }
 
 extension Exchange {
     /// Connects to an app on another node, whose exchange listens at `peer`. At the other end of the channel is the app.
-    package func tunnel(
-        to peer: Wire.SocketAddress, app: String, within limit: TimeAmount, on eventLoop: any EventLoop
+    package func openTunnel(
+        to peer: Wire.SocketAddress, app: String, within timeout: TimeAmount, on eventLoop: any EventLoop
     ) -> EventLoopFuture<any Channel> {
-        tunnel(to: peer, app, limit, eventLoop, keys().keys[...])
+        openTunnel(to: peer, app, timeout, eventLoop, keys().keys[...])
     }
 
     /// The other node may not have the newest key yet.
-    private func tunnel(
-        to peer: Wire.SocketAddress, _ app: String, _ limit: TimeAmount, _ eventLoop: any EventLoop,
+    private func openTunnel(
+        to peer: Wire.SocketAddress, _ app: String, _ timeout: TimeAmount, _ eventLoop: any EventLoop,
         _ keys: ArraySlice<ClusterKey>
     ) -> EventLoopFuture<any Channel> {
         guard let key = keys.first else { return eventLoop.makeFailedFuture(TunnelError.unreachable) }
-        return open(to: peer, app, limit, eventLoop, key).flatMapError { [self] error in
+        return connectTunnel(to: peer, app, timeout, eventLoop, key).flatMapError { [self] error in
             guard case .handshakeFailed? = error as? NIOSSLError, keys.count > 1 else {
                 return eventLoop.makeFailedFuture(error is TunnelError ? error : TunnelError.unreachable)
             }
-            return tunnel(to: peer, app, limit, eventLoop, keys.dropFirst())
+            return openTunnel(to: peer, app, timeout, eventLoop, keys.dropFirst())
         }
     }
 
-    private func open(
-        to peer: Wire.SocketAddress, _ app: String, _ limit: TimeAmount, _ eventLoop: any EventLoop, _ key: ClusterKey
+    private func connectTunnel(
+        to peer: Wire.SocketAddress, _ app: String, _ timeout: TimeAmount, _ eventLoop: any EventLoop, _ key: ClusterKey
     ) -> EventLoopFuture<any Channel> {
         let opened = eventLoop.makePromise(of: (any Channel).self)
         do {
             let connected = ClientBootstrap(group: eventLoop)
-                .connectTimeout(limit)
+                .connectTimeout(timeout)
                 .channelOption(.autoRead, value: false)
                 .channelOption(.socketOption(.so_keepalive), value: 1)
                 .channelOption(KeepAlive.idle, value: 30)
@@ -53,12 +53,13 @@ extension Exchange {
                 .channelInitializer { channel in
                     channel.eventLoop.makeCompletedFuture {
                         try channel.pipeline.syncOperations.addHandlers(
-                            StreamSecurity.client(key, leadsToApp: true), TunnelCaller(app, within: limit, opened))
+                            PeerTLS.makeClientHandler(key, isTunnel: true),
+                            TunnelClientHandler(app, within: timeout, opened))
                     }
                 }
                 .connect(to: try NIOCore.SocketAddress(peer))
             connected.whenFailure { error in
-                if case .connectTimeout? = error as? ChannelError { return opened.fail(TunnelError.silent) }
+                if case .connectTimeout? = error as? ChannelError { return opened.fail(TunnelError.timedOut) }
                 opened.fail(TunnelError.unreachable)
             }
         } catch {
@@ -69,34 +70,34 @@ extension Exchange {
 }
 
 /// The beginning of a connection to another node's app: names it, and waits until it has been reached.
-private final class TunnelCaller: ChannelInboundHandler, RemovableChannelHandler {
+private final class TunnelClientHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
     private let app: String
-    private let limit: TimeAmount
+    private let handshakeTimeout: TimeAmount
     private var opened: EventLoopPromise<any Channel>?
-    private var timeout: Scheduled<Void>?
+    private var timeoutTask: Scheduled<Void>?
 
-    init(_ app: String, within limit: TimeAmount, _ opened: EventLoopPromise<any Channel>) {
-        (self.app, self.limit, self.opened) = (app, limit, opened)
+    init(_ app: String, within handshakeTimeout: TimeAmount, _ opened: EventLoopPromise<any Channel>) {
+        (self.app, self.handshakeTimeout, self.opened) = (app, handshakeTimeout, opened)
     }
 
     func channelActive(context: ChannelHandlerContext) {
         let channel = context.channel
-        timeout = context.eventLoop.assumeIsolated().scheduleTask(in: limit) {
-            self.end(.failure(TunnelError.silent), channel)
+        timeoutTask = context.eventLoop.assumeIsolated().scheduleTask(in: handshakeTimeout) {
+            self.finish(.failure(TunnelError.timedOut), channel)
         }
         context.fireChannelActive()
         context.read()
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        guard case .handshakeCompleted(let agreed)? = event as? TLSUserEvent else {
+        guard case .handshakeCompleted(let negotiated)? = event as? TLSUserEvent else {
             return context.fireUserInboundEventTriggered(event)
         }
-        guard agreed == StreamSecurity.appProtocol else {
-            return end(.failure(TunnelError.unreachable), context.channel)
+        guard negotiated == PeerTLS.tunnelProtocol else {
+            return finish(.failure(TunnelError.unreachable), context.channel)
         }
         var name = ByteBuffer(integer: UInt8(clamping: app.utf8.count))
         name.writeString(app)
@@ -106,27 +107,27 @@ private final class TunnelCaller: ChannelInboundHandler, RemovableChannelHandler
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         var bytes = unwrapInboundIn(data)
-        switch bytes.readInteger(as: UInt8.self).flatMap(TunnelWord.init) {
-        case .open: end(.success(context.channel), context.channel)
-        case .refused: end(.failure(TunnelError.refused), context.channel)
-        case .silent: end(.failure(TunnelError.silent), context.channel)
-        case .unknown, nil: end(.failure(TunnelError.unreachable), context.channel)
+        switch bytes.readInteger(as: UInt8.self).flatMap(TunnelStatus.init) {
+        case .open: finish(.success(context.channel), context.channel)
+        case .refused: finish(.failure(TunnelError.refused), context.channel)
+        case .timedOut: finish(.failure(TunnelError.timedOut), context.channel)
+        case .unknownApp, nil: finish(.failure(TunnelError.unreachable), context.channel)
         }
         if opened == nil { context.pipeline.syncOperations.removeHandler(self, promise: nil) }
     }
 
-    private func end(_ result: Result<any Channel, any Error>, _ channel: any Channel) {
-        timeout?.cancel()
+    private func finish(_ result: Result<any Channel, any Error>, _ channel: any Channel) {
+        timeoutTask?.cancel()
         guard let opened else { return }
         self.opened = nil
         if case .failure = result { channel.close(promise: nil) }
         opened.completeWith(result)
     }
 
-    func errorCaught(context: ChannelHandlerContext, error: any Error) { end(.failure(error), context.channel) }
+    func errorCaught(context: ChannelHandlerContext, error: any Error) { finish(.failure(error), context.channel) }
 
     func channelInactive(context: ChannelHandlerContext) {
-        end(.failure(TunnelError.unreachable), context.channel)
+        finish(.failure(TunnelError.unreachable), context.channel)
         context.fireChannelInactive()
     }
 }

@@ -1,52 +1,52 @@
 internal import NIOCore
 
 /// One of two ends between which bytes are passed on. Each is read no faster than the other takes what comes.
-final class Splice: ChannelInboundHandler {
+final class GlueHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
     private let isEncrypted: Bool
-    private var other: Splice?
+    private var partner: GlueHandler?
     private var context: ChannelHandlerContext?
-    private var mustRead = false
+    private var hasPendingRead = false
 
     private init(isEncrypted: Bool) { self.isEncrypted = isEncrypted }
 
     /// Both ends, for two connections on one event loop.
-    static func pair(isEncrypted: (Bool, Bool)) -> (Splice, Splice) {
-        let pair = (Splice(isEncrypted: isEncrypted.0), Splice(isEncrypted: isEncrypted.1))
-        (pair.0.other, pair.1.other) = (pair.1, pair.0)
+    static func pair(isEncrypted: (Bool, Bool)) -> (GlueHandler, GlueHandler) {
+        let pair = (GlueHandler(isEncrypted: isEncrypted.0), GlueHandler(isEncrypted: isEncrypted.1))
+        (pair.0.partner, pair.1.partner) = (pair.1, pair.0)
         return pair
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
-        other?.readIfWanted()
-        readIfWanted()
+        partner?.readIfPartnerWritable()
+        readIfPartnerWritable()
     }
 
-    func handlerRemoved(context: ChannelHandlerContext) { (self.context, other) = (nil, nil) }
+    func handlerRemoved(context: ChannelHandlerContext) { (self.context, partner) = (nil, nil) }
 
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) { other?.write(unwrapInboundIn(data)) }
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) { partner?.write(unwrapInboundIn(data)) }
 
     func channelReadComplete(context: ChannelHandlerContext) {
-        other?.context?.flush()
-        if !isEncrypted { Acknowledgement.hurry(context.channel) }
-        mustRead = true
-        readIfWanted()
+        partner?.context?.flush()
+        if !isEncrypted { QuickAck.enable(context.channel) }
+        hasPendingRead = true
+        readIfPartnerWritable()
     }
 
     /// Reads on if the other end takes what comes.
-    private func readIfWanted() {
-        guard let context, let taker = other?.context else {
-            mustRead = true
+    private func readIfPartnerWritable() {
+        guard let context, let partnerContext = partner?.context else {
+            hasPendingRead = true
             return
         }
-        guard taker.channel.isWritable else {
-            mustRead = true
+        guard partnerContext.channel.isWritable else {
+            hasPendingRead = true
             return
         }
-        mustRead = false
+        hasPendingRead = false
         context.read()
     }
 
@@ -55,18 +55,18 @@ final class Splice: ChannelInboundHandler {
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        if context.channel.isWritable, let other, other.mustRead { other.readIfWanted() }
+        if context.channel.isWritable, let partner, partner.hasPendingRead { partner.readIfPartnerWritable() }
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        let other = other
-        self.other = nil
+        let partner = partner
+        self.partner = nil
         // All that was passed on goes out before the end.
-        if let end = other?.context {
-            let sent = end.eventLoop.makePromise(of: Void.self)
-            sent.futureResult.assumeIsolated().whenComplete { _ in end.close(promise: nil) }
-            end.writeAndFlush(
-                other?.isEncrypted == true ? NIOAny(ByteBuffer()) : NIOAny(IOData.byteBuffer(ByteBuffer())),
+        if let partnerContext = partner?.context {
+            let sent = partnerContext.eventLoop.makePromise(of: Void.self)
+            sent.futureResult.assumeIsolated().whenComplete { _ in partnerContext.close(promise: nil) }
+            partnerContext.writeAndFlush(
+                partner?.isEncrypted == true ? NIOAny(ByteBuffer()) : NIOAny(IOData.byteBuffer(ByteBuffer())),
                 promise: sent)
         }
         context.fireChannelInactive()

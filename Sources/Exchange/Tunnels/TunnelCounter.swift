@@ -2,10 +2,10 @@ internal import NIOCore
 internal import Synchronization
 
 /// Counts the connections that other nodes have to apps on this one.
-final class OpenTunnels: Sendable {
+final class TunnelCounter: Sendable {
     private let byApp = Mutex<[String: Int]>([:])
     /// For the node thread, which waits for no lock.
-    private let all = Atomic(0)
+    private let total = Atomic(0)
 
     /// Counts a connection until it ends.
     func add(_ channel: any Channel, to app: String) {
@@ -15,12 +15,12 @@ final class OpenTunnels: Sendable {
 
     /// How many lead to this app, or to any.
     func count(to app: String?) -> Int {
-        guard let app else { return all.load(ordering: .relaxed) }
+        guard let app else { return total.load(ordering: .relaxed) }
         return byApp.withLock { $0[app] ?? 0 }
     }
 
-    private func change(_ app: String, by step: Int) {
-        byApp.withLock { $0[app, default: 0] += step }
-        all.add(step, ordering: .relaxed)
+    private func change(_ app: String, by delta: Int) {
+        byApp.withLock { $0[app, default: 0] += delta }
+        total.add(delta, ordering: .relaxed)
     }
 }

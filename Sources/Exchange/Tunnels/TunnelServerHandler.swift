@@ -7,22 +7,22 @@ internal import NIOTLS
 /// Leads another node's connection to an app on this one.
 ///
 /// The other side begins with the app's name, which has its length in the byte before it. When the app has been reached, one byte says so
-/// (``TunnelWord``); from then on, all bytes are the app's and the other side's.
-final class TunnelDoor: ChannelInboundHandler, RemovableChannelHandler {
+/// (``TunnelStatus``); from then on, all bytes are the app's and the other side's.
+final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
     /// The port of an app on this node; nil if there is none with that name.
-    typealias Ports = @Sendable (String) -> UInt16?
+    typealias PortLookup = @Sendable (String) -> UInt16?
 
-    private let ports: Ports
-    private let open: OpenTunnels
+    private let appPort: PortLookup
+    private let tunnels: TunnelCounter
     private var input = ByteBuffer()
     private var isConnecting = false
-    private let patience: TimeAmount
+    private let connectTimeout: TimeAmount
 
-    init(_ ports: @escaping Ports, among open: OpenTunnels, patience: TimeAmount = .seconds(1)) {
-        (self.ports, self.open, self.patience) = (ports, open, patience)
+    init(_ appPort: @escaping PortLookup, countedIn tunnels: TunnelCounter, connectTimeout: TimeAmount = .seconds(1)) {
+        (self.appPort, self.tunnels, self.connectTimeout) = (appPort, tunnels, connectTimeout)
     }
 
     func handlerAdded(context: ChannelHandlerContext) { if context.channel.isActive { context.read() } }
@@ -43,33 +43,33 @@ final class TunnelDoor: ChannelInboundHandler, RemovableChannelHandler {
             let name = input.getString(at: input.readerIndex + 1, length: Int(length))
         else { return context.read() }
         input.moveReaderIndex(forwardBy: Int(length) + 1)
-        guard let port = ports(name) else { return refuse(.unknown, context) }
+        guard let port = appPort(name) else { return refuse(.unknownApp, context) }
         isConnecting = true
-        open.add(context.channel, to: name)
+        tunnels.add(context.channel, to: name)
         let eventLoop = context.eventLoop
         let context = NIOLoopBound(context, eventLoop: eventLoop)
-        LocalConnection.open(to: port, within: patience, on: eventLoop).assumeIsolated().whenComplete { result in
+        LocalConnection.open(to: port, within: connectTimeout, on: eventLoop).assumeIsolated().whenComplete { result in
             switch result {
-            case .success(let app): self.join(app, context.value)
-            case .failure(let error): self.refuse(TunnelWord(error), context.value)
+            case .success(let app): self.startRelaying(app, context.value)
+            case .failure(let error): self.refuse(TunnelStatus(error), context.value)
             }
         }
     }
 
-    private func refuse(_ word: TunnelWord, _ context: ChannelHandlerContext) {
+    private func refuse(_ status: TunnelStatus, _ context: ChannelHandlerContext) {
         let sent = context.eventLoop.makePromise(of: Void.self)
         let channel = context.channel
         sent.futureResult.whenComplete { _ in channel.close(promise: nil) }
-        context.writeAndFlush(wrapOutboundOut(ByteBuffer(integer: word.rawValue)), promise: sent)
+        context.writeAndFlush(wrapOutboundOut(ByteBuffer(integer: status.rawValue)), promise: sent)
     }
 
-    private func join(_ app: any Channel, _ context: ChannelHandlerContext) {
-        let (here, there) = Splice.pair(isEncrypted: (true, false))
+    private func startRelaying(_ app: any Channel, _ context: ChannelHandlerContext) {
+        let (peerSide, appSide) = GlueHandler.pair(isEncrypted: (true, false))
         do {
-            context.writeAndFlush(wrapOutboundOut(ByteBuffer(integer: TunnelWord.open.rawValue)), promise: nil)
+            context.writeAndFlush(wrapOutboundOut(ByteBuffer(integer: TunnelStatus.open.rawValue)), promise: nil)
             let pipeline = context.pipeline.syncOperations
-            try app.pipeline.syncOperations.addHandler(there)
-            try pipeline.addHandler(here, position: .after(self))
+            try app.pipeline.syncOperations.addHandler(appSide)
+            try pipeline.addHandler(peerSide, position: .after(self))
             if input.readableBytes > 0 { context.fireChannelRead(NIOAny(input)) }
             input = ByteBuffer()
             pipeline.removeHandler(self, promise: nil)
@@ -83,16 +83,16 @@ final class TunnelDoor: ChannelInboundHandler, RemovableChannelHandler {
 }
 
 /// What a node says to one that wants to get to an app.
-enum TunnelWord: UInt8 {
+enum TunnelStatus: UInt8 {
     case open = 0
     /// There is no such app here.
-    case unknown = 1
+    case unknownApp = 1
     /// It doesn't listen.
     case refused = 2
     /// It doesn't answer.
-    case silent = 3
+    case timedOut = 3
 
     init(_ error: any Error) {
-        if case .connectTimeout? = error as? ChannelError { self = .silent } else { self = .refused }
+        if case .connectTimeout? = error as? ChannelError { self = .timedOut } else { self = .refused }
     }
 }

@@ -22,21 +22,21 @@ public final class AdvertisementSocket {
     }
 
     /// What came in since the last call.
-    public struct Catch: Hashable, Sendable {
+    public struct Batch: Hashable, Sendable {
         /// The packets, oldest first for each family.
         public var packets: [Packet] = []
         /// How many others could not be taken apart.
-        public var malformed = 0
+        public var malformedCount = 0
     }
 
     private let groups: [IPAddress]
-    private let four: Descriptor
-    private let six: Descriptor?
+    private let ipv4Socket: Descriptor
+    private let ipv6Socket: Descriptor?
     private var joined: Set<Membership> = []
-    private var buffer = [UInt8](repeating: 0, count: largestPacket)
+    private var buffer = [UInt8](repeating: 0, count: maxPacketSize)
 
     /// The longest advertisement, 255 IPv6 addresses after eight bytes, and the longest IPv4 header.
-    private static let largestPacket = 8 + 255 * 16 + 60
+    private static let maxPacketSize = 8 + 255 * 16 + 60
 
     /// Opens the sockets of an IP protocol in the calling thread's network namespace; they are in no group yet.
     ///
@@ -46,20 +46,20 @@ public final class AdvertisementSocket {
     ///   - groups: the multicast groups of that protocol, one for each family.
     public init(protocolNumber: UInt8, groups: [IPAddress]) throws(SystemError) {
         self.groups = groups
-        four = try Self.open(AF_INET, protocolNumber)
+        ipv4Socket = try Self.open(AF_INET, protocolNumber)
         do throws(SystemError) {
-            six = try Self.open(AF_INET6, protocolNumber)
+            ipv6Socket = try Self.open(AF_INET6, protocolNumber)
         } catch {
             guard [EAFNOSUPPORT, EADDRNOTAVAIL, ENOPROTOOPT].contains(error.code) else { throw error }
-            six = nil
+            ipv6Socket = nil
         }
     }
 
     /// To be watched for reading.
     public var descriptors: [Int32] {
-        switch six {
-        case .some(let six): [four.number, six.number]
-        case .none: [four.number]
+        switch ipv6Socket {
+        case .some(let ipv6Socket): [ipv4Socket.rawValue, ipv6Socket.rawValue]
+        case .none: [ipv4Socket.rawValue]
         }
     }
 
@@ -70,13 +70,13 @@ public final class AdvertisementSocket {
     /// joined; they are tried again with the next call.
     public func update(interfaces: [Interface]) -> [SystemError] {
         let wanted = interfaces.filter(\.canMulticast).flatMap { interface in
-            groups.filter { interface.ownAddress(ipv4: $0.isIPv4) != nil }
+            groups.filter { interface.sourceAddress(ipv4: $0.isIPv4) != nil }
                 .map { Membership(group: $0, interface: interface.index, name: interface.name) }
         }
         for membership in joined.subtracting(wanted) {
             var group = membership.endpoint
             // It fails where the kernel has forgotten the membership with the interface.
-            _ = bramble_leave(number(isIPv4: membership.group.isIPv4), &group)
+            _ = bramble_leave(descriptor(isIPv4: membership.group.isIPv4), &group)
             joined.remove(membership)
         }
         return wanted.compactMap { membership in
@@ -88,9 +88,9 @@ public final class AdvertisementSocket {
     }
 
     /// The packets that wait, at most `limit` for each family; never blocks.
-    public func drain(limit: Int = 64) -> Catch {
-        var result = Catch()
-        for descriptor in descriptors { drain(descriptor, limit: limit, into: &result) }
+    public func drain(limit: Int = 64) -> Batch {
+        var result = Batch()
+        for socket in descriptors { drain(socket, limit: limit, into: &result) }
         return result
     }
 
@@ -103,12 +103,12 @@ public final class AdvertisementSocket {
         var to = bramble_endpoint(destination, interface: interface)
         // A raw socket takes a port in an IPv6 address for another protocol number; the endpoint's is 0.
         var origin = bramble_endpoint(source, interface: interface)
-        let sent = bramble_send(number(isIPv4: destination.isIPv4), payload, payload.count, &to, &origin)
+        let sent = bramble_send(descriptor(isIPv4: destination.isIPv4), payload, payload.count, &to, &origin)
         guard sent != payload.count else { return nil }
-        return .current("send an advertisement from \(source) to \(destination) on interface \(interface)")
+        return .fromErrno("send an advertisement from \(source) to \(destination) on interface \(interface)")
     }
 
-    private func drain(_ descriptor: Int32, limit: Int, into result: inout Catch) {
+    private func drain(_ descriptor: Int32, limit: Int, into result: inout Batch) {
         var source = bramble_endpoint()
         var destination = bramble_endpoint()
         var hopLimit: Int32 = 0
@@ -121,7 +121,7 @@ public final class AdvertisementSocket {
             guard let from = source.ip, let to = destination.ip, let hopLimit = UInt8(exactly: hopLimit),
                 let payload = Self.payload(of: buffer.prefix(count), isIPv4: from.isIPv4)
             else {
-                result.malformed += 1
+                result.malformedCount += 1
                 continue
             }
             result.packets.append(
@@ -141,17 +141,17 @@ public final class AdvertisementSocket {
     }
 
     private func join(_ membership: Membership) -> SystemError? {
-        let descriptor = number(isIPv4: membership.group.isIPv4)
-        guard descriptor >= 0 else { return nil }
+        let socket = descriptor(isIPv4: membership.group.isIPv4)
+        guard socket >= 0 else { return nil }
         var group = membership.endpoint
-        guard bramble_join(descriptor, &group) != 0, errno != EADDRINUSE else { return nil }
-        return .current("join the multicast group \(membership.group) on \(membership.name)")
+        guard bramble_join(socket, &group) != 0, errno != EADDRINUSE else { return nil }
+        return .fromErrno("join the multicast group \(membership.group) on \(membership.name)")
     }
 
-    private func number(isIPv4: Bool) -> Int32 {
-        if isIPv4 { return four.number }
-        switch six {
-        case .some(let six): return six.number
+    private func descriptor(isIPv4: Bool) -> Int32 {
+        if isIPv4 { return ipv4Socket.rawValue }
+        switch ipv6Socket {
+        case .some(let ipv6Socket): return ipv6Socket.rawValue
         case .none: return -1
         }
     }
@@ -173,26 +173,26 @@ extension AdvertisementSocket {
             let type = Int32(SOCK_RAW.rawValue | SOCK_NONBLOCK.rawValue)
             socket = try .socket(family, type, Int32(protocolNumber), "a socket for IP protocol \(protocolNumber)")
         } catch {
-            throw error.advising(error.code == EPERM || error.code == EACCES ? rawSocketAdvice : nil)
+            throw error.withAdvice(error.code == EPERM || error.code == EACCES ? rawSocketAdvice : nil)
         }
         let level = Int32(family == AF_INET ? IPPROTO_IP : IPPROTO_IPV6)
-        for (option, value) in family == AF_INET ? options4 : options6 {
+        for (option, value) in family == AF_INET ? ipv4Options : ipv6Options {
             try check(
-                bramble_set_option(socket.number, level, option, value),
+                bramble_set_option(socket.rawValue, level, option, value),
                 "set up the socket for IP protocol \(protocolNumber)")
         }
         // Precedence as network control (CS6, RFC 4594 §3.1), which helps and is not needed; also in this machine's own queue.
-        _ = bramble_set_option(socket.number, level, family == AF_INET ? IP_TOS : IPV6_TCLASS, 0xC0)
-        _ = bramble_set_option(socket.number, SOL_SOCKET, SO_PRIORITY, 6)
+        _ = bramble_set_option(socket.rawValue, level, family == AF_INET ? IP_TOS : IPV6_TCLASS, 0xC0)
+        _ = bramble_set_option(socket.rawValue, SOL_SOCKET, SO_PRIORITY, 6)
         return socket
     }
 
     /// Hop limit 255 whatever the destination, no echo of our own, no groups that only others on this machine joined.
-    private static let options4: [(Int32, Int32)] = [
+    private static let ipv4Options: [(Int32, Int32)] = [
         (IP_PKTINFO, 1), (IP_RECVTTL, 1), (IP_TTL, 255), (IP_MULTICAST_TTL, 255), (IP_MULTICAST_LOOP, 0),
         (IP_MULTICAST_ALL, 0),
     ]
-    private static let options6: [(Int32, Int32)] = [
+    private static let ipv6Options: [(Int32, Int32)] = [
         (IPV6_RECVPKTINFO, 1), (IPV6_RECVHOPLIMIT, 1), (IPV6_UNICAST_HOPS, 255), (IPV6_MULTICAST_HOPS, 255),
         (IPV6_MULTICAST_LOOP, 0), (IPV6_MULTICAST_ALL, 0),
     ]

@@ -5,34 +5,34 @@ internal import Wire
 /// The asking side of a control socket: blocks, but never past its timeout.
 public final class UnixClient {
     /// The longest line that is taken (bytes).
-    public static let longestLine = 1 << 20
+    public static let maxLineLength = 1 << 20
 
     private let socket: Descriptor
     private let timeout: Duration
-    private var partial: [UInt8] = []
+    private var partialLine: [UInt8] = []
     private var lines: [String] = []
 
     /// Connects to the listener at `path`; each later call takes `timeout` at most.
     public init(path: String, timeout: Duration = .seconds(5)) throws(SystemError) {
         socket = try .socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, "a control socket")
         self.timeout = timeout
-        var limit = timeval(
+        var sendTimeout = timeval(
             tv_sec: Int(timeout.wholeNanoseconds / 1_000_000_000),
             tv_usec: Int(timeout.wholeNanoseconds / 1000 % 1_000_000))
-        setsockopt(socket.number, SOL_SOCKET, SO_SNDTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
-        guard bramble_connect_unix(socket.number, path) != 0 else { return }
-        throw .current("reach bramble at \(path)") { Self.advice(for: $0, path) }
+        setsockopt(socket.rawValue, SOL_SOCKET, SO_SNDTIMEO, &sendTimeout, socklen_t(MemoryLayout<timeval>.size))
+        guard bramble_connect_unix(socket.rawValue, path) != 0 else { return }
+        throw .fromErrno("reach bramble at \(path)") { Self.advice(for: $0, path) }
     }
 
     /// Sends one line.
     public func send(line: String) throws(SystemError) {
-        var rest = Array((line + "\n").utf8)[...]
-        while !rest.isEmpty {
-            let count = rest.withUnsafeBytes {
-                Glibc.send(socket.number, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
+        var remaining = Array((line + "\n").utf8)[...]
+        while !remaining.isEmpty {
+            let count = remaining.withUnsafeBytes {
+                Glibc.send(socket.rawValue, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
             }
-            if count < 0 && errno != EINTR { throw .current("ask bramble") }
-            rest = rest.dropFirst(max(0, count))
+            if count < 0 && errno != EINTR { throw .fromErrno("ask bramble") }
+            remaining = remaining.dropFirst(max(0, count))
         }
     }
 
@@ -42,26 +42,26 @@ public final class UnixClient {
         while lines.isEmpty {
             try waitForInput(until: deadline)
             var buffer = [UInt8](repeating: 0, count: 1 << 16)
-            let count = recv(socket.number, &buffer, buffer.count, Int32(MSG_DONTWAIT))
+            let count = recv(socket.rawValue, &buffer, buffer.count, Int32(MSG_DONTWAIT))
             if count < 0 {
                 if errno == EAGAIN || errno == EINTR { continue }
-                throw .current("read bramble's answer")
+                throw .fromErrno("read bramble's answer")
             }
             if count == 0 { return nil }
-            partial += buffer.prefix(count)
-            lines += try LineBuffer.takeLines(from: &partial, longest: Self.longestLine)
+            partialLine += buffer.prefix(count)
+            lines += try LineBuffer.takeLines(from: &partialLine, maxLength: Self.maxLineLength)
         }
         return lines.removeFirst()
     }
 
     private func waitForInput(until deadline: Instant) throws(SystemError) {
         while true {
-            let left = deadline.nanoseconds - MonotonicClock.now().nanoseconds
-            guard left > 0 else { throw SystemError(call: "read bramble's answer", code: ETIMEDOUT) }
-            var watched = pollfd(fd: socket.number, events: Int16(POLLIN), revents: 0)
-            let count = poll(&watched, 1, Int32(clamping: left / 1_000_000 + 1))
+            let remaining = deadline.nanoseconds - MonotonicClock.now().nanoseconds
+            guard remaining > 0 else { throw SystemError(operation: "read bramble's answer", code: ETIMEDOUT) }
+            var pollDescriptor = pollfd(fd: socket.rawValue, events: Int16(POLLIN), revents: 0)
+            let count = poll(&pollDescriptor, 1, Int32(clamping: remaining / 1_000_000 + 1))
             if count > 0 { return }
-            if count < 0 && errno != EINTR { throw .current("read bramble's answer") }
+            if count < 0 && errno != EINTR { throw .fromErrno("read bramble's answer") }
         }
     }
 

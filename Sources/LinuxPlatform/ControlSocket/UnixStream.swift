@@ -5,37 +5,37 @@ internal import Glibc
 public struct UnixStream: ~Copyable {
     private let socket: Descriptor
 
-    private static let pieceBytes = 1 << 16
+    private static let chunkSize = 1 << 16
 
     /// Connects to the listener at `path`.
     public init(path: String) throws(SystemError) {
         let socket = try Descriptor.socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, "a socket")
         let code = socket.connect(to: path)
-        guard code == 0 else { throw SystemError(call: "reach \(path)", code: code) }
+        guard code == 0 else { throw SystemError(operation: "reach \(path)", code: code) }
         self.socket = socket
     }
 
     /// To be handed on, when all that comes from now on is for somebody else.
-    public var descriptor: Int32 { socket.number }
+    public var descriptor: Int32 { socket.rawValue }
 
     /// Sends all of it; false if the other side takes no more.
     public borrowing func send(_ bytes: ArraySlice<UInt8>) throws(SystemError) -> Bool {
-        var rest = bytes
-        while !rest.isEmpty {
-            let count = rest.withUnsafeBytes {
-                Glibc.send(socket.number, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
+        var remaining = bytes
+        while !remaining.isEmpty {
+            let count = remaining.withUnsafeBytes {
+                Glibc.send(socket.rawValue, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL))
             }
             if count < 0 && errno == EINTR { continue }
             if count < 0 && (errno == EPIPE || errno == ECONNRESET) { return false }
             try check(Int32(clamping: count), "send to a service")
-            rest = rest.dropFirst(count)
+            remaining = remaining.dropFirst(count)
         }
         return true
     }
 
     /// Sends what `source` has, to its end or until the other side takes no more.
-    public borrowing func send(allOf source: Int32) throws(SystemError) {
-        var buffer = [UInt8](repeating: 0, count: Self.pieceBytes)
+    public borrowing func send(contentsOf source: Int32) throws(SystemError) {
+        var buffer = [UInt8](repeating: 0, count: Self.chunkSize)
         while true {
             let count = Glibc.read(source, &buffer, buffer.count)
             if count < 0 && errno == EINTR { continue }
@@ -46,12 +46,13 @@ public struct UnixStream: ~Copyable {
 
     /// What has come, once something has, up to the byte `end`: that is taken, too, and nothing behind it. Nil when the other side
     /// has finished.
-    public borrowing func receive(upTo end: UInt8) throws(SystemError) -> (bytes: ArraySlice<UInt8>, isEnd: Bool)? {
-        var buffer = [UInt8](repeating: 0, count: Self.pieceBytes)
-        let seen = try receive(into: &buffer, buffer.count, Int32(MSG_PEEK))
-        guard seen > 0 else { return nil }
-        guard let index = buffer[..<seen].firstIndex(of: end) else {
-            return (buffer.prefix(try receive(into: &buffer, seen, 0)), false)
+    public borrowing func receive(upTo delimiter: UInt8) throws(SystemError) -> (bytes: ArraySlice<UInt8>, isEnd: Bool)?
+    {
+        var buffer = [UInt8](repeating: 0, count: Self.chunkSize)
+        let peeked = try receive(into: &buffer, buffer.count, Int32(MSG_PEEK))
+        guard peeked > 0 else { return nil }
+        guard let index = buffer[..<peeked].firstIndex(of: delimiter) else {
+            return (buffer.prefix(try receive(into: &buffer, peeked, 0)), false)
         }
         _ = try receive(into: &buffer, index + 1, Int32(MSG_WAITALL))
         return (buffer[..<index], true)
@@ -61,11 +62,11 @@ public struct UnixStream: ~Copyable {
         into buffer: inout [UInt8], _ count: Int, _ flags: Int32
     ) throws(SystemError) -> Int {
         while true {
-            let received = recv(socket.number, &buffer, count, flags)
+            let received = recv(socket.rawValue, &buffer, count, flags)
             if received >= 0 { return received }
             // The other side is gone, and has not read all.
             if errno == ECONNRESET { return 0 }
-            if errno != EINTR { throw .current("receive from a service") }
+            if errno != EINTR { throw .fromErrno("receive from a service") }
         }
     }
 }

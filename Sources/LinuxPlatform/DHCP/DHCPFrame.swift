@@ -14,71 +14,74 @@ public struct DHCPFrame: Hashable, Sendable {
         destinationIP: UInt32 = .max
     ) -> [UInt8] {
         var datagram = ByteWriter(capacity: message.count + 8)
-        datagram.integer(clientPort)
-        datagram.integer(serverPort)
-        datagram.integer(UInt16(8 + message.count))
-        datagram.integer(UInt16(0))
-        datagram.append(message)
-        let sum = InternetChecksum.of(pseudoHeader(sourceIP, destinationIP, datagram.bytes.count) + datagram.bytes)
+        datagram.writeInteger(clientPort)
+        datagram.writeInteger(serverPort)
+        datagram.writeInteger(UInt16(8 + message.count))
+        datagram.writeInteger(UInt16(0))
+        datagram.writeBytes(message)
+        let sum = InternetChecksum.compute(pseudoHeader(sourceIP, destinationIP, datagram.bytes.count) + datagram.bytes)
         // A sum of zero is sent as its other form: zero stands for none (RFC 768).
         let udp = checksummed(datagram.bytes, sum == 0 ? .max : sum, at: 6)
         var header = ByteWriter(capacity: 20)
-        header.integer(UInt16(0x4510))  // version 4, five words, low delay
-        header.integer(UInt16(20 + udp.count))
-        header.integer(UInt32(0))
-        header.integer(UInt8(64))
-        header.integer(udpProtocol)
-        header.integer(UInt16(0))
-        header.integer(sourceIP)
-        header.integer(destinationIP)
-        let ip = checksummed(header.bytes, InternetChecksum.of(header.bytes), at: 10)
+        header.writeInteger(UInt16(0x4510))  // version 4, five words, low delay
+        header.writeInteger(UInt16(20 + udp.count))
+        header.writeInteger(UInt32(0))
+        header.writeInteger(UInt8(64))
+        header.writeInteger(udpProtocol)
+        header.writeInteger(UInt16(0))
+        header.writeInteger(sourceIP)
+        header.writeInteger(destinationIP)
+        let ip = checksummed(header.bytes, InternetChecksum.compute(header.bytes), at: 10)
         return EthernetFrame.ipv4(to: to, from: mac, ip + udp)
     }
 
     /// Reads a frame to UDP port 68. Throws `truncated` or `badValue` for anything else, and for a wrong checksum;
     /// padding behind the packet is passed over.
     /// - Parameter isUnfinished: the frame comes from this machine, and its UDP checksum is not made yet.
-    public init(decoding bytes: [UInt8], isUnfinished: Bool) throws(DecodeError) {
+    public init(decoding bytes: [UInt8], isChecksumPending: Bool) throws(DecodeError) {
         var reader = ByteReader(bytes)
-        _ = try reader.bytes(6)
-        guard let source = MACAddress(bytes: Array(try reader.bytes(6))), try reader.integer() == EtherType.ipv4 else {
+        _ = try reader.readBytes(6)
+        guard let source = MACAddress(bytes: Array(try reader.readBytes(6))), try reader.readInteger() == EtherType.ipv4
+        else {
             throw .badValue
         }
-        let rest = reader.remainder()
-        guard let first = rest.first, first >> 4 == 4, first & 0xF >= 5 else { throw .badValue }
+        let remaining = reader.readRemainingBytes()
+        guard let first = remaining.first, first >> 4 == 4, first & 0xF >= 5 else { throw .badValue }
         let headerSize = Int(first & 0xF) * 4
-        var ip = ByteReader(rest)
-        let header = Array(try ip.bytes(headerSize))
-        guard InternetChecksum.of(header) == 0 else { throw .badValue }
+        var ip = ByteReader(remaining)
+        let header = Array(try ip.readBytes(headerSize))
+        guard InternetChecksum.compute(header) == 0 else { throw .badValue }
         var fields = ByteReader(header)
-        _ = try fields.integer(UInt16.self)
-        let total = Int(try fields.integer(UInt16.self))
-        _ = try fields.integer(UInt16.self)
-        let fragment = try fields.integer(UInt16.self)
-        _ = try fields.integer(UInt8.self)
-        guard fragment & 0x3FFF == 0, try fields.integer() == Self.udpProtocol, total >= headerSize else {
+        _ = try fields.readInteger(UInt16.self)
+        let total = Int(try fields.readInteger(UInt16.self))
+        _ = try fields.readInteger(UInt16.self)
+        let fragment = try fields.readInteger(UInt16.self)
+        _ = try fields.readInteger(UInt8.self)
+        guard fragment & 0x3FFF == 0, try fields.readInteger() == Self.udpProtocol, total >= headerSize else {
             throw .badValue
         }
-        _ = try fields.integer(UInt16.self)
-        let (from, to) = (try fields.integer(UInt32.self), try fields.integer(UInt32.self))
-        let datagram = Array(try ip.bytes(total - headerSize))
+        _ = try fields.readInteger(UInt16.self)
+        let (from, to) = (try fields.readInteger(UInt32.self), try fields.readInteger(UInt32.self))
+        let datagram = Array(try ip.readBytes(total - headerSize))
         var udp = ByteReader(datagram)
-        guard try udp.integer() == Self.serverPort, try udp.integer() == Self.clientPort else { throw .badValue }
-        let length = Int(try udp.integer(UInt16.self))
+        guard try udp.readInteger() == Self.serverPort, try udp.readInteger() == Self.clientPort else {
+            throw .badValue
+        }
+        let length = Int(try udp.readInteger(UInt16.self))
         guard length >= 8, length <= datagram.count else { throw .truncated }
-        let checksum = try udp.integer(UInt16.self)
+        let checksum = try udp.readInteger(UInt16.self)
         let covered = Self.pseudoHeader(from, to, length) + datagram.prefix(length)
-        guard isUnfinished || checksum == 0 || InternetChecksum.of(covered) == 0 else { throw .badValue }
+        guard isChecksumPending || checksum == 0 || InternetChecksum.compute(covered) == 0 else { throw .badValue }
         self.source = source
         message = Array(datagram[8..<length])
     }
 
     private static func pseudoHeader(_ from: UInt32, _ to: UInt32, _ count: Int) -> [UInt8] {
         var writer = ByteWriter(capacity: 12)
-        writer.integer(from)
-        writer.integer(to)
-        writer.integer(UInt16(udpProtocol))
-        writer.integer(UInt16(count))
+        writer.writeInteger(from)
+        writer.writeInteger(to)
+        writer.writeInteger(UInt16(udpProtocol))
+        writer.writeInteger(UInt16(count))
         return writer.bytes
     }
 

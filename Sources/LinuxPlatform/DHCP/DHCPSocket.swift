@@ -26,23 +26,24 @@ public final class DHCPSocket: Sendable {
             // The protocol comes with the bind, after the filter, so nothing else gets in between.
             socket = try .socket(AF_PACKET, type, 0, "a packet socket for DHCP")
         } catch {
-            throw error.advising(error.code == EPERM ? rawSocketAdvice : nil)
+            throw error.withAdvice(error.code == EPERM ? rawSocketAdvice : nil)
         }
         self.interface = interface.index
         self.hardwareAddress = hardwareAddress
-        try check(bramble_filter_dhcp(socket.number, hardwareAddress.bytes), "filter DHCP packets")
-        _ = bramble_want_auxiliary_data(socket.number)
+        try check(bramble_filter_dhcp(socket.rawValue, hardwareAddress.bytes), "filter DHCP packets")
+        _ = bramble_want_auxiliary_data(socket.rawValue)
         if hardwareAddress != interface.mac {
             try check(
-                bramble_add_hardware_address(socket.number, interface.index, hardwareAddress.bytes),
+                bramble_add_hardware_address(socket.rawValue, interface.index, hardwareAddress.bytes),
                 "make \(interface.name) accept packets for \(hardwareAddress)")
         }
         try check(
-            bramble_bind_packet(socket.number, EtherType.ipv4, interface.index), "listen for DHCP on \(interface.name)")
+            bramble_bind_packet(socket.rawValue, EtherType.ipv4, interface.index),
+            "listen for DHCP on \(interface.name)")
     }
 
     /// To be watched for reading.
-    public var descriptor: Int32 { socket.number }
+    public var descriptor: Int32 { socket.rawValue }
 
     /// Sends a message to everyone, from no address.
     public func broadcast(_ message: [UInt8]) -> SystemError? {
@@ -58,8 +59,8 @@ public final class DHCPSocket: Sendable {
     }
 
     private func send(_ frame: [UInt8]) -> SystemError? {
-        let sent = bramble_send_frame(socket.number, frame, frame.count, interface)
-        return sent == frame.count ? nil : .current("send DHCP on interface \(interface)")
+        let sent = bramble_send_frame(socket.rawValue, frame, frame.count, interface)
+        return sent == frame.count ? nil : .fromErrno("send DHCP on interface \(interface)")
     }
 
     /// The messages since the last call, at most `limit` of them; never blocks. What is no DHCP is left out.
@@ -67,12 +68,14 @@ public final class DHCPSocket: Sendable {
         var frames: [DHCPFrame] = []
         var buffer = [UInt8](repeating: 0, count: 2048)
         for _ in 0..<limit {
-            var isUnfinished: Int32 = 0
-            let count = bramble_receive_frame(socket.number, &buffer, buffer.count, &isUnfinished)
+            var isChecksumPending: Int32 = 0
+            let count = bramble_receive_frame(socket.rawValue, &buffer, buffer.count, &isChecksumPending)
             guard count >= 0 else { break }
             guard count <= buffer.count else { continue }
             let bytes = Array(buffer.prefix(count))
-            if let frame = try? DHCPFrame(decoding: bytes, isUnfinished: isUnfinished != 0) { frames.append(frame) }
+            if let frame = try? DHCPFrame(decoding: bytes, isChecksumPending: isChecksumPending != 0) {
+                frames.append(frame)
+            }
         }
         return frames
     }

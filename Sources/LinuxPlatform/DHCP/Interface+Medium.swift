@@ -11,7 +11,7 @@ extension Interface {
         case virtual
 
         /// Wired first.
-        public static func < (left: Medium, right: Medium) -> Bool { left.rawValue < right.rawValue }
+        public static func < (lhs: Medium, rhs: Medium) -> Bool { lhs.rawValue < rhs.rawValue }
     }
 
     /// What kind of link it is, as the kernel tells in sysfs.

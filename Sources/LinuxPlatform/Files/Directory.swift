@@ -3,12 +3,12 @@ internal import Glibc
 /// Directories and what is in them.
 public enum Directory {
     /// Makes a directory and those above it that are missing; one that is there stays as it is.
-    public static func make(_ path: String, mode: UInt32 = 0o750) throws(SystemError) {
-        var made = path.hasPrefix("/") ? "" : "."
+    public static func create(_ path: String, mode: UInt32 = 0o750) throws(SystemError) {
+        var current = path.hasPrefix("/") ? "" : "."
         for part in path.split(separator: "/") {
-            made += "/" + part
-            if mkdir(made, mode) != 0, errno != EEXIST {
-                throw .current("create the directory \(made)")
+            current += "/" + part
+            if mkdir(current, mode) != 0, errno != EEXIST {
+                throw .fromErrno("create the directory \(current)")
             }
         }
     }

@@ -14,8 +14,8 @@ public enum WholeFile {
         var bytes: [UInt8] = []
         var buffer = [UInt8](repeating: 0, count: 1 << 14)
         while bytes.count < limit {
-            let count = Glibc.read(file.number, &buffer, min(buffer.count, limit - bytes.count))
-            guard count >= 0 else { throw .current("read \(path)") }
+            let count = Glibc.read(file.rawValue, &buffer, min(buffer.count, limit - bytes.count))
+            guard count >= 0 else { throw .fromErrno("read \(path)") }
             if count == 0 { break }
             bytes += buffer.prefix(count)
         }

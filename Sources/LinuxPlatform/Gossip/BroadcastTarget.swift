@@ -2,28 +2,29 @@ internal import CLinux
 internal import Wire
 
 /// One way to reach everyone on an interface: where to send, and from where.
-struct Outlet {
+struct BroadcastTarget {
     let destination: bramble_endpoint
-    let origin: bramble_endpoint
+    let source: bramble_endpoint
     /// Whether it is a multicast group, and not a broadcast address.
-    let isGroup: Bool
+    let isMulticast: Bool
 
     /// A multicast group that gossip listens to on an interface.
     struct Membership: Hashable, Comparable {
         let interface: UInt32
         let isIPv4: Bool
 
-        static func < (left: Membership, right: Membership) -> Bool {
-            (left.interface, left.isIPv4 ? 0 : 1) < (right.interface, right.isIPv4 ? 0 : 1)
+        static func < (lhs: Membership, rhs: Membership) -> Bool {
+            (lhs.interface, lhs.isIPv4 ? 0 : 1) < (rhs.interface, rhs.isIPv4 ? 0 : 1)
         }
     }
 
     /// All ways of an interface: IPv4's where it has an address, else IPv6's. Both would show one node to its peers
     /// under two addresses, and everything would be sent twice.
-    static func all(of interface: Interface, except floating: Set<IPAddress>, port: UInt16) -> [Outlet] {
-        let four = interface.ownAddress(ipv4: true, except: floating)
-        let six = interface.ownAddress(ipv4: false, except: floating)
-        return four == nil ? ipv6(interface, six, port) : ipv4(interface, four, port)
+    static func all(of interface: Interface, except floating: Set<IPAddress>, port: UInt16) -> [BroadcastTarget] {
+        let ipv4Address = interface.sourceAddress(ipv4: true, except: floating)
+        let ipv6Address = interface.sourceAddress(ipv4: false, except: floating)
+        return ipv4Address == nil
+            ? ipv6Targets(interface, ipv6Address, port) : ipv4Targets(interface, ipv4Address, port)
     }
 
     /// The groups of all interfaces, in a fixed order.
@@ -34,31 +35,35 @@ struct Outlet {
         }.sorted()
     }
 
-    private static func ipv4(_ interface: Interface, _ own: Interface.Address?, _ port: UInt16) -> [Outlet] {
-        guard let own else { return [] }
+    private static func ipv4Targets(_ interface: Interface, _ source: Interface.Address?, _ port: UInt16)
+        -> [BroadcastTarget]
+    {
+        guard let source else { return [] }
         var targets: [IPAddress] = []
         if interface.canBroadcast {
-            if let directed = own.broadcast, directed != everyone { targets.append(directed) }
-            targets.append(everyone)
+            if let directed = source.broadcast, directed != limitedBroadcast { targets.append(directed) }
+            targets.append(limitedBroadcast)
         }
         if interface.canMulticast { targets.append(GossipSocket.ipv4Group) }
-        return targets.map { outlet($0, interface, own, port) }
+        return targets.map { makeTarget($0, interface, source, port) }
     }
 
-    private static func ipv6(_ interface: Interface, _ own: Interface.Address?, _ port: UInt16) -> [Outlet] {
-        guard let own, interface.canMulticast else { return [] }
-        return [outlet(GossipSocket.ipv6Group, interface, own, port)]
+    private static func ipv6Targets(_ interface: Interface, _ source: Interface.Address?, _ port: UInt16)
+        -> [BroadcastTarget]
+    {
+        guard let source, interface.canMulticast else { return [] }
+        return [makeTarget(GossipSocket.ipv6Group, interface, source, port)]
     }
 
-    private static func outlet(
-        _ target: IPAddress, _ interface: Interface, _ own: Interface.Address, _ port: UInt16
-    ) -> Outlet {
-        Outlet(
+    private static func makeTarget(
+        _ target: IPAddress, _ interface: Interface, _ source: Interface.Address, _ port: UInt16
+    ) -> BroadcastTarget {
+        BroadcastTarget(
             destination: bramble_endpoint(target, port: port, interface: interface.index),
-            origin: bramble_endpoint(own.ip, interface: interface.index),
-            isGroup: target == GossipSocket.ipv4Group || target == GossipSocket.ipv6Group)
+            source: bramble_endpoint(source.ip, interface: interface.index),
+            isMulticast: target == GossipSocket.ipv4Group || target == GossipSocket.ipv6Group)
     }
 
     /// 255.255.255.255: everyone on the link, whatever their network.
-    private static let everyone = IPAddress.v4(.max)
+    private static let limitedBroadcast = IPAddress.v4(.max)
 }

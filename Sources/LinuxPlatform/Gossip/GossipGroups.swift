@@ -7,25 +7,25 @@ internal import Synchronization
 /// To join one, the kernel may wait for its lock over all network interfaces, which somebody who removes many of them holds for
 /// tens of milliseconds. So this may be used on another thread than the socket.
 public final class GossipGroups: Sendable {
-    private let four: Descriptor
-    private let six: Descriptor?
-    private let joined = Mutex<Set<Outlet.Membership>>([])
+    private let ipv4Socket: Descriptor
+    private let ipv6Socket: Descriptor?
+    private let joined = Mutex<Set<BroadcastTarget.Membership>>([])
 
     /// The groups of these two sockets; no IPv6 if that is negative. They belong to the sockets and go with them.
-    init(four: Int32, six: Int32) throws(SystemError) {
-        self.four = try Self.second(four)
-        self.six = six < 0 ? nil : try Self.second(six)
+    init(ipv4Socket: Int32, ipv6Socket: Int32) throws(SystemError) {
+        self.ipv4Socket = try Self.duplicate(ipv4Socket)
+        self.ipv6Socket = ipv6Socket < 0 ? nil : try Self.duplicate(ipv6Socket)
     }
 
     /// A descriptor of its own: the number of one that is closed may be another's a moment later.
-    private static func second(_ number: Int32) throws(SystemError) -> Descriptor {
+    private static func duplicate(_ number: Int32) throws(SystemError) -> Descriptor {
         try Descriptor(fcntl(number, F_DUPFD_CLOEXEC, 0), "share a UDP socket")
     }
 
     /// Joins the groups on those of these interfaces where that is not done yet. To be called again whenever interfaces or
     /// addresses change. Returns the groups that could not be joined; broadcast works without them.
     public func join(on interfaces: [Interface]) -> [SystemError] {
-        let wanted = Outlet.memberships(of: interfaces)
+        let wanted = BroadcastTarget.memberships(of: interfaces)
         let known = joined.withLock { joined in
             joined.formIntersection(wanted)
             return joined
@@ -37,18 +37,18 @@ public final class GossipGroups: Sendable {
         }
     }
 
-    private func join(_ membership: Outlet.Membership) -> SystemError? {
-        let socket = membership.isIPv4 ? four.number : sixNumber
+    private func join(_ membership: BroadcastTarget.Membership) -> SystemError? {
+        let socket = membership.isIPv4 ? ipv4Socket.rawValue : ipv6Descriptor
         let group = membership.isIPv4 ? GossipSocket.ipv4Group : GossipSocket.ipv6Group
         guard socket >= 0 else { return nil }
         var endpoint = bramble_endpoint(group, interface: membership.interface)
         guard bramble_join(socket, &endpoint) != 0, errno != EADDRINUSE else { return nil }
-        return .current("join the multicast group on interface \(membership.interface)")
+        return .fromErrno("join the multicast group on interface \(membership.interface)")
     }
 
-    private var sixNumber: Int32 {
-        switch six {
-        case .some(let six): six.number
+    private var ipv6Descriptor: Int32 {
+        switch ipv6Socket {
+        case .some(let ipv6Socket): ipv6Socket.rawValue
         case .none: -1
         }
     }

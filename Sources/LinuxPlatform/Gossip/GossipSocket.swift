@@ -8,7 +8,7 @@ public import Wire
 public final class GossipSocket {
     /// A datagram that came in.
     public struct Datagram: Hashable, Sendable {
-        /// What it holds: at most `largestDatagram` bytes, or one more when it was longer than that.
+        /// What it holds: at most `maxDatagramSize` bytes, or one more when it was longer than that.
         public let bytes: [UInt8]
         /// Where it came from, and where an answer goes.
         public let source: SocketAddress
@@ -19,7 +19,7 @@ public final class GossipSocket {
     }
 
     /// The longest datagram that the nodes send (bytes).
-    public static let largestDatagram = 1200
+    public static let maxDatagramSize = 1200
     /// The IPv4 multicast group, 239.255.73.73: in the local scope, which no router may pass on (RFC 2365 §6.1).
     public static let ipv4Group = IPAddress.v4(0xEFFF_4949)
     /// The IPv6 multicast group, ff12::8000:7373: of this link, not assigned by anyone, with a group number from the
@@ -29,22 +29,22 @@ public final class GossipSocket {
     /// The UDP port.
     public let port: UInt16
     /// Datagrams that were our own broadcasts, heard again: left out of `receive`.
-    public private(set) var echoes: UInt64 = 0
+    public private(set) var loopedBackCount: UInt64 = 0
 
     /// Datagrams that were left out of `receive` because a router may have passed them on: those of our own link that came
     /// by IPv4 multicast are among them, which come by broadcast as well.
-    public private(set) var fromAfar: UInt64 = 0
+    public private(set) var offLinkCount: UInt64 = 0
 
-    private let local: [UInt8]
-    private let four: Descriptor
-    private let six: Descriptor?
-    private var fourAdmission: Admission
-    private var sixAdmission: Admission?
-    private var outlets: [Outlet] = []
+    private let linkOnlyPrefix: [UInt8]
+    private let ipv4Socket: Descriptor
+    private let ipv6Socket: Descriptor?
+    private var ipv4FloodFilter: GossipFloodFilter
+    private var ipv6FloodFilter: GossipFloodFilter?
+    private var broadcastTargets: [BroadcastTarget] = []
     private var ownAddresses: Set<IPAddress> = []
     /// The multicast groups that are heard, which another thread may see to.
     public let groups: GossipGroups
-    private var buffer = [UInt8](repeating: 0, count: largestDatagram + 1)
+    private var buffer = [UInt8](repeating: 0, count: maxDatagramSize + 1)
 
     /// Takes the UDP port on every address of the calling thread's network namespace (port 0: any free one).
     ///
@@ -53,34 +53,35 @@ public final class GossipSocket {
     ///   the queue, which good ones need too, and before it wakes anyone.
     /// - Parameter local: what begins so is taken from this link alone, for nothing else tells where it comes from. Empty:
     ///   everything comes from anywhere.
-    public init(port: UInt16, beginning: [UInt8] = [], local: [UInt8] = []) throws(SystemError) {
-        self.local = local
-        let four = try Self.open(AF_INET, .v4(0), port, beginning)
-        let taken = bramble_local_port(four.number)
-        self.port = UInt16(clamping: taken)
-        fourAdmission = Admission(to: four.number, isIPv4: true, beginning: beginning)
-        self.four = four
+    public init(port: UInt16, requiredPrefix: [UInt8] = [], linkOnlyPrefix: [UInt8] = []) throws(SystemError) {
+        self.linkOnlyPrefix = linkOnlyPrefix
+        let ipv4Socket = try Self.open(AF_INET, .v4(0), port, requiredPrefix)
+        let boundPort = bramble_local_port(ipv4Socket.rawValue)
+        self.port = UInt16(clamping: boundPort)
+        ipv4FloodFilter = GossipFloodFilter(to: ipv4Socket.rawValue, isIPv4: true, requiredPrefix: requiredPrefix)
+        self.ipv4Socket = ipv4Socket
         do throws(SystemError) {
-            let six = try Self.open(AF_INET6, .v6(0, 0), self.port, beginning)
-            sixAdmission = Admission(to: six.number, isIPv4: false, beginning: beginning)
-            self.six = consume six
+            let ipv6Socket = try Self.open(AF_INET6, .v6(0, 0), self.port, requiredPrefix)
+            ipv6FloodFilter = GossipFloodFilter(to: ipv6Socket.rawValue, isIPv4: false, requiredPrefix: requiredPrefix)
+            self.ipv6Socket = consume ipv6Socket
         } catch {
             guard [EAFNOSUPPORT, EADDRNOTAVAIL, ENOPROTOOPT].contains(error.code) else { throw error }
-            six = nil
+            ipv6Socket = nil
         }
-        groups = try GossipGroups(four: self.four.number, six: Self.number(of: self.six))
+        groups = try GossipGroups(
+            ipv4Socket: self.ipv4Socket.rawValue, ipv6Socket: Self.rawDescriptor(of: self.ipv6Socket))
     }
 
     /// To be watched for reading; that of IPv4 first.
     public var descriptors: [Int32] {
-        switch six {
-        case .some(let six): [four.number, six.number]
-        case .none: [four.number]
+        switch ipv6Socket {
+        case .some(let ipv6Socket): [ipv4Socket.rawValue, ipv6Socket.rawValue]
+        case .none: [ipv4Socket.rawValue]
         }
     }
 
     /// How many datagrams the kernel has dropped: they began otherwise, or the queue was full.
-    public var unread: UInt64 {
+    public var kernelDropCount: UInt64 {
         descriptors.reduce(0) { $0 + UInt64(bramble_dropped($1)) }
     }
 
@@ -90,29 +91,30 @@ public final class GossipSocket {
     /// everyone.
     public func update(interfaces: [Interface], floating: Set<IPAddress> = [], unicastOnly: Bool = false) {
         ownAddresses = Set(interfaces.flatMap(\.addresses).map(\.ip))
-        outlets = unicastOnly ? [] : interfaces.flatMap { Outlet.all(of: $0, except: floating, port: port) }
+        broadcastTargets =
+            unicastOnly ? [] : interfaces.flatMap { BroadcastTarget.all(of: $0, except: floating, port: port) }
     }
 
     /// Says where the members are or were: while more arrives than is read, what comes from there is heard first.
     ///
     /// To be called several times a second.
     public func update(members: Set<IPAddress>, at now: Instant) {
-        fourAdmission.update(members: members, at: now)
-        sixAdmission?.update(members: members, at: now)
+        ipv4FloodFilter.update(members: members, at: now)
+        ipv6FloodFilter?.update(members: members, at: now)
     }
 
     /// The datagrams that wait, oldest first for each family, at most `limit` for each; never blocks.
     ///
     /// Who knows which descriptor is ready need not ask the other: `four` and `six` say which to read.
-    public func receive(limit: Int = 64, four readsFour: Bool = true, six readsSix: Bool = true) -> [Datagram] {
+    public func receive(limit: Int = 64, ipv4 readsIPv4: Bool = true, ipv6 readsIPv6: Bool = true) -> [Datagram] {
         var datagrams: [Datagram] = []
-        if readsFour {
-            fourAdmission.consider()
-            receive(four.number, limit: limit, into: &datagrams)
+        if readsIPv4 {
+            ipv4FloodFilter.tightenIfCongested()
+            receive(ipv4Socket.rawValue, limit: limit, into: &datagrams)
         }
-        if readsSix, sixNumber >= 0 {
-            sixAdmission?.consider()
-            receive(sixNumber, limit: limit, into: &datagrams)
+        if readsIPv6, ipv6Descriptor >= 0 {
+            ipv6FloodFilter?.tightenIfCongested()
+            receive(ipv6Descriptor, limit: limit, into: &datagrams)
         }
         return datagrams
     }
@@ -130,13 +132,13 @@ public final class GossipSocket {
     /// the link and by IPv4 multicast, or by IPv6 multicast where there is no IPv4, from the interface's own address.
     ///
     /// Who hears several of them gets the same bytes again. Returns the sendings that failed.
-    public func sendToEveryone(_ bytes: [UInt8]) -> [SystemError] {
-        outlets.compactMap { send(bytes, $0.destination, $0.origin) }
+    public func broadcast(_ bytes: [UInt8]) -> [SystemError] {
+        broadcastTargets.compactMap { send(bytes, $0.destination, $0.source) }
     }
 
     /// Sends one datagram by multicast alone, on every interface of the last `update`. Returns the sendings that failed.
-    public func sendToGroup(_ bytes: [UInt8]) -> [SystemError] {
-        outlets.filter(\.isGroup).compactMap { send(bytes, $0.destination, $0.origin) }
+    public func multicast(_ bytes: [UInt8]) -> [SystemError] {
+        broadcastTargets.filter(\.isMulticast).compactMap { send(bytes, $0.destination, $0.source) }
     }
 
     private func receive(_ descriptor: Int32, limit: Int, into datagrams: inout [Datagram]) {
@@ -151,12 +153,12 @@ public final class GossipSocket {
             }
             guard let from = source.ip, let to = destination.ip else { continue }
             if source.port == port && ownAddresses.contains(from) {
-                echoes += 1
+                loopedBackCount += 1
                 continue
             }
             let bytes = Array(buffer.prefix(count))
-            if hopLimit != Self.ownLink, !local.isEmpty, bytes.starts(with: local) {
-                fromAfar += 1
+            if hopLimit != Self.onLinkHopLimit, !linkOnlyPrefix.isEmpty, bytes.starts(with: linkOnlyPrefix) {
+                offLinkCount += 1
                 continue
             }
             datagrams.append(
@@ -168,7 +170,7 @@ public final class GossipSocket {
     }
 
     private func send(_ bytes: [UInt8], _ to: bramble_endpoint, _ origin: bramble_endpoint?) -> SystemError? {
-        let descriptor = Int32(to.family) == AF_INET ? four.number : sixNumber
+        let descriptor = Int32(to.family) == AF_INET ? ipv4Socket.rawValue : ipv6Descriptor
         var to = to
         let sent: Int
         if var origin {
@@ -177,15 +179,15 @@ public final class GossipSocket {
             sent = bramble_send(descriptor, bytes, bytes.count, &to, nil)
         }
         guard sent != bytes.count else { return nil }
-        return .current(
+        return .fromErrno(
             "send to \(to.ip.map(\.description) ?? "?")" + (to.interface == 0 ? "" : " on interface \(to.interface)"))
     }
 
-    private var sixNumber: Int32 { Self.number(of: six) }
+    private var ipv6Descriptor: Int32 { Self.rawDescriptor(of: ipv6Socket) }
 
-    private static func number(of socket: borrowing Descriptor?) -> Int32 {
+    private static func rawDescriptor(of socket: borrowing Descriptor?) -> Int32 {
         switch socket {
-        case .some(let socket): socket.number
+        case .some(let socket): socket.rawValue
         case .none: -1
         }
     }

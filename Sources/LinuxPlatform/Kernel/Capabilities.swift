@@ -7,11 +7,11 @@ public enum Capabilities {
     /// may not call capset; its programs have none then, either. Where memory is locked and the limit of locked memory
     /// cannot be lifted, CAP_IPC_LOCK stays: without it the thread would get no memory.
     /// - Returns: nil also where the thread had none to begin with; else why it may have some still.
-    public static func giveUp() -> SystemError? {
+    public static func dropAll() -> SystemError? {
         let code = bramble_give_up_capabilities()
         guard code != 0 else { return nil }
         return SystemError(
-            call: "give up the thread's capabilities", code: code,
+            operation: "give up the thread's capabilities", code: code,
             advice: "Allow the service to call prctl and capset (SystemCallFilter= in its unit), or run it without "
                 + "capabilities.")
     }

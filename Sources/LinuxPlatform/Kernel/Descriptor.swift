@@ -4,36 +4,36 @@ internal import Glibc
 /// A file descriptor that has one owner and is closed when the owner goes away.
 public struct Descriptor: ~Copyable, Sendable {
     /// The number that the kernel knows it by; valid as long as this value lives.
-    public let number: Int32
+    public let rawValue: Int32
 
     /// Takes over an open descriptor.
-    public init(owning number: Int32) { self.number = number }
+    public init(owning rawValue: Int32) { self.rawValue = rawValue }
 
     /// Takes over the result of a call, or throws the call's error if it is negative.
-    public init(_ result: Int32, _ call: @autoclosure () -> String) throws(SystemError) {
-        guard result >= 0 else { throw .current(call()) }
-        number = result
+    public init(_ result: Int32, _ operation: @autoclosure () -> String) throws(SystemError) {
+        guard result >= 0 else { throw .fromErrno(operation()) }
+        rawValue = result
     }
 
-    deinit { _ = close(number) }
+    deinit { _ = close(rawValue) }
 
     /// Reads once; the borrow keeps the descriptor open for the time of the call.
-    borrowing func read(into buffer: inout [UInt8]) -> Int { Glibc.read(number, &buffer, buffer.count) }
+    borrowing func read(into buffer: inout [UInt8]) -> Int { Glibc.read(rawValue, &buffer, buffer.count) }
 
     /// Writes once, and says whether all bytes went; if not, `errno` says why.
     borrowing func writeAll(_ bytes: [UInt8]) -> Bool {
-        let count = Glibc.write(number, bytes, bytes.count)
+        let count = Glibc.write(rawValue, bytes, bytes.count)
         // The kernel took some of them, and so gave no reason.
         if (0..<bytes.count).contains(count) { errno = EIO }
         return count == bytes.count
     }
 
     /// Connects a Unix socket: 0, or the error number.
-    borrowing func connect(to path: String) -> Int32 { bramble_connect_unix(number, path) == 0 ? 0 : errno }
+    borrowing func connect(to path: String) -> Int32 { bramble_connect_unix(rawValue, path) == 0 ? 0 : errno }
 
     /// Takes (LOCK_EX and so on) or gives back (LOCK_UN) the lock on an open file: 0, or the error number.
     @discardableResult
-    borrowing func lock(_ operation: Int32) -> Int32 { flock(number, operation) == 0 ? 0 : errno }
+    borrowing func lock(_ operation: Int32) -> Int32 { flock(rawValue, operation) == 0 ? 0 : errno }
 
     /// A socket that closes on exec; `type` may carry `SOCK_NONBLOCK`.
     static func socket(
@@ -44,6 +44,6 @@ public struct Descriptor: ~Copyable, Sendable {
 }
 
 /// Throws `call` with the current error number if `result` is negative.
-func check(_ result: Int32, _ call: @autoclosure () -> String) throws(SystemError) {
-    if result < 0 { throw .current(call()) }
+func check(_ result: Int32, _ operation: @autoclosure () -> String) throws(SystemError) {
+    if result < 0 { throw .fromErrno(operation()) }
 }

@@ -15,7 +15,7 @@ public final class NamedThread<Value: Sendable>: Sendable {
     ///
     /// The thread runs with every signal blocked, so that signals reach the thread that expects them.
     public init(name: String, body: sending @escaping () -> Value) throws(SystemError) {
-        let work = Work(name: name, body: body, owner: self)
+        let work = ThreadBody(name: name, body: body, owner: self)
         let box = Unmanaged.passRetained(work)
         var attributes = pthread_attr_t()
         pthread_attr_init(&attributes)
@@ -26,12 +26,12 @@ public final class NamedThread<Value: Sendable>: Sendable {
             &thread, &attributes,
             { context in
                 guard let context else { return nil }
-                Unmanaged<AnyWork>.fromOpaque(context).takeRetainedValue().run()
+                Unmanaged<AnyThreadBody>.fromOpaque(context).takeRetainedValue().run()
                 return nil
             }, box.toOpaque())
         guard code == 0 else {
             box.release()
-            throw SystemError(call: "start the thread \(name)", code: code)
+            throw SystemError(operation: "start the thread \(name)", code: code)
         }
     }
 
@@ -61,12 +61,12 @@ public final class NamedThread<Value: Sendable>: Sendable {
 }
 
 /// What a new thread is handed through a C pointer, which knows no generic types.
-private class AnyWork {
+private class AnyThreadBody {
     func run() {}
 }
 
 /// The body, which its maker gave away (`sending`): from the hand-over on, only the new thread touches it.
-private final class Work<Value: Sendable>: AnyWork {
+private final class ThreadBody<Value: Sendable>: AnyThreadBody {
     private let name: String
     private let body: () -> Value
     private let owner: NamedThread<Value>

@@ -1,13 +1,13 @@
 internal import Glibc
 
 /// Reads and writes the small files by which the kernel is set up (sysfs).
-enum SmallFile {
+enum PseudoFile {
     /// The first 4,096 bytes as text.
     static func read(_ path: String) throws(SystemError) -> String {
         let file = try Descriptor(open(path, O_RDONLY | O_CLOEXEC), "read \(path)")
         var buffer = [UInt8](repeating: 0, count: 4096)
         let count = file.read(into: &buffer)
-        guard count >= 0 else { throw .current("read \(path)") }
+        guard count >= 0 else { throw .fromErrno("read \(path)") }
         return String(decoding: buffer.prefix(count), as: UTF8.self)
     }
 
@@ -15,8 +15,8 @@ enum SmallFile {
     static func write(_ text: String, to path: String) throws(SystemError) {
         let advice = "Allow the service to write there."
         let number = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC)
-        guard number >= 0 else { throw .current("write \(path)") { $0 == EACCES ? advice : nil } }
+        guard number >= 0 else { throw .fromErrno("write \(path)") { $0 == EACCES ? advice : nil } }
         let file = Descriptor(owning: number)
-        guard file.writeAll(Array(text.utf8)) else { throw .current("write \(path)") }
+        guard file.writeAll(Array(text.utf8)) else { throw .fromErrno("write \(path)") }
     }
 }

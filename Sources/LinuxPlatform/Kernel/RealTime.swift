@@ -8,19 +8,19 @@ public enum RealTime {
         /// The priority that the calling thread now has under SCHED_RR; nil if it was refused.
         public let priority: Int32?
         /// Why the priority was refused.
-        public let schedulingRefusal: SystemError?
+        public let schedulingError: SystemError?
         /// Whether pages, once touched, stay in memory.
         public let isMemoryLocked: Bool
         /// Why memory is not locked.
-        public let memoryRefusal: SystemError?
+        public let memoryLockError: SystemError?
 
         /// Whether everything was granted.
         public var isComplete: Bool { priority != nil && isMemoryLocked }
 
         /// One or two sentences for a log.
         public var description: String {
-            let scheduling = priority.map { "real-time priority \($0) granted" } ?? schedulingRefusal?.description
-            let memory = isMemoryLocked ? "memory locked" : memoryRefusal?.description
+            let scheduling = priority.map { "real-time priority \($0) granted" } ?? schedulingError?.description
+            let memory = isMemoryLocked ? "memory locked" : memoryLockError?.description
             return [scheduling, memory].compactMap(\.self).joined(separator: "; ")
         }
     }
@@ -31,17 +31,17 @@ public enum RealTime {
     /// (MCL_ONFAULT), so nothing is made resident that was not needed. It is only locked where no limit applies to it:
     /// under a limit, locking future memory would make later allocations fail.
     public static func request(priority: Int32) -> Grant {
-        let scheduling = schedule(priority)
+        let scheduling = setPriority(priority)
         let memory = lockMemory()
         return Grant(
-            priority: scheduling == nil ? priority : nil, schedulingRefusal: scheduling,
-            isMemoryLocked: memory == nil, memoryRefusal: memory)
+            priority: scheduling == nil ? priority : nil, schedulingError: scheduling,
+            isMemoryLocked: memory == nil, memoryLockError: memory)
     }
 
     /// Asks for SCHED_RR with `priority` (1…99) for the calling thread alone: nil, or why it was refused.
-    public static func schedule(_ priority: Int32) -> SystemError? {
+    public static func setPriority(_ priority: Int32) -> SystemError? {
         guard bramble_set_scheduler(SCHED_RR | SCHED_RESET_ON_FORK, priority) != 0 else { return nil }
-        return .current("get real-time priority \(priority)") { code in
+        return .fromErrno("get real-time priority \(priority)") { code in
             code == EPERM
                 ? "Give the service CAP_SYS_NICE, or LimitRTPRIO=\(priority) or more. "
                     + "Without it, advertisements can be late when the machine is busy." : nil
@@ -49,14 +49,14 @@ public enum RealTime {
     }
 
     private static func lockMemory() -> SystemError? {
-        let call = "lock memory"
+        let operation = "lock memory"
         let advice =
             "Give the service LimitMEMLOCK=infinity or CAP_IPC_LOCK. Without it, advertisements can be late when "
             + "memory has to be read from the card."
         guard bramble_may_lock_everything() != 0 || bramble_has_capability(CAP_IPC_LOCK) != 0 else {
-            return SystemError(call: call, code: EPERM, advice: advice)
+            return SystemError(operation: operation, code: EPERM, advice: advice)
         }
         guard mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) != 0 else { return nil }
-        return .current(call) { _ in advice }
+        return .fromErrno(operation) { _ in advice }
     }
 }

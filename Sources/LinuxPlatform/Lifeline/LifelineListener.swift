@@ -12,43 +12,44 @@ public import Wire
 /// the node thread would notice.
 public final class LifelineListener: Sendable {
     /// What it holds.
-    public struct Report: Hashable, Sendable {
+    public struct Statistics: Hashable, Sendable {
         /// How many lifelines are held from each address.
-        public var held: [IPAddress: Int] = [:]
+        public var connectionCounts: [IPAddress: Int] = [:]
         /// How many connections were turned away because there was no place, or ended because they talked.
-        public var turnedAway: UInt64 = 0
+        public var rejectedCount: UInt64 = 0
     }
 
-    private struct Shared {
+    private struct ListenerState {
         var members: Set<IPAddress> = []
         var isClosing = false
         /// The port, once the thread has it.
-        var opened: Result<UInt16, SystemError> = .failure(SystemError(call: "listen for lifelines", code: EAGAIN))
-        var report = Report()
+        var bindResult: Result<UInt16, SystemError> = .failure(
+            SystemError(operation: "listen for lifelines", code: EAGAIN))
+        var statistics = Statistics()
     }
 
     /// The TCP port.
     public let port: UInt16
     private let shared: SharedState
-    private let commands: WakeUp
-    private let answers: WakeUp
+    private let commandEvent: EventFD
+    private let replyEvent: EventFD
     private static let commandToken = Poller.Token(0)
 
     /// Takes the TCP port on every address of the calling thread's network namespace (port 0: any free one) and begins
     /// to listen; at this real-time priority (1…99), if that is granted.
     public init(port: UInt16, priority: Int32? = nil) throws(SystemError) {
         let shared = SharedState()
-        let (commands, answers) = (try WakeUp(), try WakeUp())
+        let (commandEvent, replyEvent) = (try EventFD(), try EventFD())
         self.shared = shared
-        self.commands = commands
-        self.answers = answers
+        self.commandEvent = commandEvent
+        self.replyEvent = replyEvent
         // Only the numbers: the objects belong to the table that the other threads share.
-        let numbers = (commands.descriptor, answers.descriptor)
+        let rawDescriptors = (commandEvent.descriptor, replyEvent.descriptor)
         _ = try NamedThread(name: "lifelines") {
-            Self.work(shared, port, priority, commands: numbers.0, answers: numbers.1)
+            Self.threadMain(shared, port, priority, commandEvent: rawDescriptors.0, replyEvent: rawDescriptors.1)
         }
-        Self.wait(for: answers)
-        switch shared.value.withLock({ $0.opened }) {
+        Self.wait(for: replyEvent)
+        switch shared.value.withLock({ $0.bindResult }) {
         case .success(let port): self.port = port
         case .failure(let error): throw error
         }
@@ -57,7 +58,7 @@ public final class LifelineListener: Sendable {
     deinit { close() }
 
     /// What is held now.
-    public var report: Report { shared.value.withLock { $0.report } }
+    public var statistics: Statistics { shared.value.withLock { $0.statistics } }
 
     /// Says at which addresses members are known: they have places that strangers can't take.
     public func update(members: Set<IPAddress>) {
@@ -65,80 +66,82 @@ public final class LifelineListener: Sendable {
             defer { shared.members = members }
             return shared.members != members
         }
-        if isNew { commands.signal() }
+        if isNew { commandEvent.signal() }
     }
 
     /// The program has done a part of its work. Who asks whether it runs is answered as long as this goes on: this thread
     /// may live while all others hang.
-    public func noteWork(at now: Instant) { shared.workedAt.store(now.nanoseconds, ordering: .relaxed) }
+    public func recordHeartbeat(at now: Instant) { shared.lastHeartbeat.store(now.nanoseconds, ordering: .relaxed) }
 
     /// How long the program may be silent: its node thread turns several times a second.
-    private static let longestSilence = Duration.seconds(3)
+    private static let heartbeatTimeout = Duration.seconds(3)
 
     /// Ends all connections and gives the port back, before it returns. Whoever holds a lifeline sees that at once.
     public func close() {
         let isOpen = shared.value.withLock { shared in
             defer { shared.isClosing = true }
-            return !shared.isClosing && shared.opened.isSuccess
+            return !shared.isClosing && shared.bindResult.isSuccess
         }
         guard isOpen else { return }
-        commands.signal()
-        Self.wait(for: answers)
+        commandEvent.signal()
+        Self.wait(for: replyEvent)
     }
 
     /// Waits for the thread, however busy the machine is: it always answers, and until then it needs the descriptors.
-    private static func wait(for answers: WakeUp) {
-        var watched = pollfd(fd: answers.descriptor, events: Int16(POLLIN), revents: 0)
-        while poll(&watched, 1, -1) < 0 && errno == EINTR {}
-        answers.clear()
+    private static func wait(for replyEvent: EventFD) {
+        var pollDescriptor = pollfd(fd: replyEvent.descriptor, events: Int16(POLLIN), revents: 0)
+        while poll(&pollDescriptor, 1, -1) < 0 && errno == EINTR {}
+        replyEvent.clear()
     }
 
     private final class SharedState: Sendable {
-        let value = Mutex(Shared())
+        let value = Mutex(ListenerState())
         /// When the program did its last work, by the monotonic clock.
-        let workedAt = Atomic(MonotonicClock.now().nanoseconds)
+        let lastHeartbeat = Atomic(MonotonicClock.now().nanoseconds)
     }
 
     // MARK: The thread
 
-    private static func work(_ shared: SharedState, _ port: UInt16, _ priority: Int32?, commands: Int32, answers: Int32)
-    {
+    private static func threadMain(
+        _ shared: SharedState, _ port: UInt16, _ priority: Int32?, commandEvent: Int32, replyEvent: Int32
+    ) {
         // Where it is refused, all is as it would be with a shared table.
-        _ = bramble_own_descriptors(commands, answers)
-        if let priority { _ = RealTime.schedule(priority) }
-        listen(shared, port, commands: commands, answers: answers)
+        _ = bramble_own_descriptors(commandEvent, replyEvent)
+        if let priority { _ = RealTime.setPriority(priority) }
+        runEventLoop(shared, port, commandEvent: commandEvent, replyEvent: replyEvent)
         // Only now is everything closed.
-        signal(answers)
+        signal(replyEvent)
     }
 
-    private static func listen(_ shared: SharedState, _ port: UInt16, commands: Int32, answers: Int32) {
+    private static func runEventLoop(_ shared: SharedState, _ port: UInt16, commandEvent: Int32, replyEvent: Int32) {
         let poller: Poller
-        let reception: LifelineReception
+        let acceptor: LifelineAcceptor
         do throws(SystemError) {
             poller = try Poller()
-            reception = try LifelineReception(port: port, poller: poller) { now in
-                let workedAt = Instant(nanoseconds: shared.workedAt.load(ordering: .relaxed))
-                return workedAt.duration(to: now) < Self.longestSilence
+            acceptor = try LifelineAcceptor(port: port, poller: poller) { now in
+                let lastHeartbeat = Instant(nanoseconds: shared.lastHeartbeat.load(ordering: .relaxed))
+                return lastHeartbeat.duration(to: now) < Self.heartbeatTimeout
             }
-            try poller.add(commands, token: commandToken)
+            try poller.add(commandEvent, token: commandToken)
         } catch {
-            return shared.value.withLock { $0.opened = .failure(error) }
+            return shared.value.withLock { $0.bindResult = .failure(error) }
         }
-        shared.value.withLock { $0.opened = .success(reception.port) }
-        signal(answers)
+        shared.value.withLock { $0.bindResult = .success(acceptor.port) }
+        signal(replyEvent)
         while !shared.value.withLock({ $0.isClosing }) {
-            guard let ready = try? poller.wait(until: reception.nextDeadline) else { return }
+            guard let ready = try? poller.wait(until: acceptor.nextDeadline) else { return }
             for event in ready {
                 if event.token == commandToken {
-                    clear(commands)
+                    clear(commandEvent)
                 } else {
-                    reception.handle(event, at: MonotonicClock.now())
+                    acceptor.handle(event, at: MonotonicClock.now())
                 }
             }
-            reception.resume(at: MonotonicClock.now())
+            acceptor.resumeAccepting(at: MonotonicClock.now())
             shared.value.withLock {
-                reception.places.members = $0.members
-                $0.report = Report(held: reception.places.held, turnedAway: reception.turnedAway)
+                acceptor.limiter.members = $0.members
+                $0.statistics = Statistics(
+                    connectionCounts: acceptor.limiter.connectionCounts, rejectedCount: acceptor.rejectedCount)
             }
         }
     }

@@ -24,14 +24,14 @@ public enum PortProbe {
     /// Probes a port at one address.
     public static func run(_ address: SocketAddress) async -> Result {
         var attempt = Attempt(address)
-        while attempt.isPending, (try? await Task.sleep(for: pollInterval)) != nil { attempt.poll(waiting: .zero) }
+        while attempt.isPending, (try? await Task.sleep(for: pollInterval)) != nil { attempt.poll(timeout: .zero) }
         return attempt.result
     }
 
     /// The same for a thread that may wait.
-    public static func wait(_ address: SocketAddress) -> Result {
+    public static func runBlocking(_ address: SocketAddress) -> Result {
         var attempt = Attempt(address)
-        while attempt.isPending { attempt.poll(waiting: pollInterval) }
+        while attempt.isPending { attempt.poll(timeout: pollInterval) }
         return attempt.result
     }
 
@@ -48,20 +48,20 @@ public enum PortProbe {
             setsockopt(socket.descriptor, Int32(IPPROTO_TCP), TCP_QUICKACK, &off, socklen_t(MemoryLayout<Int32>.size))
             setsockopt(socket.descriptor, SOL_SOCKET, SO_LINGER, &reset, socklen_t(MemoryLayout<linger>.size))
             (self.socket, result) = (socket, .timedOut)
-            note(socket.connect(to: address))
+            record(socket.connect(to: address))
             // On the machine itself, the answer is usually there when `connect` returns.
-            poll(waiting: .zero)
+            poll(timeout: .zero)
         }
 
-        mutating func poll(waiting timeout: Duration) {
+        mutating func poll(timeout: Duration) {
             guard let socket else { return }
             polls += 1
             var entry = pollfd(fd: socket.descriptor, events: Int16(POLLOUT), revents: 0)
-            if Glibc.poll(&entry, 1, Int32(timeout / .milliseconds(1))) > 0 { note(socket.conclude()) }
+            if Glibc.poll(&entry, 1, Int32(timeout / .milliseconds(1))) > 0 { record(socket.finishConnect()) }
         }
 
-        private mutating func note(_ outcome: LifelineSocket.Connecting) {
-            guard outcome != .underWay else { return }
+        private mutating func record(_ outcome: LifelineSocket.ConnectResult) {
+            guard outcome != .inProgress else { return }
             (socket, result) = (nil, outcome == .connected ? .open : .closed)
         }
     }

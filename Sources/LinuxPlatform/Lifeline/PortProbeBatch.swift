@@ -1,32 +1,34 @@
 public import Wire
 
 /// Knocks at TCP ports of other machines, at all of them at once.
-public enum PortKnocks {
-    private static let bell = Poller.Token(.max)
+public enum PortProbeBatch {
+    private static let cancellationToken = Poller.Token(.max)
 
     /// What each knock came to, after some seconds at most; nil if `ended` rang before.
-    public static func answers(
-        at doors: [SocketAddress], until ended: WakeUp? = nil
-    ) -> [SocketAddress: DoorKnocker.Answer]? {
-        let knocker = DoorKnocker()
-        var answers: [SocketAddress: DoorKnocker.Answer] = [:]
+    public static func run(
+        addresses: [SocketAddress], cancelledBy cancellation: EventFD? = nil
+    ) -> [SocketAddress: RemotePortProber.Outcome]? {
+        let prober = RemotePortProber()
+        var outcomes: [SocketAddress: RemotePortProber.Outcome] = [:]
         guard let poller = try? Poller() else { return nil }
-        if let ended { try? poller.add(ended.descriptor, token: bell) }
-        func note(_ answer: DoorKnocker.Answer?, _ token: Poller.Token) {
-            if let answer { answers[doors[Int(token.number)]] = answer }
+        if let cancellation { try? poller.add(cancellation.descriptor, token: cancellationToken) }
+        func record(_ outcome: RemotePortProber.Outcome?, _ token: Poller.Token) {
+            if let outcome { outcomes[addresses[Int(token.rawValue)]] = outcome }
         }
-        for (number, door) in doors.enumerated() {
-            let token = Poller.Token(UInt64(number))
-            note(knocker.knock(at: door, asking: false, token: token, with: poller, now: MonotonicClock.now()), token)
+        for (index, address) in addresses.enumerated() {
+            let token = Poller.Token(UInt64(index))
+            record(
+                prober.startProbe(
+                    at: address, checkingLiveness: false, token: token, with: poller, now: MonotonicClock.now()), token)
         }
-        while let deadline = knocker.nextDeadline {
+        while let deadline = prober.nextDeadline {
             guard let ready = try? poller.wait(until: deadline) else { return nil }
             for event in ready {
-                if event.token == bell { return nil }
-                note(knocker.ready(event.token, with: poller, at: MonotonicClock.now()), event.token)
+                if event.token == cancellationToken { return nil }
+                record(prober.handleEvent(event.token, with: poller, at: MonotonicClock.now()), event.token)
             }
-            for (token, answer) in knocker.timesUp(at: MonotonicClock.now()) { note(answer, token) }
+            for (token, outcome) in prober.expireProbes(at: MonotonicClock.now()) { record(outcome, token) }
         }
-        return answers
+        return outcomes
     }
 }

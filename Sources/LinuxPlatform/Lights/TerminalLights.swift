@@ -11,18 +11,18 @@ public final class TerminalLights: LightOutput {
     /// Draws the line anew if a lamp has changed; later, if the terminal takes nothing now.
     public func set(green: Bool, yellow: Bool, red: Bool, act: Bool) throws(SystemError) {
         let wanted = [green, yellow, red, act]
-        guard wanted != shown, hasRoom else { return }
+        guard wanted != shown, isWritable else { return }
         let bytes = Array(Self.line(green: green, yellow: yellow, red: red, act: act).utf8)
         let count = write(descriptor, bytes, bytes.count)
-        guard count >= 0 else { throw .current("draw the lights") }
+        guard count >= 0 else { throw .fromErrno("draw the lights") }
         // What a terminal took in part is drawn anew, from the start of the line.
         shown = count == bytes.count ? wanted : nil
     }
 
     /// Whether a short line can be written without waiting: a terminal that someone has stopped must stop no thread.
-    private var hasRoom: Bool {
-        var room = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
-        return poll(&room, 1, 0) != 0
+    private var isWritable: Bool {
+        var pollDescriptor = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
+        return poll(&pollDescriptor, 1, 0) != 0
     }
 
     /// What is drawn: back to the start of the line, a dot a lamp (ECMA-48 colours), a ring for a dark one.

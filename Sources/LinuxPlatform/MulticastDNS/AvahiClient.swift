@@ -1,9 +1,9 @@
 public import Wire
 
 /// Why avahi-daemon did not do what it was asked.
-public enum AvahiFailure: Error, Hashable, Sendable, CustomStringConvertible {
+public enum AvahiError: Error, Hashable, Sendable, CustomStringConvertible {
     /// It is not on the bus.
-    case absent
+    case notRunning
     /// This machine says other records of the name, its own host name's perhaps.
     case collision
     /// Whatever else, in its words or the bus's.
@@ -12,7 +12,7 @@ public enum AvahiFailure: Error, Hashable, Sendable, CustomStringConvertible {
     /// For people.
     public var description: String {
         switch self {
-        case .absent: "avahi-daemon isn't running"
+        case .notRunning: "avahi-daemon isn't running"
         case .collision: "this machine already uses the name for something else"
         case .other(let text): "avahi-daemon: \(text)"
         }
@@ -30,57 +30,59 @@ public final class AvahiClient {
     }
 
     /// Something that happened.
-    public enum News: Hashable, Sendable {
+    public enum Event: Hashable, Sendable {
         /// avahi-daemon is on the bus, and knows nothing of us.
-        case appeared
+        case daemonStarted
         /// It has gone, with all that was published.
-        case vanished
+        case daemonStopped
         /// It does something else now.
-        case server(ServerState)
+        case stateChanged(ServerState)
         /// Somebody says this record.
-        case found(HeardRecord)
+        case recordAdded(DiscoveredRecord)
         /// Nobody says it any more.
-        case lost(HeardRecord)
+        case recordRemoved(DiscoveredRecord)
         /// Whoever has such records has had the time to say so.
-        case searched(RecordKey)
+        case browseCompleted(MulticastRecordKey)
         /// What was published under this handle is withdrawn: somebody else's says something else, or it failed.
-        case withdrawn(Handle)
+        case withdrawn(EntryGroup)
         /// It listens no more.
-        case deaf(String)
+        case browserFailed(String)
     }
 
     /// Records that were published together.
-    public struct Handle: Hashable, Sendable {
+    public struct EntryGroup: Hashable, Sendable {
         let path: String
 
         /// The handle of an object of Avahi's.
         public init(path: String) { self.path = path }
     }
 
-    private static let service = "org.freedesktop.Avahi"
-    private static let server = "org.freedesktop.Avahi.Server"
-    private static let group = "org.freedesktop.Avahi.EntryGroup"
-    private static let browser = "org.freedesktop.Avahi.RecordBrowser"
-    private static let bus = "org.freedesktop.DBus"
+    private static let serviceName = "org.freedesktop.Avahi"
+    private static let serverInterface = "org.freedesktop.Avahi.Server"
+    private static let entryGroupInterface = "org.freedesktop.Avahi.EntryGroup"
+    private static let browserInterface = "org.freedesktop.Avahi.RecordBrowser"
+    private static let busName = "org.freedesktop.DBus"
     /// AVAHI_IF_UNSPEC and AVAHI_PROTO_UNSPEC: on all interfaces, by both versions of IP.
-    private static let any = BusValue.int32(-1)
+    private static let unspecified = BusValue.int32(-1)
     /// AVAHI_LOOKUP_USE_MULTICAST and AVAHI_PUBLISH_USE_MULTICAST.
     private static let (lookUpByMulticast, publishByMulticast) = (UInt32(2), UInt32(256))
-    private static let internet = UInt16(1)
+    private static let dnsClassIN = UInt16(1)
 
     private let connection: SystemBus
     /// avahi-daemon's own name on the bus: what others send is not its.
     private var owner: String?
-    private var watches: [String: RecordKey] = [:]
+    private var browsers: [String: MulticastRecordKey] = [:]
 
     /// Connects to the bus, and asks to be told when avahi-daemon comes and goes.
     public init() throws(SystemError) {
         connection = try SystemBus()
         do throws(BusError) {
-            try listen("sender='\(Self.bus)',interface='\(Self.bus)',member='NameOwnerChanged',arg0='\(Self.service)'")
-            try listen("sender='\(Self.service)',interface='\(Self.server)',member='StateChanged'")
+            try addMatch(
+                "sender='\(Self.busName)',interface='\(Self.busName)',member='NameOwnerChanged',arg0='\(Self.serviceName)'"
+            )
+            try addMatch("sender='\(Self.serviceName)',interface='\(Self.serverInterface)',member='StateChanged'")
         } catch {
-            throw SystemError(call: "use the system's message bus (D-Bus)", code: error.code)
+            throw SystemError(operation: "use the system's message bus (D-Bus)", code: error.code)
         }
     }
 
@@ -90,30 +92,31 @@ public final class AvahiClient {
     /// What to watch the descriptor for.
     public var interest: Poller.Interest { connection.interest }
 
-    /// When `news()` is to be asked though the descriptor is not ready; past when there is something already.
+    /// When `readEvents()` is to be asked though the descriptor is not ready; past when there is something already.
     public var deadline: Instant? { connection.deadline }
 
     /// Whether avahi-daemon does something for this client.
-    public var isBegun: Bool { !watches.isEmpty }
+    public var isBrowsing: Bool { !browsers.isEmpty }
 
     /// Looks whether avahi-daemon is on the bus; without it, that is the failure.
-    public func find() throws(AvahiFailure) {
+    public func findDaemon() throws(AvahiError) {
         owner = nil
-        let whose = (Self.bus, "/org/freedesktop/DBus", Self.bus, "GetNameOwner")
-        owner = try answer(to: whose, [.text(Self.service)]).text()
+        let getNameOwner = (Self.busName, "/org/freedesktop/DBus", Self.busName, "GetNameOwner")
+        owner = try call(method: getNameOwner, [.string(Self.serviceName)]).readString()
     }
 
     /// Begins to watch over these records, and answers what avahi-daemon is doing.
-    public func begin(watching keys: [RecordKey]) throws(AvahiFailure) -> ServerState {
-        watches = [:]
-        try find()
-        let state = try ask("GetState").int32()
+    public func startBrowsing(for keys: [MulticastRecordKey]) throws(AvahiError) -> ServerState {
+        browsers = [:]
+        try findDaemon()
+        let state = try callServer("GetState").readInt32()
         for key in keys {
             let arguments: [BusValue] = [
-                Self.any, Self.any, .text(key.name), .uint16(Self.internet), .uint16(key.kind.rawValue),
+                Self.unspecified, Self.unspecified, .string(key.name), .uint16(Self.dnsClassIN),
+                .uint16(key.kind.rawValue),
                 .uint32(Self.lookUpByMulticast),
             ]
-            watches[try object(of: ask("RecordBrowserNew", arguments))] = key
+            browsers[try objectPath(of: callServer("RecordBrowserNew", arguments))] = key
         }
         return state.flatMap(ServerState.init) ?? .invalid
     }
@@ -125,11 +128,11 @@ public final class AvahiClient {
     /// that hold one address each, or that are parted and meet again, would take the name from each other. The price is
     /// that Avahi does not look for strangers with the name: whoever publishes must have watched first. No reverse record
     /// is made: the machine's own name is that of its addresses.
-    public func publish(_ records: [MulticastRecord]) throws(AvahiFailure) -> Handle {
-        let handle = Handle(path: try object(of: ask("EntryGroupNew")))
-        do throws(AvahiFailure) {
+    public func publish(_ records: [MulticastRecord]) throws(AvahiError) -> EntryGroup {
+        let handle = EntryGroup(path: try objectPath(of: callServer("EntryGroupNew")))
+        do throws(AvahiError) {
             for record in records { try add(record, to: handle) }
-            try answer(to: (Self.service, handle.path, Self.group, "Commit"))
+            try call(method: (Self.serviceName, handle.path, Self.entryGroupInterface, "Commit"))
         } catch {
             try? withdraw(handle)
             throw error
@@ -137,70 +140,75 @@ public final class AvahiClient {
         return handle
     }
 
-    private func add(_ record: MulticastRecord, to handle: Handle) throws(AvahiFailure) {
-        try answer(
-            to: (Self.service, handle.path, Self.group, "AddRecord"),
+    private func add(_ record: MulticastRecord, to handle: EntryGroup) throws(AvahiError) {
+        try call(
+            method: (Self.serviceName, handle.path, Self.entryGroupInterface, "AddRecord"),
             [
-                .int32(Int32(truncatingIfNeeded: record.interface)), Self.any, .uint32(Self.publishByMulticast),
-                .text(record.key.name), .uint16(Self.internet), .uint16(record.key.kind.rawValue),
-                .uint32(record.lifetime), .bytes(record.data),
+                .int32(Int32(truncatingIfNeeded: record.interface)), Self.unspecified, .uint32(Self.publishByMulticast),
+                .string(record.key.name), .uint16(Self.dnsClassIN), .uint16(record.key.kind.rawValue),
+                .uint32(record.ttl), .bytes(record.data),
             ])
     }
 
     /// Takes records back; those who remember them are told (RFC 6762 §10.1).
-    public func withdraw(_ handle: Handle) throws(AvahiFailure) {
-        try answer(to: (Self.service, handle.path, Self.group, "Free"))
+    public func withdraw(_ handle: EntryGroup) throws(AvahiError) {
+        try call(method: (Self.serviceName, handle.path, Self.entryGroupInterface, "Free"))
     }
 
     /// What has happened since the last call. Never blocks; throws when the bus is gone.
-    public func news() throws(SystemError) -> [News] {
-        var news: [News] = []
-        while let message = try connection.next() { news += read(message) }
-        return news
+    public func readEvents() throws(SystemError) -> [Event] {
+        var events: [Event] = []
+        while let message = try connection.nextMessage() { events += handleSignal(message) }
+        return events
     }
 
-    private func read(_ message: BusMessage) -> [News] {
-        if message.sender == Self.bus, message.member == "NameOwnerChanged", message.text() == Self.service {
-            let before = message.text()
-            let now = message.text()
+    private func handleSignal(_ message: BusMessage) -> [Event] {
+        if message.sender == Self.busName, message.member == "NameOwnerChanged",
+            message.readString() == Self.serviceName
+        {
+            let oldOwner = message.readString()
+            let newOwner = message.readString()
             // Sent before it was looked for, and found.
-            if now == owner { return [] }
-            (owner, watches) = (now == "" ? nil : now, [:])
-            return (before == "" ? [] : [.vanished]) + (now == "" ? [] : [.appeared])
+            if newOwner == owner { return [] }
+            (owner, browsers) = (newOwner == "" ? nil : newOwner, [:])
+            return (oldOwner == "" ? [] : [.daemonStopped]) + (newOwner == "" ? [] : [.daemonStarted])
         }
         guard message.sender == owner else { return [] }
         switch (message.interface, message.member) {
-        case (Self.server, "StateChanged"): return [.server(message.int32().flatMap(ServerState.init) ?? .invalid)]
+        case (Self.serverInterface, "StateChanged"):
+            return [.stateChanged(message.readInt32().flatMap(ServerState.init) ?? .invalid)]
         // AVAHI_ENTRY_GROUP_COLLISION and AVAHI_ENTRY_GROUP_FAILURE.
-        case (Self.group, "StateChanged"):
-            return [3, 4].contains(message.int32()) ? [.withdrawn(Handle(path: message.path))] : []
-        case (Self.browser, "ItemNew"): return record(message).map { [.found($0)] } ?? []
-        case (Self.browser, "ItemRemove"): return record(message).map { [.lost($0)] } ?? []
-        case (Self.browser, "AllForNow"): return watches[message.path].map { [.searched($0)] } ?? []
-        case (Self.browser, "Failure"): return [.deaf(message.text() ?? "avahi-daemon can't look for names")]
+        case (Self.entryGroupInterface, "StateChanged"):
+            return [3, 4].contains(message.readInt32()) ? [.withdrawn(EntryGroup(path: message.path))] : []
+        case (Self.browserInterface, "ItemNew"): return parseRecord(message).map { [.recordAdded($0)] } ?? []
+        case (Self.browserInterface, "ItemRemove"): return parseRecord(message).map { [.recordRemoved($0)] } ?? []
+        case (Self.browserInterface, "AllForNow"): return browsers[message.path].map { [.browseCompleted($0)] } ?? []
+        case (Self.browserInterface, "Failure"):
+            return [.browserFailed(message.readString() ?? "avahi-daemon can't look for names")]
         default: return []
         }
     }
 
     /// Interface, version of IP, name, class, type, content.
-    private func record(_ message: BusMessage) -> HeardRecord? {
-        guard let key = watches[message.path], let interface = message.int32(), let version = message.int32(),
-            message.text() != nil, message.uint16() != nil, message.uint16() != nil, let data = message.bytes()
+    private func parseRecord(_ message: BusMessage) -> DiscoveredRecord? {
+        guard let key = browsers[message.path], let interface = message.readInt32(), let version = message.readInt32(),
+            message.readString() != nil, message.readUInt16() != nil, message.readUInt16() != nil,
+            let data = message.readBytes()
         else { return nil }
-        return HeardRecord(key: key, data: data, interface: interface, version: version)
+        return DiscoveredRecord(key: key, data: data, interface: interface, ipProtocol: version)
     }
 
-    private func listen(_ rule: String) throws(BusError) {
+    private func addMatch(_ rule: String) throws(BusError) {
         try connection.call(
-            Self.bus, "/org/freedesktop/DBus", Self.bus, "AddMatch", [.text("type='signal',\(rule)")])
+            Self.busName, "/org/freedesktop/DBus", Self.busName, "AddMatch", [.string("type='signal',\(rule)")])
     }
 
-    private func ask(_ member: String, _ arguments: [BusValue] = []) throws(AvahiFailure) -> BusMessage {
-        try answer(to: (Self.service, "/", Self.server, member), arguments)
+    private func callServer(_ member: String, _ arguments: [BusValue] = []) throws(AvahiError) -> BusMessage {
+        try call(method: (Self.serviceName, "/", Self.serverInterface, member), arguments)
     }
 
-    private func object(of answer: BusMessage) throws(AvahiFailure) -> String {
-        guard let path = answer.text("o") else { throw .other("its answer makes no sense") }
+    private func objectPath(of reply: BusMessage) throws(AvahiError) -> String {
+        guard let path = reply.readString("o") else { throw .other("its answer makes no sense") }
         return path
     }
 
@@ -208,14 +216,14 @@ public final class AvahiClient {
     private typealias Method = (String, String, String, String)
 
     @discardableResult
-    private func answer(to method: Method, _ arguments: [BusValue] = []) throws(AvahiFailure) -> BusMessage {
+    private func call(method: Method, _ arguments: [BusValue] = []) throws(AvahiError) -> BusMessage {
         do throws(BusError) {
             return try connection.call(method.0, method.1, method.2, method.3, arguments)
         } catch {
             switch error.name {
-            case "\(Self.bus).Error.NameHasNoOwner", "\(Self.bus).Error.ServiceUnknown": throw .absent
-            case "\(Self.service).CollisionError": throw .collision
-            default: throw .other(error.text)
+            case "\(Self.busName).Error.NameHasNoOwner", "\(Self.busName).Error.ServiceUnknown": throw .notRunning
+            case "\(Self.serviceName).CollisionError": throw .collision
+            default: throw .other(error.message)
             }
         }
     }

@@ -1,7 +1,7 @@
 public import Wire
 
 /// Which records of multicast DNS are meant: a name and a type.
-public struct RecordKey: Hashable, Sendable {
+public struct MulticastRecordKey: Hashable, Sendable {
     /// The types that are used here.
     public enum Kind: UInt16, Hashable, Sendable {
         /// An IPv4 address (RFC 1035 §3.4.1).
@@ -31,64 +31,64 @@ public struct RecordKey: Hashable, Sendable {
 /// A record of multicast DNS that this node says.
 public struct MulticastRecord: Hashable, Sendable {
     /// Its name and type.
-    public let key: RecordKey
+    public let key: MulticastRecordKey
     /// How many seconds others may remember it.
-    public let lifetime: UInt32
+    public let ttl: UInt32
     /// Its content as on the wire (RFC 1035 §3.3), names uncompressed.
     public let data: [UInt8]
     /// The interface on whose network it is said.
     public let interface: UInt32
 
     /// RFC 6762 §10: records with a host's name or address in them are remembered for two minutes, others longer.
-    private static let short: UInt32 = 120
-    private static let long: UInt32 = 4500
+    private static let hostRecordTTL: UInt32 = 120
+    private static let defaultTTL: UInt32 = 4500
 
     /// That a name has an address.
     public static func address(_ ip: IPAddress, of name: String, on interface: UInt32) -> MulticastRecord {
-        let key = RecordKey(name, ip.isIPv4 ? .a : .aaaa)
-        return MulticastRecord(key: key, lifetime: short, data: ip.bytes, interface: interface)
+        let key = MulticastRecordKey(name, ip.isIPv4 ? .a : .aaaa)
+        return MulticastRecord(key: key, ttl: hostRecordTTL, data: ip.bytes, interface: interface)
     }
 
     /// That a web server is at a port of a host: the records of DNS-SD (RFC 6763 §4, §5, §6 and §9) for a service `label`
     /// of the type `_http._tcp`.
-    public static func website(
+    public static func httpService(
         _ label: String, at host: String, port: UInt16, on interface: UInt32
     ) -> [MulticastRecord] {
-        let kind = "_http._tcp.local"
-        let instance = "\(label).\(kind)"
-        let place: [UInt8] = [0, 0, 0, 0, UInt8(port >> 8), UInt8(port & 0xFF)]
-        let contents: [(RecordKey, UInt32, [UInt8])] = [
-            (RecordKey(instance, .srv), short, place + wire(host)),
-            (RecordKey(instance, .txt), long, [0]),
-            (RecordKey(kind, .ptr), long, wire(instance)),
-            (RecordKey("_services._dns-sd._udp.local", .ptr), long, wire(kind)),
+        let serviceType = "_http._tcp.local"
+        let instance = "\(label).\(serviceType)"
+        let srvHeader: [UInt8] = [0, 0, 0, 0, UInt8(port >> 8), UInt8(port & 0xFF)]
+        let contents: [(MulticastRecordKey, UInt32, [UInt8])] = [
+            (MulticastRecordKey(instance, .srv), hostRecordTTL, srvHeader + encodeName(host)),
+            (MulticastRecordKey(instance, .txt), defaultTTL, [0]),
+            (MulticastRecordKey(serviceType, .ptr), defaultTTL, encodeName(instance)),
+            (MulticastRecordKey("_services._dns-sd._udp.local", .ptr), defaultTTL, encodeName(serviceType)),
         ]
-        return contents.map { MulticastRecord(key: $0, lifetime: $1, data: $2, interface: interface) }
+        return contents.map { MulticastRecord(key: $0, ttl: $1, data: $2, interface: interface) }
     }
 
     /// A name as on the wire: each label behind its length. For names of short labels that need no escapes.
-    static func wire(_ name: String) -> [UInt8] {
+    static func encodeName(_ name: String) -> [UInt8] {
         name.split(separator: ".").flatMap { [UInt8(truncatingIfNeeded: $0.utf8.count)] + Array($0.utf8) } + [0]
     }
 }
 
 /// A record that somebody on the LAN says, this machine included, as it was heard on one interface by one IP version.
-public struct HeardRecord: Hashable, Sendable {
+public struct DiscoveredRecord: Hashable, Sendable {
     /// Its name, as it was asked for, and its type.
-    public let key: RecordKey
+    public let key: MulticastRecordKey
     /// Its content, as on the wire.
     public let data: [UInt8]
     /// The interface that it was heard on.
     public let interface: Int32
     /// Avahi's number of the IP version that it was heard by.
-    public let version: Int32
+    public let ipProtocol: Int32
 
     /// A record that was heard.
-    public init(key: RecordKey, data: [UInt8], interface: Int32, version: Int32) {
+    public init(key: MulticastRecordKey, data: [UInt8], interface: Int32, ipProtocol: Int32) {
         self.key = key
         self.data = data
         self.interface = interface
-        self.version = version
+        self.ipProtocol = ipProtocol
     }
 
     /// The address that it names, if it is a sound record of an address: an IPv4 one in either of its forms.
@@ -100,8 +100,8 @@ public struct HeardRecord: Hashable, Sendable {
     }
 
     /// Whether it says that a service is at the host of this name.
-    public func leads(to host: String) -> Bool {
+    public func points(to host: String) -> Bool {
         let lower = data.dropFirst(6).map { (65...90).contains($0) ? $0 + 32 : $0 }
-        return key.kind == .srv && lower == MulticastRecord.wire(host)
+        return key.kind == .srv && lower == MulticastRecord.encodeName(host)
     }
 }

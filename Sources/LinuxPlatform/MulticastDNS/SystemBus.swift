@@ -7,18 +7,18 @@ internal import Wire
 struct BusError: Error {
     var name = ""
     let code: Int32
-    let text: String
+    let message: String
 
     init(code: Int32) {
         self.code = code
-        text = SystemError(call: "", code: code).reason
+        message = SystemError(operation: "", code: code).reason
     }
 
     init(_ error: sd_bus_error, code: Int32) {
         let plain = BusError(code: code)
         self.code = code
         name = error.name.map { String(cString: $0) } ?? ""
-        text = error.message.map { String(cString: $0) } ?? plain.text
+        message = error.message.map { String(cString: $0) } ?? plain.message
     }
 }
 
@@ -29,14 +29,14 @@ final class SystemBus {
     private let bus: OpaquePointer
 
     /// How long an answer is waited for: of those who answer, each does within milliseconds.
-    private static let patience = Duration.seconds(2)
+    private static let callTimeout = Duration.seconds(2)
 
     /// Connects. That the bus greets is not waited for: the first call does that.
     init() throws(SystemError) {
         var opened: OpaquePointer?
         let code = sd_bus_open_system(&opened)
         guard code >= 0, let opened else {
-            throw SystemError(call: "reach the system's message bus (D-Bus)", code: -code)
+            throw SystemError(operation: "reach the system's message bus (D-Bus)", code: -code)
         }
         bus = opened
     }
@@ -49,7 +49,7 @@ final class SystemBus {
 
     var interest: Poller.Interest {
         let events = sd_bus_get_events(bus)
-        return events & Int32(POLLOUT) != 0 ? [.reading, .writing] : .reading
+        return events & Int32(POLLOUT) != 0 ? [.readable, .writable] : .readable
     }
 
     /// When `next()` is to be called though the descriptor is not ready; past when there is something already.
@@ -64,29 +64,31 @@ final class SystemBus {
     func call(
         _ destination: String, _ path: String, _ interface: String, _ member: String, _ arguments: [BusValue] = []
     ) throws(BusError) -> BusMessage {
-        var made: OpaquePointer?
-        try check(sd_bus_message_new_method_call(bus, &made, destination, path, interface, member))
-        guard let made else { throw BusError(code: ENOMEM) }
-        let request = BusMessage(made)
-        try check(sd_bus_message_set_auto_start(made, 0))
-        for argument in arguments { try check(argument.append(to: made)) }
+        var message: OpaquePointer?
+        try check(sd_bus_message_new_method_call(bus, &message, destination, path, interface, member))
+        guard let message else { throw BusError(code: ENOMEM) }
+        let request = BusMessage(message)
+        try check(sd_bus_message_set_auto_start(message, 0))
+        for argument in arguments { try check(argument.append(to: message)) }
         var error = sd_bus_error()
         defer { sd_bus_error_free(&error) }
-        var answer: OpaquePointer?
-        let patience = UInt64(Self.patience.wholeNanoseconds / 1000)
-        let code = withExtendedLifetime(request) { sd_bus_call(bus, made, patience, &error, &answer) }
-        guard code >= 0, let answer else {
+        var reply: OpaquePointer?
+        let timeout = UInt64(Self.callTimeout.wholeNanoseconds / 1000)
+        let code = withExtendedLifetime(request) { sd_bus_call(bus, message, timeout, &error, &reply) }
+        guard code >= 0, let reply else {
             throw BusError(error, code: -code)
         }
-        return BusMessage(answer)
+        return BusMessage(reply)
     }
 
     /// The next message that has come; nil when there is none. Never blocks. Throws when the connection is no more.
-    func next() throws(SystemError) -> BusMessage? {
+    func nextMessage() throws(SystemError) -> BusMessage? {
         while true {
             var message: OpaquePointer?
             let code = sd_bus_process(bus, &message)
-            guard code >= 0 else { throw SystemError(call: "read from the system's message bus (D-Bus)", code: -code) }
+            guard code >= 0 else {
+                throw SystemError(operation: "read from the system's message bus (D-Bus)", code: -code)
+            }
             if let message { return BusMessage(message) }
             if code == 0 { return nil }
         }
@@ -100,7 +102,7 @@ final class SystemBus {
 
 /// An argument of a call.
 enum BusValue {
-    case text(String)
+    case string(String)
     case int32(Int32)
     case uint32(UInt32)
     case uint16(UInt16)
@@ -108,19 +110,19 @@ enum BusValue {
 
     func append(to message: OpaquePointer) -> Int32 {
         switch self {
-        case .text(let text): text.withCString { sd_bus_message_append_basic(message, Self.kind("s"), $0) }
+        case .string(let text): text.withCString { sd_bus_message_append_basic(message, Self.typeCode("s"), $0) }
         case .int32(let value):
-            withUnsafePointer(to: value) { sd_bus_message_append_basic(message, Self.kind("i"), $0) }
+            withUnsafePointer(to: value) { sd_bus_message_append_basic(message, Self.typeCode("i"), $0) }
         case .uint32(let value):
-            withUnsafePointer(to: value) { sd_bus_message_append_basic(message, Self.kind("u"), $0) }
+            withUnsafePointer(to: value) { sd_bus_message_append_basic(message, Self.typeCode("u"), $0) }
         case .uint16(let value):
-            withUnsafePointer(to: value) { sd_bus_message_append_basic(message, Self.kind("q"), $0) }
-        case .bytes(let bytes): sd_bus_message_append_array(message, Self.kind("y"), bytes, bytes.count)
+            withUnsafePointer(to: value) { sd_bus_message_append_basic(message, Self.typeCode("q"), $0) }
+        case .bytes(let bytes): sd_bus_message_append_array(message, Self.typeCode("y"), bytes, bytes.count)
         }
     }
 
     /// A type of D-Bus, by its letter.
-    static func kind(_ letter: Unicode.Scalar) -> CChar { CChar(truncatingIfNeeded: letter.value) }
+    static func typeCode(_ letter: Unicode.Scalar) -> CChar { CChar(truncatingIfNeeded: letter.value) }
 }
 
 /// A message that has come. Its arguments are read in order, each as what it is: nil if it is something else.
@@ -131,34 +133,34 @@ final class BusMessage {
 
     deinit { sd_bus_message_unref(message) }
 
-    var sender: String { text(sd_bus_message_get_sender(message)) }
-    var path: String { text(sd_bus_message_get_path(message)) }
-    var interface: String { text(sd_bus_message_get_interface(message)) }
-    var member: String { text(sd_bus_message_get_member(message)) }
+    var sender: String { string(sd_bus_message_get_sender(message)) }
+    var path: String { string(sd_bus_message_get_path(message)) }
+    var interface: String { string(sd_bus_message_get_interface(message)) }
+    var member: String { string(sd_bus_message_get_member(message)) }
 
     /// The next argument, a text or an object's path, which `letter` says.
-    func text(_ letter: Unicode.Scalar = "s") -> String? {
+    func readString(_ letter: Unicode.Scalar = "s") -> String? {
         var value: UnsafePointer<CChar>?
-        guard sd_bus_message_read_basic(message, BusValue.kind(letter), &value) > 0 else { return nil }
+        guard sd_bus_message_read_basic(message, BusValue.typeCode(letter), &value) > 0 else { return nil }
         return value.map { String(cString: $0) }
     }
 
-    func int32() -> Int32? {
+    func readInt32() -> Int32? {
         var value: Int32 = 0
-        return sd_bus_message_read_basic(message, BusValue.kind("i"), &value) > 0 ? value : nil
+        return sd_bus_message_read_basic(message, BusValue.typeCode("i"), &value) > 0 ? value : nil
     }
 
-    func uint16() -> UInt16? {
+    func readUInt16() -> UInt16? {
         var value: UInt16 = 0
-        return sd_bus_message_read_basic(message, BusValue.kind("q"), &value) > 0 ? value : nil
+        return sd_bus_message_read_basic(message, BusValue.typeCode("q"), &value) > 0 ? value : nil
     }
 
-    func bytes() -> [UInt8]? {
+    func readBytes() -> [UInt8]? {
         var start: UnsafeRawPointer?
         var count = 0
-        guard sd_bus_message_read_array(message, BusValue.kind("y"), &start, &count) >= 0 else { return nil }
+        guard sd_bus_message_read_array(message, BusValue.typeCode("y"), &start, &count) >= 0 else { return nil }
         return start.map { Array(UnsafeRawBufferPointer(start: $0, count: count)) } ?? []
     }
 
-    private func text(_ pointer: UnsafePointer<CChar>?) -> String { pointer.map { String(cString: $0) } ?? "" }
+    private func string(_ pointer: UnsafePointer<CChar>?) -> String { pointer.map { String(cString: $0) } ?? "" }
 }

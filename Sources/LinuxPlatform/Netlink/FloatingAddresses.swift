@@ -15,7 +15,7 @@ public final class FloatingAddresses {
     private var sequence: UInt32 = 0
 
     /// The number of the interface to oneself: an address that is there is this machine's, and nobody else hears of it.
-    public static var loopback: UInt32? {
+    public static var loopbackIndex: UInt32? {
         let index = if_nametoindex("lo")
         return index == 0 ? nil : index
     }
@@ -30,27 +30,28 @@ public final class FloatingAddresses {
     /// loan. The kernel counts whole seconds and takes the address away up to 0.25 s late (measured).
     public func claim(_ ip: IPAddress, on interface: UInt32, validFor seconds: UInt32) -> SystemError? {
         let flags = NLM_F_CREATE | NLM_F_REPLACE
-        var request = header(RTM_NEWADDR, flags: flags, ip, interface)
+        var request = addressRequest(RTM_NEWADDR, flags: flags, ip, interface)
         // struct ifa_cacheinfo: preferred, valid, created, updated.
-        request.attribute(
+        request.appendAttribute(
             IFA_CACHEINFO, hostBytes(0) + hostBytes(seconds) + [UInt8](repeating: 0, count: 8))
-        request.attribute(IFA_FLAGS, hostBytes(ip.isIPv4 ? 0 : UInt32(IFA_F_NODAD | IFA_F_NOPREFIXROUTE)))
+        request.appendAttribute(IFA_FLAGS, hostBytes(ip.isIPv4 ? 0 : UInt32(IFA_F_NODAD | IFA_F_NOPREFIXROUTE)))
         guard let code = send(request) else { return nil }
         return SystemError(
-            call: "add the floating address \(ip) to interface \(interface)", code: code, advice: advice(for: code, ip))
+            operation: "add the floating address \(ip) to interface \(interface)", code: code,
+            advice: advice(for: code, ip))
     }
 
     /// Removes the address: nil, or why it is still there. An address or interface that is missing is no error.
     public func release(_ ip: IPAddress, on interface: UInt32) -> SystemError? {
-        guard let code = send(header(RTM_DELADDR, flags: 0, ip, interface)) else { return nil }
+        guard let code = send(addressRequest(RTM_DELADDR, flags: 0, ip, interface)) else { return nil }
         if code == EADDRNOTAVAIL || code == ENODEV { return nil }
         return SystemError(
-            call: "remove the floating address \(ip) from interface \(interface)", code: code,
+            operation: "remove the floating address \(ip) from interface \(interface)", code: code,
             advice: advice(for: code, ip))
     }
 
     /// struct ifaddrmsg and the address.
-    private func header(_ type: Int, flags: Int32, _ ip: IPAddress, _ interface: UInt32) -> NetlinkRequest {
+    private func addressRequest(_ type: Int, flags: Int32, _ ip: IPAddress, _ interface: UInt32) -> NetlinkRequest {
         var request = NetlinkRequest(type: Int32(type), flags: flags | NLM_F_ACK)
         request.append(UInt8(ip.isIPv4 ? AF_INET : AF_INET6))
         request.append(UInt8(ip.isIPv4 ? 32 : 128))
@@ -58,14 +59,14 @@ public final class FloatingAddresses {
         // That of an IPv6 address follows from the address.
         request.append(UInt8(RT_SCOPE_HOST.rawValue))
         request.append(interface)
-        request.attribute(IFA_LOCAL, ip.bytes)
-        request.attribute(IFA_ADDRESS, ip.bytes)
+        request.appendAttribute(IFA_LOCAL, ip.bytes)
+        request.appendAttribute(IFA_ADDRESS, ip.bytes)
         return request
     }
 
     private func send(_ request: NetlinkRequest) -> Int32? {
         sequence &+= 1
-        return socket.change(request, sequence: sequence)
+        return socket.execute(request, sequence: sequence)
     }
 
     private func hostBytes(_ value: UInt32) -> [UInt8] { withUnsafeBytes(of: value) { Array($0) } }

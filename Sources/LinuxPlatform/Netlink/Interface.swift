@@ -34,7 +34,7 @@ public struct Interface: Hashable, Sendable {
         }
 
         /// Whether the address stands alone, as floating addresses do, and names no network.
-        public var isHost: Bool { prefix >= (ip.isIPv4 ? 32 : 128) }
+        public var isHostAddress: Bool { prefix >= (ip.isIPv4 ? 32 : 128) }
     }
 
     /// The number that the kernel knows it by; a removed interface's number is not used again soon.
@@ -83,26 +83,27 @@ public struct Interface: Hashable, Sendable {
     ///
     /// Never one of `floating`; an address with a network before one without, and a first address before a secondary
     /// one. For IPv6 the link-local address, as gossip on a link speaks from it.
-    public func ownAddress(ipv4: Bool, except floating: Set<IPAddress> = []) -> Address? {
+    public func sourceAddress(ipv4: Bool, except floating: Set<IPAddress> = []) -> Address? {
         let candidates = addresses.filter { address in
             address.ip.isIPv4 == ipv4 && !address.isTentative && !floating.contains(address.ip)
                 && (ipv4 || address.ip.isLinkLocal)
         }
-        return candidates.first { !$0.isHost && !$0.isSecondary } ?? candidates.first { !$0.isHost } ?? candidates.first
+        return candidates.first { !$0.isHostAddress && !$0.isSecondary } ?? candidates.first { !$0.isHostAddress }
+            ?? candidates.first
     }
 
     /// Whether `ip` is this machine's own address here, with a network: such an address must not float, for a claim
     /// would give it a lifetime.
-    public func isOwn(_ ip: IPAddress) -> Bool { addresses.contains { $0.ip == ip && !$0.isHost } }
+    public func hasOwnAddress(_ ip: IPAddress) -> Bool { addresses.contains { $0.ip == ip && !$0.isHostAddress } }
 
     /// The prefix length of the network of this interface that `ip` belongs to; nil if it belongs to none.
-    public func prefix(containing ip: IPAddress) -> Int? {
-        addresses.filter { !$0.isHost && $0.ip.matches(ip, prefix: $0.prefix) }.map(\.prefix).max()
+    public func prefixLength(containing ip: IPAddress) -> Int? {
+        addresses.filter { !$0.isHostAddress && $0.ip.matches(ip, prefix: $0.prefix) }.map(\.prefix).max()
     }
 
     /// Whether an IPv4 address names one of the interface's networks as such, or everyone in it, and so no machine
     /// (RFC 1122 §3.2.1.3). Networks of two addresses have neither (RFC 3021).
-    public func isReserved(_ ip: IPAddress) -> Bool {
+    public func isNetworkOrBroadcast(_ ip: IPAddress) -> Bool {
         guard case .v4(let number) = ip else { return false }
         return addresses.contains { address in
             guard address.ip.isIPv4, address.prefix < 31, address.ip.matches(ip, prefix: address.prefix) else {

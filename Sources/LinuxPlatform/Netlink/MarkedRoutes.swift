@@ -16,7 +16,7 @@ public final class MarkedRoutes {
     /// Attributes of rules (linux/fib_rules.h), and what a rule does that names a table.
     private enum Rule {
         static let (priority, mark, table) = (6, 10, 15)
-        static let lookUp: UInt8 = 1
+        static let toTable: UInt8 = 1
     }
 
     /// For the calling thread's network namespace. `table` tells processes on one machine apart.
@@ -28,61 +28,65 @@ public final class MarkedRoutes {
     /// Begins it for these addresses; those that are there already stay.
     public func add(_ addresses: some Sequence<IPAddress>) throws(SystemError) {
         for ip in addresses {
-            try change(rule(RTM_NEWRULE, flags: NLM_F_CREATE | NLM_F_EXCL, ipv4: ip.isIPv4), unless: EEXIST)
-            try change(route(RTM_NEWROUTE, flags: NLM_F_CREATE | NLM_F_EXCL, to: ip), unless: EEXIST)
+            try execute(ruleRequest(RTM_NEWRULE, flags: NLM_F_CREATE | NLM_F_EXCL, ipv4: ip.isIPv4), ignoring: EEXIST)
+            try execute(routeRequest(RTM_NEWROUTE, flags: NLM_F_CREATE | NLM_F_EXCL, to: ip), ignoring: EEXIST)
         }
     }
 
     /// Ends it for these addresses. Answers whether there was anything.
     @discardableResult
     public func remove(_ addresses: some Sequence<IPAddress>) throws(SystemError) -> Bool {
-        var wasThere = false
-        for ip in addresses where try change(route(RTM_DELROUTE, flags: 0, to: ip), unless: ESRCH) { wasThere = true }
-        return wasThere
+        var didRemove = false
+        for ip in addresses where try execute(routeRequest(RTM_DELROUTE, flags: 0, to: ip), ignoring: ESRCH) {
+            didRemove = true
+        }
+        return didRemove
     }
 
     /// Ends it for all.
     public func removeRules() throws(SystemError) {
         // An earlier run may have left one of its own.
-        for isIPv4 in [true, false] { while try change(rule(RTM_DELRULE, flags: 0, ipv4: isIPv4), unless: ENOENT) {} }
+        for isIPv4 in [true, false] {
+            while try execute(ruleRequest(RTM_DELRULE, flags: 0, ipv4: isIPv4), ignoring: ENOENT) {}
+        }
     }
 
     /// struct fib_rule_hdr: what is marked is looked up in our table.
-    private func rule(_ type: Int, flags: Int32, ipv4 isIPv4: Bool) -> NetlinkRequest {
+    private func ruleRequest(_ type: Int, flags: Int32, ipv4 isIPv4: Bool) -> NetlinkRequest {
         var request = NetlinkRequest(type: Int32(type), flags: flags | NLM_F_ACK)
-        for byte in [family(isIPv4), 0, 0, 0, 0, 0, 0, Rule.lookUp] { request.append(byte) }
+        for byte in [family(isIPv4), 0, 0, 0, 0, 0, 0, Rule.toTable] { request.append(byte) }
         request.append(UInt32(0))
-        request.attribute(Rule.priority, bytes(table))
-        request.attribute(Rule.mark, bytes(Self.mark))
-        request.attribute(Rule.table, bytes(table))
+        request.appendAttribute(Rule.priority, hostBytes(table))
+        request.appendAttribute(Rule.mark, hostBytes(Self.mark))
+        request.appendAttribute(Rule.table, hostBytes(table))
         return request
     }
 
     /// struct rtmsg: the address is this machine's.
-    private func route(_ type: Int, flags: Int32, to ip: IPAddress) -> NetlinkRequest {
+    private func routeRequest(_ type: Int, flags: Int32, to ip: IPAddress) -> NetlinkRequest {
         var request = NetlinkRequest(type: Int32(type), flags: flags | NLM_F_ACK)
         let scope = ip.isIPv4 ? UInt8(RT_SCOPE_HOST.rawValue) : 0
-        let head = [
+        let header = [
             family(ip.isIPv4), ip.isIPv4 ? 32 : 128, 0, 0, 0, UInt8(RTPROT_STATIC), scope, UInt8(RTN_LOCAL),
         ]
-        for byte in head { request.append(byte) }
+        for byte in header { request.append(byte) }
         request.append(UInt32(0))
-        request.attribute(Int(RTA_DST.rawValue), ip.bytes)
-        request.attribute(Int(RTA_OIF.rawValue), bytes(FloatingAddresses.loopback ?? 1))
-        request.attribute(Int(RTA_TABLE.rawValue), bytes(table))
+        request.appendAttribute(Int(RTA_DST.rawValue), ip.bytes)
+        request.appendAttribute(Int(RTA_OIF.rawValue), hostBytes(FloatingAddresses.loopbackIndex ?? 1))
+        request.appendAttribute(Int(RTA_TABLE.rawValue), hostBytes(table))
         return request
     }
 
     private func family(_ isIPv4: Bool) -> UInt8 { UInt8(isIPv4 ? AF_INET : AF_INET6) }
 
-    private func bytes(_ value: UInt32) -> [UInt8] { withUnsafeBytes(of: value) { Array($0) } }
+    private func hostBytes(_ value: UInt32) -> [UInt8] { withUnsafeBytes(of: value) { Array($0) } }
 
     /// Says whether it was done; `expected` is no error. Neither is a kernel without IPv6.
     @discardableResult
-    private func change(_ request: NetlinkRequest, unless expected: Int32) throws(SystemError) -> Bool {
+    private func execute(_ request: NetlinkRequest, ignoring expected: Int32) throws(SystemError) -> Bool {
         sequence &+= 1
-        guard let code = socket.change(request, sequence: sequence) else { return true }
+        guard let code = socket.execute(request, sequence: sequence) else { return true }
         if [expected, EAFNOSUPPORT, EOPNOTSUPP, ENODEV].contains(code) { return false }
-        throw SystemError(call: "change the routes for the floating addresses", code: code)
+        throw SystemError(operation: "change the routes for the floating addresses", code: code)
     }
 }

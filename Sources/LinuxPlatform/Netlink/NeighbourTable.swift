@@ -2,7 +2,7 @@ internal import CLinux
 public import Wire
 
 /// What the kernel knows of the hardware addresses of other machines on a link.
-public enum Neighbours {
+public enum NeighbourTable {
     /// The hardware address of `ip` on the interface with this index; nil if the kernel knows none.
     public static func mac(of ip: IPAddress, on interface: UInt32) throws(SystemError) -> MACAddress? {
         let socket = try NetlinkSocket()
@@ -12,8 +12,9 @@ public enum Neighbours {
         for _ in 0..<3 { request.append(UInt8(0)) }
         request.append(interface)
         request.append(UInt32(0))
-        for message in try socket.dump(request, sequence: 1, call: "list the neighbours") {
-            guard message.type == UInt16(RTM_NEWNEIGH), message.payload.host(UInt32.self, at: 4) == interface else {
+        for message in try socket.dump(request, sequence: 1, operation: "list the neighbours") {
+            guard message.type == UInt16(RTM_NEWNEIGH), message.payload.hostInteger(UInt32.self, at: 4) == interface
+            else {
                 continue
             }
             let attributes = message.attributes(after: 12)

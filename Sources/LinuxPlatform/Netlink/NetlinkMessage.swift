@@ -5,32 +5,37 @@ struct NetlinkMessage {
     let type: UInt16
     let sequence: UInt32
     /// The port of the socket that asked for what the kernel tells here; 0 for the kernel itself.
-    var port: UInt32 = 0
+    var portID: UInt32 = 0
     let payload: ArraySlice<UInt8>
 
     /// Cuts a buffer into messages; whatever does not add up at the end is left out.
-    static func all(in buffer: [UInt8]) -> [NetlinkMessage] {
-        var rest = buffer[...]
+    static func parseAll(in buffer: [UInt8]) -> [NetlinkMessage] {
+        var remaining = buffer[...]
         var messages: [NetlinkMessage] = []
-        while let length = rest.host(UInt32.self, at: 0).map(Int.init), length >= 16, length <= rest.count {
-            guard let type = rest.host(UInt16.self, at: 4), let sequence = rest.host(UInt32.self, at: 8),
-                let port = rest.host(UInt32.self, at: 12)
+        while let length = remaining.hostInteger(UInt32.self, at: 0).map(Int.init), length >= 16,
+            length <= remaining.count
+        {
+            guard let type = remaining.hostInteger(UInt16.self, at: 4),
+                let sequence = remaining.hostInteger(UInt32.self, at: 8),
+                let portID = remaining.hostInteger(UInt32.self, at: 12)
             else { break }
-            let payload = rest.dropFirst(16).prefix(length - 16)
-            messages.append(NetlinkMessage(type: type, sequence: sequence, port: port, payload: payload))
-            rest = rest.dropFirst(aligned(length))
+            let payload = remaining.dropFirst(16).prefix(length - 16)
+            messages.append(NetlinkMessage(type: type, sequence: sequence, portID: portID, payload: payload))
+            remaining = remaining.dropFirst(aligned(length))
         }
         return messages
     }
 
     /// The attributes after a fixed header of `size` bytes; the last of a kind counts.
     func attributes(after size: Int) -> [UInt16: ArraySlice<UInt8>] {
-        var rest = payload.dropFirst(NetlinkMessage.aligned(size))
+        var remaining = payload.dropFirst(NetlinkMessage.aligned(size))
         var found: [UInt16: ArraySlice<UInt8>] = [:]
-        while let length = rest.host(UInt16.self, at: 0).map(Int.init), length >= 4, length <= rest.count {
-            guard let type = rest.host(UInt16.self, at: 2) else { break }
-            found[type & UInt16(NLA_TYPE_MASK_VALUE)] = rest.dropFirst(4).prefix(length - 4)
-            rest = rest.dropFirst(NetlinkMessage.aligned(length))
+        while let length = remaining.hostInteger(UInt16.self, at: 0).map(Int.init), length >= 4,
+            length <= remaining.count
+        {
+            guard let type = remaining.hostInteger(UInt16.self, at: 2) else { break }
+            found[type & UInt16(NLA_TYPE_MASK_VALUE)] = remaining.dropFirst(4).prefix(length - 4)
+            remaining = remaining.dropFirst(NetlinkMessage.aligned(length))
         }
         return found
     }
@@ -43,7 +48,7 @@ private let NLA_TYPE_MASK_VALUE: UInt16 = 0x3FFF
 
 extension ArraySlice<UInt8> {
     /// The integer in host byte order that starts `offset` bytes in; nil if the bytes end before it does.
-    func host<Integer: FixedWidthInteger>(_ type: Integer.Type, at offset: Int) -> Integer? {
+    func hostInteger<Integer: FixedWidthInteger>(_ type: Integer.Type, at offset: Int) -> Integer? {
         let size = Integer.bitWidth / 8
         guard offset >= 0, count >= offset + size else { return nil }
         var value: Integer = 0
@@ -53,7 +58,7 @@ extension ArraySlice<UInt8> {
     }
 
     /// The bytes before the first zero, as text.
-    var textToZero: String { String(decoding: prefix { $0 != 0 }, as: UTF8.self) }
+    var nullTerminatedString: String { String(decoding: prefix { $0 != 0 }, as: UTF8.self) }
 }
 
 /// Builds one netlink request.
@@ -73,7 +78,7 @@ struct NetlinkRequest {
     }
 
     /// Appends an attribute, padded to four bytes.
-    mutating func attribute(_ type: Int, _ value: [UInt8]) {
+    mutating func appendAttribute(_ type: Int, _ value: [UInt8]) {
         append(UInt16(4 + value.count))
         append(UInt16(truncatingIfNeeded: type))
         body += value

@@ -9,25 +9,25 @@ final class NetlinkSocket: Sendable {
     /// `protocol` is whom in the kernel it speaks to: by default, those who know links, addresses and neighbours.
     init(groups: UInt32 = 0, protocol: Int32 = NETLINK_ROUTE) throws(SystemError) {
         socket = try .socket(AF_NETLINK, Int32(SOCK_RAW.rawValue), `protocol`, "a netlink socket")
-        try check(bramble_bind_netlink(socket.number, groups), "bind a netlink socket")
+        try check(bramble_bind_netlink(socket.rawValue, groups), "bind a netlink socket")
         // The kernel answers within the call; the limit only keeps a surprise from becoming a hang.
-        var limit = timeval(tv_sec: 1, tv_usec: 0)
-        setsockopt(socket.number, SOL_SOCKET, SO_RCVTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
-        if groups != 0 { _ = bramble_set_option(socket.number, SOL_SOCKET, SO_RCVBUF, 1 << 18) }
+        var receiveTimeout = timeval(tv_sec: 1, tv_usec: 0)
+        setsockopt(socket.rawValue, SOL_SOCKET, SO_RCVTIMEO, &receiveTimeout, socklen_t(MemoryLayout<timeval>.size))
+        if groups != 0 { _ = bramble_set_option(socket.rawValue, SOL_SOCKET, SO_RCVBUF, 1 << 18) }
     }
 
-    var descriptor: Int32 { socket.number }
+    var descriptor: Int32 { socket.rawValue }
 
     /// Sends a change and waits for its acknowledgement: nil, or the error number that the kernel refused it with.
-    func change(_ request: NetlinkRequest, sequence: UInt32) -> Int32? {
+    func execute(_ request: NetlinkRequest, sequence: UInt32) -> Int32? {
         let bytes = request.encoded(sequence: sequence)
-        guard send(socket.number, bytes, bytes.count, 0) == bytes.count else { return errno }
+        guard send(socket.rawValue, bytes, bytes.count, 0) == bytes.count else { return errno }
         while true {
             switch receive(flags: 0) {
             case .failed(let code): return code
             case .messages(let messages):
                 for message in messages where message.sequence == sequence && message.type == UInt16(NLMSG_ERROR) {
-                    let code = message.payload.host(Int32.self, at: 0) ?? -EBADMSG
+                    let code = message.payload.hostInteger(Int32.self, at: 0) ?? -EBADMSG
                     return code == 0 ? nil : -code
                 }
             }
@@ -36,20 +36,20 @@ final class NetlinkSocket: Sendable {
 
     /// Sends a question and collects the answers until the kernel says that there are no more. The same message may say
     /// that the kernel has failed: what has come by then is no answer.
-    func dump(_ request: NetlinkRequest, sequence: UInt32, call: String) throws(SystemError) -> [NetlinkMessage] {
+    func dump(_ request: NetlinkRequest, sequence: UInt32, operation: String) throws(SystemError) -> [NetlinkMessage] {
         let bytes = request.encoded(sequence: sequence)
-        guard send(socket.number, bytes, bytes.count, 0) == bytes.count else { throw .current(call) }
-        var answers: [NetlinkMessage] = []
+        guard send(socket.rawValue, bytes, bytes.count, 0) == bytes.count else { throw .fromErrno(operation) }
+        var replies: [NetlinkMessage] = []
         while true {
             switch receive(flags: 0) {
-            case .failed(let code): throw SystemError(call: call, code: code)
+            case .failed(let code): throw SystemError(operation: operation, code: code)
             case .messages(let messages):
                 for message in messages where message.sequence == sequence {
-                    let code = message.payload.host(Int32.self, at: 0)
+                    let code = message.payload.hostInteger(Int32.self, at: 0)
                     switch Int32(message.type) {
-                    case NLMSG_DONE where (code ?? 0) == 0: return answers
-                    case NLMSG_DONE, NLMSG_ERROR: throw SystemError(call: call, code: -(code ?? -EBADMSG))
-                    default: answers.append(message)
+                    case NLMSG_DONE where (code ?? 0) == 0: return replies
+                    case NLMSG_DONE, NLMSG_ERROR: throw SystemError(operation: operation, code: -(code ?? -EBADMSG))
+                    default: replies.append(message)
                     }
                 }
             }
@@ -66,13 +66,13 @@ final class NetlinkSocket: Sendable {
         var buffer = [UInt8](repeating: 0, count: 32768)
         var sender: UInt32 = 0
         while true {
-            let count = bramble_receive_netlink(socket.number, &buffer, buffer.count, flags, &sender)
+            let count = bramble_receive_netlink(socket.rawValue, &buffer, buffer.count, flags, &sender)
             if count < 0 {
                 if errno == EINTR { continue }
                 return .failed(errno)
             }
             guard count <= buffer.count else { return .failed(EMSGSIZE) }
-            return .messages(sender == 0 ? NetlinkMessage.all(in: Array(buffer.prefix(count))) : [])
+            return .messages(sender == 0 ? NetlinkMessage.parseAll(in: Array(buffer.prefix(count))) : [])
         }
     }
 }

@@ -11,7 +11,7 @@ public enum NetworkChange: Hashable, Sendable {
     /// An address appeared on an interface, or its lifetime or flags changed (each renewal of a claim, too).
     case addressAdded(Interface.Address, interface: UInt32)
     /// An address is gone from an interface: it was removed, or its lifetime ended. `by` is the port of the netlink
-    /// socket that asked for it (`Culprit`); 0 when its lifetime ended, when another kernel interface was used, and for
+    /// socket that asked for it (`NetlinkSender`); 0 when its lifetime ended, when another kernel interface was used, and for
     /// IPv6 always.
     case addressRemoved(IPAddress, interface: UInt32, by: UInt32)
     /// The kernel had more to say than there was room for: list the interfaces anew.
@@ -55,11 +55,11 @@ extension NetworkChange {
             guard let interface = Interface(link: message) else { return nil }
             self = .linkRemoved(index: interface.index, name: interface.name)
         case RTM_NEWADDR:
-            guard let (index, address) = Interface.Address.read(message) else { return nil }
+            guard let (index, address) = Interface.Address.parse(message) else { return nil }
             self = .addressAdded(address, interface: index)
         case RTM_DELADDR:
-            guard let (index, address) = Interface.Address.read(message) else { return nil }
-            self = .addressRemoved(address.ip, interface: index, by: message.port)
+            guard let (index, address) = Interface.Address.parse(message) else { return nil }
+            self = .addressRemoved(address.ip, interface: index, by: message.portID)
         default: return nil
         }
     }

@@ -15,23 +15,23 @@ public final class Nftables {
         public var advice = "To fix this on Debian, install the package libnftables1 and give the service CAP_NET_ADMIN"
     }
 
-    private typealias Make = @convention(c) (UInt32) -> OpaquePointer?
-    private typealias Free = @convention(c) (OpaquePointer) -> Void
-    private typealias Buffer = @convention(c) (OpaquePointer) -> Int32
-    private typealias Read = @convention(c) (OpaquePointer) -> UnsafePointer<CChar>?
-    private typealias Run = @convention(c) (OpaquePointer, UnsafePointer<CChar>) -> Int32
+    private typealias NewContextFunction = @convention(c) (UInt32) -> OpaquePointer?
+    private typealias FreeContextFunction = @convention(c) (OpaquePointer) -> Void
+    private typealias EnableBufferFunction = @convention(c) (OpaquePointer) -> Int32
+    private typealias GetBufferFunction = @convention(c) (OpaquePointer) -> UnsafePointer<CChar>?
+    private typealias RunFunction = @convention(c) (OpaquePointer, UnsafePointer<CChar>) -> Int32
 
     /// The library keeps one list of interfaces for the whole process, and several threads change rules.
-    private static let turn = Mutex(())
+    private static let libraryLock = Mutex(())
 
     private let context: OpaquePointer
-    private let free: Free
-    private let runCommands: Run
-    private let readOutput: Read
-    private let readError: Read
+    private let freeContext: FreeContextFunction
+    private let runCommands: RunFunction
+    private let readOutput: GetBufferFunction
+    private let readError: GetBufferFunction
 
     /// FD_SETSIZE, less some that others may open meanwhile.
-    private static let mostFiles = 1024 - 64
+    private static let maxDescriptor = 1024 - 64
 
     /// The name that Debian 12 and 13 have the library by (package libnftables1).
     public static let library = "libnftables.so.1"
@@ -49,34 +49,34 @@ public final class Nftables {
             }
             return unsafeBitCast(address, to: type)
         }
-        let make = try symbol("nft_ctx_new", as: Make.self)
-        let bufferOutput = try symbol("nft_ctx_buffer_output", as: Buffer.self)
-        let bufferError = try symbol("nft_ctx_buffer_error", as: Buffer.self)
-        free = try symbol("nft_ctx_free", as: Free.self)
-        runCommands = try symbol("nft_run_cmd_from_buffer", as: Run.self)
-        readOutput = try symbol("nft_ctx_get_output_buffer", as: Read.self)
-        readError = try symbol("nft_ctx_get_error_buffer", as: Read.self)
+        let newContext = try symbol("nft_ctx_new", as: NewContextFunction.self)
+        let bufferOutput = try symbol("nft_ctx_buffer_output", as: EnableBufferFunction.self)
+        let bufferError = try symbol("nft_ctx_buffer_error", as: EnableBufferFunction.self)
+        freeContext = try symbol("nft_ctx_free", as: FreeContextFunction.self)
+        runCommands = try symbol("nft_run_cmd_from_buffer", as: RunFunction.self)
+        readOutput = try symbol("nft_ctx_get_output_buffer", as: GetBufferFunction.self)
+        readError = try symbol("nft_ctx_get_error_buffer", as: GetBufferFunction.self)
         // The library waits by `select`, which ends the process if it is handed a higher descriptor than it has bits.
-        let next = open("/dev/null", O_RDONLY | O_CLOEXEC)
-        guard next >= 0, close(next) == 0, next < Self.mostFiles else {
+        let nextDescriptor = open("/dev/null", O_RDONLY | O_CLOEXEC)
+        guard nextDescriptor >= 0, close(nextDescriptor) == 0, nextDescriptor < Self.maxDescriptor else {
             throw Failure(
                 description: "\(library) can't start while so many files and connections are open",
                 advice: "To fix this, restart bramble when there are fewer visitors")
         }
-        guard let context = make(0) else { throw Failure(description: "\(library) doesn't start") }
+        guard let context = newContext(0) else { throw Failure(description: "\(library) doesn't start") }
         guard bufferOutput(context) == 0, bufferError(context) == 0 else {
-            free(context)
+            freeContext(context)
             throw Failure(description: "\(library) has no memory for its messages")
         }
         self.context = context
     }
 
-    deinit { free(context) }
+    deinit { freeContext(context) }
 
     /// Carries out commands in the language of nft(8), all or none, and returns what they print.
     @discardableResult
     public func run(_ commands: String) throws(Failure) -> String {
-        let code = Self.turn.withLock { _ in runCommands(context, commands) }
+        let code = Self.libraryLock.withLock { _ in runCommands(context, commands) }
         // Each buffer starts anew with the next run, and only when it has been read.
         let output = readOutput(context).map { String(cString: $0) } ?? ""
         let errors = readError(context).map { String(cString: $0) } ?? ""

@@ -36,34 +36,34 @@ public struct ARPPacket: Hashable, Sendable {
     /// The 28 bytes.
     public var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 28)
-        writer.integer(ARPPacket.ethernet)
-        writer.integer(EtherType.ipv4)
-        writer.integer(UInt8(6))
-        writer.integer(UInt8(4))
-        writer.integer(operation.rawValue)
-        writer.append(senderMAC.bytes)
-        writer.integer(senderIP)
-        writer.append(targetMAC.bytes)
-        writer.integer(targetIP)
+        writer.writeInteger(ARPPacket.ethernetHardwareType)
+        writer.writeInteger(EtherType.ipv4)
+        writer.writeInteger(UInt8(6))
+        writer.writeInteger(UInt8(4))
+        writer.writeInteger(operation.rawValue)
+        writer.writeBytes(senderMAC.bytes)
+        writer.writeInteger(senderIP)
+        writer.writeBytes(targetMAC.bytes)
+        writer.writeInteger(targetIP)
         return writer.bytes
     }
 
     /// Reads a packet; bytes after it are the link's padding. Another hardware, protocol or operation is a bad value.
     public init(decoding bytes: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(bytes)
-        guard try reader.integer() == ARPPacket.ethernet, try reader.integer() == EtherType.ipv4,
-            try reader.integer(UInt8.self) == 6, try reader.integer(UInt8.self) == 4,
-            let operation = Operation(rawValue: try reader.integer())
+        guard try reader.readInteger() == ARPPacket.ethernetHardwareType, try reader.readInteger() == EtherType.ipv4,
+            try reader.readInteger(UInt8.self) == 6, try reader.readInteger(UInt8.self) == 4,
+            let operation = Operation(rawValue: try reader.readInteger())
         else { throw .badValue }
-        let sender = try ARPPacket.endpoint(&reader)
-        let target = try ARPPacket.endpoint(&reader)
+        let sender = try ARPPacket.readAddressPair(&reader)
+        let target = try ARPPacket.readAddressPair(&reader)
         self.init(
             operation: operation, senderMAC: sender.0, senderIP: sender.1, targetMAC: target.0, targetIP: target.1)
     }
 
-    private static func endpoint(_ reader: inout ByteReader) throws(DecodeError) -> (MACAddress, UInt32) {
-        guard let mac = MACAddress(bytes: Array(try reader.bytes(6))) else { throw .badValue }
-        return (mac, try reader.integer())
+    private static func readAddressPair(_ reader: inout ByteReader) throws(DecodeError) -> (MACAddress, UInt32) {
+        guard let mac = MACAddress(bytes: Array(try reader.readBytes(6))) else { throw .badValue }
+        return (mac, try reader.readInteger())
     }
 
     private init(
@@ -76,5 +76,5 @@ public struct ARPPacket: Hashable, Sendable {
         self.targetIP = targetIP
     }
 
-    private static let ethernet: UInt16 = 1
+    private static let ethernetHardwareType: UInt16 = 1
 }

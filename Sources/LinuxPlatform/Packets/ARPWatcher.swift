@@ -4,7 +4,7 @@ internal import Glibc
 /// Hears the ARP packets that others send on a link to everyone or to this machine, to find out who else uses an address.
 public final class ARPWatcher: Sendable {
     /// One packet.
-    public struct Heard: Hashable, Sendable {
+    public struct ReceivedPacket: Hashable, Sendable {
         /// What it says.
         public let packet: ARPPacket
         /// The index of the interface it came in by.
@@ -12,11 +12,11 @@ public final class ARPWatcher: Sendable {
     }
 
     /// What came in since the last call.
-    public struct Catch: Hashable, Sendable {
+    public struct Batch: Hashable, Sendable {
         /// The packets that make sense, oldest first.
-        public var heard: [Heard] = []
+        public var packets: [ReceivedPacket] = []
         /// How many others there were.
-        public var malformed = 0
+        public var malformedCount = 0
     }
 
     private let socket: Descriptor
@@ -28,11 +28,11 @@ public final class ARPWatcher: Sendable {
             // The protocol comes with the bind, so nothing from other interfaces gets in between.
             socket = try .socket(AF_PACKET, type, 0, "a packet socket")
         } catch {
-            throw error.advising(error.code == EPERM ? rawSocketAdvice : nil)
+            throw error.withAdvice(error.code == EPERM ? rawSocketAdvice : nil)
         }
-        _ = bramble_set_option(socket.number, SOL_SOCKET, SO_RCVBUF, 1 << 16)
-        try PacketFilter.attach(PacketFilter.demandOwn(), to: socket.number)
-        try check(bramble_bind_packet(socket.number, EtherType.arp, interface), "listen for ARP")
+        _ = bramble_set_option(socket.rawValue, SOL_SOCKET, SO_RCVBUF, 1 << 16)
+        try BPFFilter.attach(BPFFilter.requireAddressedToHost(), to: socket.rawValue)
+        try check(bramble_bind_packet(socket.rawValue, EtherType.arp, interface), "listen for ARP")
     }
 
     /// From now on, hears only of packets whose sender says that it has one of these addresses: a busy network has
@@ -40,31 +40,31 @@ public final class ARPWatcher: Sendable {
     /// it hears of all.
     public func listen(for addresses: [UInt32]) throws(SystemError) {
         // The sender's address stands 14 bytes into the packet (RFC 826).
-        let program = PacketFilter.demandOwn(then: PacketFilter.accept(ifWordAt: [14], isOneOf: addresses))
-        try PacketFilter.attach(program, to: socket.number)
+        let program = BPFFilter.requireAddressedToHost(then: BPFFilter.accept(ifWordAt: [14], isOneOf: addresses))
+        try BPFFilter.attach(program, to: socket.rawValue)
     }
 
     /// To be watched for reading.
-    public var descriptor: Int32 { socket.number }
+    public var descriptor: Int32 { socket.rawValue }
 
     /// The packets since the last call, at most `limit` of them; never blocks.
-    public func drain(limit: Int = 64) -> Catch {
-        var result = Catch()
+    public func drain(limit: Int = 64) -> Batch {
+        var result = Batch()
         var buffer = [UInt8](repeating: 0, count: 64)
         var interface: UInt32 = 0
         var source = [UInt8](repeating: 0, count: 6)
         for _ in 0..<limit {
-            let count = bramble_receive_packet(socket.number, &buffer, buffer.count, &interface, &source)
+            let count = bramble_receive_packet(socket.rawValue, &buffer, buffer.count, &interface, &source)
             if count < 0 {
                 // The interface went down (ENETDOWN): said once, and nothing is lost by going on.
                 if errno == EINTR || errno == ENETDOWN { continue }
                 break
             }
             guard let packet = try? ARPPacket(decoding: Array(buffer.prefix(count))) else {
-                result.malformed += 1
+                result.malformedCount += 1
                 continue
             }
-            result.heard.append(Heard(packet: packet, interface: interface))
+            result.packets.append(ReceivedPacket(packet: packet, interface: interface))
         }
         return result
     }

@@ -11,19 +11,19 @@ public struct MACAddress: Hashable, Sendable, CustomStringConvertible {
         self.bytes = bytes
     }
 
-    private init(known bytes: [UInt8]) { self.bytes = bytes }
+    private init(unchecked bytes: [UInt8]) { self.bytes = bytes }
 
     /// The address of a virtual router (RFC 9568 §7.3): 00-00-5E-00-01-VRID, for IPv6 00-00-5E-00-02-VRID.
     public static func virtualRouter(_ id: UInt8, isIPv4: Bool) -> MACAddress {
-        MACAddress(known: [0, 0, 0x5E, 0, isIPv4 ? 1 : 2, id])
+        MACAddress(unchecked: [0, 0, 0x5E, 0, isIPv4 ? 1 : 2, id])
     }
 
     /// Everyone on the link.
-    public static let broadcast = MACAddress(known: [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF])
+    public static let broadcast = MACAddress(unchecked: [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF])
     /// No one: what ARP requests have in place of the address they ask for.
-    public static let zero = MACAddress(known: [0, 0, 0, 0, 0, 0])
+    public static let zero = MACAddress(unchecked: [0, 0, 0, 0, 0, 0])
     /// All IPv6 nodes of the link (ff02::1; RFC 2464 §7).
-    public static let allNodes = MACAddress(known: [0x33, 0x33, 0, 0, 0, 1])
+    public static let allNodes = MACAddress(unchecked: [0x33, 0x33, 0, 0, 0, 1])
 
     /// Whether it is one of those that the holders of a virtual router share (RFC 9568 §7.3).
     public var isVirtualRouter: Bool {

@@ -16,11 +16,11 @@ public enum NeighbourAdvertisement {
     /// Type 136, code 0, a checksum of zero, the Override flag, the target, and its link-layer address (option 2).
     private static func message(_ address: IPAddress, _ mac: MACAddress) -> [UInt8] {
         var writer = ByteWriter(capacity: 32)
-        writer.integer(UInt32(136) << 24)
-        writer.integer(UInt32(1) << 29)
-        writer.append(address.bytes)
-        writer.append([2, 1])
-        writer.append(mac.bytes)
+        writer.writeInteger(UInt32(136) << 24)
+        writer.writeInteger(UInt32(1) << 29)
+        writer.writeBytes(address.bytes)
+        writer.writeBytes([2, 1])
+        writer.writeBytes(mac.bytes)
         return writer.bytes
     }
 }
@@ -28,7 +28,7 @@ public enum NeighbourAdvertisement {
 /// The checksum of the internet protocols (RFC 1071).
 enum InternetChecksum {
     /// The ones' complement of the ones' complement sum of the 16-bit words; zero over data that holds its checksum.
-    static func of(_ bytes: [UInt8]) -> UInt16 {
+    static func compute(_ bytes: [UInt8]) -> UInt16 {
         var sum: UInt32 = 0
         for index in stride(from: 0, to: bytes.count, by: 2) {
             let low = index + 1 < bytes.count ? bytes[index + 1] : 0

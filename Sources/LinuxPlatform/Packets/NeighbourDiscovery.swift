@@ -20,13 +20,13 @@ enum NeighbourDiscovery {
     /// An IPv6 packet with this ICMPv6 message, whose checksum is filled in.
     static func packet(_ message: [UInt8], from: IPAddress, to: IPAddress) -> [UInt8] {
         var packet = ByteWriter(capacity: 88)
-        packet.integer(UInt32(6) << 28)
-        packet.integer(UInt16(message.count))
-        packet.integer(icmpv6)
-        packet.integer(hopLimit)
-        packet.append(from.bytes)
-        packet.append(to.bytes)
-        packet.append(checksummed(message, from: from, to: to))
+        packet.writeInteger(UInt32(6) << 28)
+        packet.writeInteger(UInt16(message.count))
+        packet.writeInteger(icmpv6)
+        packet.writeInteger(hopLimit)
+        packet.writeBytes(from.bytes)
+        packet.writeBytes(to.bytes)
+        packet.writeBytes(checksummed(message, from: from, to: to))
         return packet.bytes
     }
 
@@ -38,12 +38,12 @@ enum NeighbourDiscovery {
     /// The checksum of a message: zero for one that holds its own.
     static func checksum(_ message: [UInt8], from: IPAddress, to: IPAddress) -> [UInt8] {
         var covered = ByteWriter(capacity: 96)
-        covered.append(from.bytes)
-        covered.append(to.bytes)
-        covered.integer(UInt32(message.count))
-        covered.integer(UInt32(icmpv6))
-        covered.append(message)
-        let sum = InternetChecksum.of(covered.bytes)
+        covered.writeBytes(from.bytes)
+        covered.writeBytes(to.bytes)
+        covered.writeInteger(UInt32(message.count))
+        covered.writeInteger(UInt32(icmpv6))
+        covered.writeBytes(message)
+        let sum = InternetChecksum.compute(covered.bytes)
         return [UInt8(sum >> 8), UInt8(sum & 0xFF)]
     }
 }
@@ -57,11 +57,11 @@ public enum NeighbourSolicitation {
     public static func frame(for address: IPAddress, from mac: MACAddress, nonce: [UInt8]) -> [UInt8]? {
         guard let group = NeighbourDiscovery.solicitedNodeGroup(of: address) else { return nil }
         var message = ByteWriter(capacity: 40)
-        message.integer(UInt32(NeighbourDiscovery.solicitation) << 24)
-        message.integer(UInt32(0))
-        message.append(address.bytes)
-        message.append([nonceOption, UInt8(truncatingIfNeeded: (nonce.count + 2) / 8)])
-        message.append(nonce)
+        message.writeInteger(UInt32(NeighbourDiscovery.solicitation) << 24)
+        message.writeInteger(UInt32(0))
+        message.writeBytes(address.bytes)
+        message.writeBytes([nonceOption, UInt8(truncatingIfNeeded: (nonce.count + 2) / 8)])
+        message.writeBytes(nonce)
         let packet = NeighbourDiscovery.packet(message.bytes, from: NeighbourDiscovery.unspecified, to: group)
         return EthernetFrame.multicast(packet, to: group, from: mac)
     }
@@ -74,7 +74,7 @@ public struct NeighbourClaim: Hashable, Sendable {
     /// The address.
     public let ip: IPAddress
     /// Whether its sender has not got the address yet, and only asks whether it may take it.
-    public let isQuestion: Bool
+    public let isProbe: Bool
     /// The nonce of a question, if it has one.
     public let nonce: [UInt8]
     /// The sender's Ethernet address as the message gives it, if it does.
@@ -84,46 +84,48 @@ public struct NeighbourClaim: Hashable, Sendable {
     /// an address, which its sender therefore has. Anything else, and what RFC 4861 §7.1 has dropped, is a bad value.
     public init(decoding bytes: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(bytes)
-        guard try reader.integer(UInt32.self) >> 28 == 6 else { throw .badValue }
-        let length = Int(try reader.integer(UInt16.self))
-        guard try reader.integer(UInt8.self) == NeighbourDiscovery.icmpv6,
-            try reader.integer(UInt8.self) == NeighbourDiscovery.hopLimit
+        guard try reader.readInteger(UInt32.self) >> 28 == 6 else { throw .badValue }
+        let length = Int(try reader.readInteger(UInt16.self))
+        guard try reader.readInteger(UInt8.self) == NeighbourDiscovery.icmpv6,
+            try reader.readInteger(UInt8.self) == NeighbourDiscovery.hopLimit
         else { throw .badValue }
-        let source = try Self.address(&reader)
-        let destination = try Self.address(&reader)
-        let message = Array(try reader.bytes(length))
+        let source = try Self.readAddress(&reader)
+        let destination = try Self.readAddress(&reader)
+        let message = Array(try reader.readBytes(length))
         guard NeighbourDiscovery.checksum(message, from: source, to: destination) == [0, 0] else { throw .badValue }
         var body = ByteReader(message)
-        let type: UInt8 = try body.integer()
-        guard try body.integer(UInt8.self) == 0 else { throw .badValue }
-        _ = try body.bytes(6)
-        let target = try Self.address(&body)
-        let options = try Self.options(&body)
+        let type: UInt8 = try body.readInteger()
+        guard try body.readInteger(UInt8.self) == 0 else { throw .badValue }
+        _ = try body.readBytes(6)
+        let target = try Self.readAddress(&body)
+        let options = try Self.readOptions(&body)
         nonce = options[NeighbourSolicitation.nonceOption] ?? []
         switch type {
         case NeighbourDiscovery.advertisement:
-            (ip, isQuestion, mac) = (target, false, options[2].flatMap(MACAddress.init(bytes:)))
+            (ip, isProbe, mac) = (target, false, options[2].flatMap(MACAddress.init(bytes:)))
         case NeighbourDiscovery.solicitation where source == NeighbourDiscovery.unspecified:
-            (ip, isQuestion, mac) = (target, true, nil)
+            (ip, isProbe, mac) = (target, true, nil)
         case NeighbourDiscovery.solicitation:
-            (ip, isQuestion, mac) = (source, false, options[1].flatMap(MACAddress.init(bytes:)))
+            (ip, isProbe, mac) = (source, false, options[1].flatMap(MACAddress.init(bytes:)))
         default: throw .badValue
         }
     }
 
-    private static func address(_ reader: inout ByteReader) throws(DecodeError) -> IPAddress {
-        guard let address = IPAddress(bytes: Array(try reader.bytes(16))) else { throw .badValue }
+    private static func readAddress(_ reader: inout ByteReader) throws(DecodeError) -> IPAddress {
+        guard let address = IPAddress(bytes: Array(try reader.readBytes(16))) else { throw .badValue }
         return address
     }
 
     /// The options by type, without type and length; an option of length zero is a bad value (RFC 4861 §4.6).
-    private static func options(_ reader: inout ByteReader) throws(DecodeError) -> [UInt8: [UInt8]] {
-        var rest = reader.remainder()
+    private static func readOptions(_ reader: inout ByteReader) throws(DecodeError) -> [UInt8: [UInt8]] {
+        var remaining = reader.readRemainingBytes()
         var options: [UInt8: [UInt8]] = [:]
-        while let type = rest.first {
-            guard let units = rest.dropFirst().first, units > 0, rest.count >= Int(units) * 8 else { throw .badValue }
-            options[type] = Array(rest.prefix(Int(units) * 8).dropFirst(2))
-            rest = rest.dropFirst(Int(units) * 8)
+        while let type = remaining.first {
+            guard let units = remaining.dropFirst().first, units > 0, remaining.count >= Int(units) * 8 else {
+                throw .badValue
+            }
+            options[type] = Array(remaining.prefix(Int(units) * 8).dropFirst(2))
+            remaining = remaining.dropFirst(Int(units) * 8)
         }
         return options
     }

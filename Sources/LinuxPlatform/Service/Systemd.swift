@@ -19,18 +19,18 @@ public enum Systemd {
         /// The service is on its way out.
         case stopping
         /// The stop takes so long from now on: allows more than the unit does, and no watchdog before that.
-        case needsTime(Duration)
+        case extendTimeout(Duration)
     }
 
     /// Sends notifications in one message: nil when they were sent or no one listens, else why not.
     @discardableResult
     public static func notify(_ notifications: Notification...) -> SystemError? {
         let result = sd_notify(0, notifications.map(field).joined(separator: "\n"))
-        return result < 0 ? SystemError(call: "notify the service manager", code: -result) : nil
+        return result < 0 ? SystemError(operation: "notify the service manager", code: -result) : nil
     }
 
     /// Whether a service manager listens to this process.
-    public static var isListening: Bool { getenv("NOTIFY_SOCKET") != nil }
+    public static var hasNotifySocket: Bool { getenv("NOTIFY_SOCKET") != nil }
 
     /// Whether this machine was booted with systemd.
     public static var isBooted: Bool { sd_booted() > 0 }
@@ -52,7 +52,7 @@ public enum Systemd {
         case .reloading: "RELOADING=1\nMONOTONIC_USEC=\(MonotonicClock.now().nanoseconds / 1000)"
         case .stopping: "STOPPING=1"
         case .watchdogInterval(let duration): "WATCHDOG_USEC=\(microseconds(duration))"
-        case .needsTime(let duration):
+        case .extendTimeout(let duration):
             "EXTEND_TIMEOUT_USEC=\(microseconds(duration))\nWATCHDOG_USEC=\(microseconds(duration))"
         }
     }

@@ -1,54 +1,54 @@
 import Wire
 
 /// Whom we call without knowing whether anybody listens, and when: quickly at first, then ever more slowly, for ever.
-struct Calls: Sendable {
+struct HelloSchedule: Sendable {
     enum Target: Hashable, Sendable {
         /// Everybody on each interface.
-        case everyone
+        case broadcast
         /// A configured address.
         case address(SocketAddress)
         /// A peer that was a member once.
         case peer(NodeID)
     }
 
-    private struct Call: Sendable {
+    private struct Entry: Sendable {
         let target: Target
         var next: Instant
-        var pause: Duration
-        var longestPause: Duration
+        var interval: Duration
+        var maxInterval: Duration
     }
 
-    private var calls: [Call] = []
+    private var entries: [Entry] = []
 
-    var nextDeadline: Instant? { calls.lazy.map(\.next).min() }
+    var nextDeadline: Instant? { entries.lazy.map(\.next).min() }
 
     /// Calls `target` from `first` on. Whoever is called already is called by the new rule.
-    mutating func begin(_ target: Target, first: Instant, pause: Duration, longestPause: Duration) {
-        end(target)
-        calls.append(Call(target: target, next: first, pause: pause, longestPause: longestPause))
+    mutating func schedule(_ target: Target, first: Instant, interval: Duration, maxInterval: Duration) {
+        cancel(target)
+        entries.append(Entry(target: target, next: first, interval: interval, maxInterval: maxInterval))
     }
 
     /// Calls everybody again as from the beginning, who is called at all.
-    mutating func hurry(at now: Instant, pause: Duration, using random: inout SeededGenerator) {
-        for index in calls.indices {
-            let offset = Int64.random(in: 0...(pause / 2).wholeNanoseconds, using: &random)
-            calls[index].next = min(calls[index].next, now.advanced(by: .nanoseconds(offset)))
-            calls[index].pause = min(pause, calls[index].longestPause)
+    mutating func resetBackoff(at now: Instant, interval: Duration, using random: inout SeededGenerator) {
+        for index in entries.indices {
+            let offset = Int64.random(in: 0...(interval / 2).wholeNanoseconds, using: &random)
+            entries[index].next = min(entries[index].next, now.advanced(by: .nanoseconds(offset)))
+            entries[index].interval = min(interval, entries[index].maxInterval)
         }
     }
 
-    mutating func end(_ target: Target) { calls.removeAll { $0.target == target } }
+    mutating func cancel(_ target: Target) { entries.removeAll { $0.target == target } }
 
     /// Those whose time has come; each is due again after its pause, give or take a quarter, so that nodes that
     /// started together do not go on calling together.
-    mutating func due(at now: Instant, using random: inout SeededGenerator) -> [Target] {
+    mutating func takeDue(at now: Instant, using random: inout SeededGenerator) -> [Target] {
         var due: [Target] = []
-        for index in calls.indices where calls[index].next <= now {
-            let pause = calls[index].pause
+        for index in entries.indices where entries[index].next <= now {
+            let interval = entries[index].interval
             let thousandths = Int.random(in: 750...1250, using: &random)
-            calls[index].next = now.advanced(by: pause * thousandths / 1000)
-            calls[index].pause = min(pause * 2, calls[index].longestPause)
-            due.append(calls[index].target)
+            entries[index].next = now.advanced(by: interval * thousandths / 1000)
+            entries[index].interval = min(interval * 2, entries[index].maxInterval)
+            due.append(entries[index].target)
         }
         return due
     }

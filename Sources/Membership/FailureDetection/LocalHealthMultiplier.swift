@@ -1,16 +1,16 @@
 /// The local health multiplier (Lifeguard §IV-A): how far we have to doubt ourselves rather than others. 0 is healthy.
-struct Awareness: Sendable, Equatable {
-    private(set) var health = 0
-    let worst: Int
+struct LocalHealthMultiplier: Sendable, Equatable {
+    private(set) var score = 0
+    let maxScore: Int
 
-    init(worst: Int) { self.worst = max(0, worst) }
+    init(maxScore: Int) { self.maxScore = max(0, maxScore) }
 
     /// Something went wrong that may be our own fault.
-    mutating func worsen(by amount: Int = 1) { health = min(worst, health + max(0, amount)) }
+    mutating func increment(by amount: Int = 1) { score = min(maxScore, score + max(0, amount)) }
 
     /// Something worked.
-    mutating func recover() { health = max(0, health - 1) }
+    mutating func decrement() { score = max(0, score - 1) }
 
     /// A timeout, stretched while we doubt ourselves.
-    func stretch(_ timeout: Duration) -> Duration { timeout * (health + 1) }
+    func scale(_ timeout: Duration) -> Duration { timeout * (score + 1) }
 }

@@ -3,30 +3,30 @@ import Wire
 extension SWIM {
     /// Up to this many others, each that hears of a suspicion probes the suspect itself at once, so that it is
     /// confirmed or refuted in one probe's time; in larger clusters enough members come round to it by chance.
-    private static var quickCheckLimit: Int { 8 }
+    private static var maxPeersForImmediateProbe: Int { 8 }
 
     /// Our own probe of a member failed.
-    mutating func accuse(_ node: NodeID, at now: Instant, into actions: inout [Action]) {
-        guard var peer = roster[node], peer.state.isPresent else { return }
+    mutating func suspect(_ node: NodeID, at now: Instant, into actions: inout [Action]) {
+        guard var peer = peerTable[node], peer.state.isPresent else { return }
         if peer.state == .alive {
             var record = peer.record
             record.state = .suspect
-            record.accusers = [session.node]
-            adopt(record, firstHand: false, at: now, into: &actions)
+            record.suspectedBy = [session.node]
+            apply(record, isFirstHand: false, at: now, into: &actions)
         } else if peer.suspicion?.add(session.node) == true {
-            peer.record.accusers = peer.suspicion?.accusers ?? []
-            roster.set(peer)
-            spread(node, at: now)
+            peer.record.suspectedBy = peer.suspicion?.suspectedBy ?? []
+            peerTable.set(peer)
+            enqueueGossip(node, at: now)
         }
-        guard var accused = roster[node] else { return }
-        accused.suspicion?.nextPing = now.advanced(by: configuration.suspectPingInterval)
-        roster.set(accused)
+        guard var suspected = peerTable[node] else { return }
+        suspected.suspicion?.nextPing = now.advanced(by: configuration.suspectPingInterval)
+        peerTable.set(suspected)
     }
 
     /// Looks for ourselves whether a member that others accuse is there.
-    mutating func checkSuspect(_ peer: Peer, at now: Instant, into actions: inout [Action]) {
-        guard peer.suspicion?.accusers.contains(session.node) == false else { return }
-        guard roster.aliveCount + roster.suspectCount <= Self.quickCheckLimit else { return }
+    mutating func probeSuspect(_ peer: Peer, at now: Instant, into actions: inout [Action]) {
+        guard peer.suspicion?.suspectedBy.contains(session.node) == false else { return }
+        guard peerTable.aliveCount + peerTable.suspectCount <= Self.maxPeersForImmediateProbe else { return }
         probe(peer.node, at: now, into: &actions)
     }
 
@@ -37,12 +37,12 @@ extension SWIM {
     }
 
     private func suspicionTimeout(confirmations: Int) -> Duration {
-        let shortest = SuspicionTimeout.shortest(
-            configuration.shortestSuspicion, members: roster.aliveCount + roster.suspectCount + 1)
+        let minTimeout = SuspicionTimeout.minimum(
+            configuration.minSuspicionTimeout, members: peerTable.aliveCount + peerTable.suspectCount + 1)
         return SuspicionTimeout.duration(
-            confirmations: confirmations, expected: min(configuration.expectedConfirmations, roster.aliveCount),
-            shortest: shortest,
-            longest: shortest * configuration.suspicionStretch)
+            confirmations: confirmations, expected: min(configuration.expectedConfirmations, peerTable.aliveCount),
+            minTimeout: minTimeout,
+            maxTimeout: minTimeout * configuration.maxSuspicionMultiplier)
     }
 
     /// The timeouts by how many confirmations there are, up to those that are expected; more change nothing. Of hundreds of
@@ -53,38 +53,38 @@ extension SWIM {
 
     /// Declares dead who has not refuted, and goes on telling the other suspects (Lifeguard's buddy system).
     mutating func advanceSuspicions(at now: Instant, into actions: inout [Action]) {
-        guard roster.suspectCount > 0 else { return }
-        for peer in roster.peers {
+        guard peerTable.suspectCount > 0 else { return }
+        for peer in peerTable.peers {
             guard let suspicion = peer.suspicion else { continue }
             if deadline(of: suspicion) <= now {
-                bury(peer, at: now, into: &actions)
+                declareDead(peer, at: now, into: &actions)
             } else if let ping = suspicion.nextPing, ping <= now {
-                tell(peer, at: now, into: &actions)
+                notifySuspect(peer, at: now, into: &actions)
             }
         }
     }
 
-    private mutating func bury(_ peer: Peer, at now: Instant, into actions: inout [Action]) {
+    private mutating func declareDead(_ peer: Peer, at now: Instant, into actions: inout [Action]) {
         var record = peer.record
         record.state = .dead
-        adopt(record, firstHand: false, at: now, into: &actions)
+        apply(record, isFirstHand: false, at: now, into: &actions)
         // The failed probes were its fault, not ours.
-        awareness.recover()
+        healthMultiplier.decrement()
     }
 
-    private mutating func tell(_ peer: Peer, at now: Instant, into actions: inout [Action]) {
-        var told = peer
-        told.suspicion?.nextPing = now.advanced(by: configuration.suspectPingInterval)
-        roster.set(told)
+    private mutating func notifySuspect(_ peer: Peer, at now: Instant, into actions: inout [Action]) {
+        var updated = peer
+        updated.suspicion?.nextPing = now.advanced(by: configuration.suspectPingInterval)
+        peerTable.set(updated)
         send(.ping(sequence: 0, target: peer.node), to: peer, into: &actions)
     }
 
     /// When the next suspicion has something to do.
     var suspicionDeadline: Instant? {
-        guard roster.suspectCount > 0 else { return nil }
+        guard peerTable.suspectCount > 0 else { return nil }
         let timeouts = suspicionTimeouts
         var earliest: Instant?
-        for peer in roster.peers {
+        for peer in peerTable.peers {
             guard let suspicion = peer.suspicion else { continue }
             let end = suspicion.start.advanced(by: timeouts[min(suspicion.confirmations, timeouts.count - 1)])
             let next = min(end, suspicion.nextPing ?? end)

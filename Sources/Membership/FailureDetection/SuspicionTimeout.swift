@@ -4,20 +4,20 @@ enum SuspicionTimeout {
     private static let logarithms: [Int64] = [0, 1000, 1585, 2000, 2322, 2585, 2807, 3000]
 
     /// The smallest whole number that is not below log₂(n + 1).
-    static func logarithm(_ members: Int) -> Int { Int.bitWidth - max(0, members).leadingZeroBitCount }
+    static func ceilLog2(_ members: Int) -> Int { Int.bitWidth - max(0, members).leadingZeroBitCount }
 
     /// The shortest suspicion among `members`: longer with more than seven, because news then needs more rounds.
-    static func shortest(_ base: Duration, members: Int) -> Duration {
-        base * max(3, logarithm(members)) / 3
+    static func minimum(_ base: Duration, members: Int) -> Duration {
+        base * max(3, ceilLog2(members)) / 3
     }
 
     /// From `longest` with no confirmation down to `shortest` with the `expected` number, steeply at first.
     ///
     /// With none expected, because nobody else can be reached, waiting longer would tell nothing: it is the shortest.
-    static func duration(confirmations: Int, expected: Int, shortest: Duration, longest: Duration) -> Duration {
+    static func duration(confirmations: Int, expected: Int, minTimeout: Duration, maxTimeout: Duration) -> Duration {
         let expected = min(expected, logarithms.count - 1)
-        guard expected > 0, confirmations < expected else { return shortest }
-        let share = logarithms[max(0, confirmations)] * 1000 / logarithms[expected]
-        return longest - (longest - shortest) * Int(share) / 1000
+        guard expected > 0, confirmations < expected else { return minTimeout }
+        let thousandths = logarithms[max(0, confirmations)] * 1000 / logarithms[expected]
+        return maxTimeout - (maxTimeout - minTimeout) * Int(thousandths) / 1000
     }
 }

@@ -3,7 +3,7 @@ import Wire
 /// Whose news still has to be spread: the least often sent goes first (SWIM §4.1).
 ///
 /// Only the node IDs wait here; what is sent is what is known at that moment, so news never goes stale in the queue.
-struct Dissemination: Sendable {
+struct GossipQueue: Sendable {
     private struct Item: Sendable {
         let node: NodeID
         var transmissions: Int
@@ -11,7 +11,7 @@ struct Dissemination: Sendable {
         let order: UInt64
     }
 
-    private static let mostMisfits = 4
+    private static let maxConsecutiveSkips = 4
 
     private var items: [Item] = []
     private var order: UInt64 = 0
@@ -31,18 +31,18 @@ struct Dissemination: Sendable {
     ///
     /// `encode` answers with the record to send, or nil for one that this receiver needs not be told: that counts too. A
     /// packet counts as full when several records in a row had no room: a long queue is not gone through for each packet.
-    mutating func fill(_ packet: inout Packet, limit: Int, encode: (NodeID) -> [UInt8]?) {
+    mutating func fill(_ packet: inout PacketBuilder, maxTransmissions: Int, encode: (NodeID) -> [UInt8]?) {
         guard !items.isEmpty else { return }
-        var misfits = 0
-        for index in items.indices where misfits < Self.mostMisfits {
+        var consecutiveSkips = 0
+        for index in items.indices where consecutiveSkips < Self.maxConsecutiveSkips {
             if let record = encode(items[index].node), !packet.add(record) {
-                misfits += 1
+                consecutiveSkips += 1
                 continue
             }
-            misfits = 0
+            consecutiveSkips = 0
             items[index].transmissions += 1
         }
-        items.removeAll { $0.transmissions >= limit }
+        items.removeAll { $0.transmissions >= maxTransmissions }
         items.sort { ($0.transmissions, $1.order) < ($1.transmissions, $0.order) }
     }
 }

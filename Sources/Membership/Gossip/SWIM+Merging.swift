@@ -3,138 +3,147 @@ import Wire
 extension SWIM {
     /// Takes over what somebody says about a node, as far as it supersedes what is known here.
     mutating func merge(
-        _ heard: Record, from origin: Origin, inSync: Bool, at now: Instant, into actions: inout [Action]
+        _ received: MemberRecord, from origin: Origin, isFromSync: Bool, at now: Instant, into actions: inout [Action]
     ) {
-        guard heard.node != session.node else { return mergeOwn(heard, from: origin, at: now, into: &actions) }
-        let held = roster[heard.node]
-        let isDoubtful = inSync || heard.isForgotten || isJustHeard(held, at: now)
-        var record = isDoubtful ? doubted(heard, held: held, teller: origin.sender.node) : heard
-        if let held, held.record.session != record.session, held.record.session.boot == record.session.boot {
+        guard received.node != session.node else {
+            return mergeLocalRecord(received, from: origin, at: now, into: &actions)
+        }
+        let existing = peerTable[received.node]
+        let needsConfirmation = isFromSync || received.isForgotten || wasRecentlyHeard(existing, at: now)
+        var record =
+            needsConfirmation
+            ? downgradedToSuspicion(received, existing: existing, reporter: origin.sender.node) : received
+        if let existing, existing.record.session != record.session,
+            existing.record.session.bootCounter == record.session.bootCounter
+        {
             actions.append(.ignored(.duplicateIdentity))
         }
-        record.address = settledAddress(for: record, from: origin, held: held, at: now)
-        guard let held else { return welcome(record, from: origin, at: now, into: &actions) }
-        if record.supersedes(held.record) {
-            adopt(record, firstHand: isFirstHand(record, from: origin), at: now, into: &actions)
-        } else if held.record.supersedes(record) {
+        record.address = preferredAddress(for: record, from: origin, existing: existing, at: now)
+        guard let existing else { return addPeer(record, from: origin, at: now, into: &actions) }
+        if record.supersedes(existing.record) {
+            apply(record, isFirstHand: isFirstHand(record, from: origin), at: now, into: &actions)
+        } else if existing.record.supersedes(record) {
             actions.append(.ignored(.outdated))
         } else {
-            confirm(record, held: held, at: now, into: &actions)
+            mergeConfirmation(record, existing: existing, at: now, into: &actions)
         }
     }
 
     /// After a split, each side holds the other's members for dead, or has even forgotten them: what one side tells about a
     /// member that is well here is only a suspicion, which the member can refute, and no reason to drop it.
-    private func doubted(_ record: Record, held: Peer?, teller: NodeID) -> Record {
-        guard let held, record.state == .dead || record.isForgotten, held.state.isPresent,
-            held.record.session == record.session
+    private func downgradedToSuspicion(_ record: MemberRecord, existing: Peer?, reporter: NodeID) -> MemberRecord {
+        guard let existing, record.state == .dead || record.isForgotten, existing.state.isPresent,
+            existing.record.session == record.session
         else { return record }
-        var doubted = record
-        doubted.state = .suspect
-        doubted.info.isForgotten = false
-        doubted.accusers = [teller]
-        return doubted
+        var downgraded = record
+        downgraded.state = .suspect
+        downgraded.info.isForgotten = false
+        downgraded.suspectedBy = [reporter]
+        return downgraded
     }
 
     /// Whether a member was heard a moment ago: who says that it is dead hears less than we do.
-    private func isJustHeard(_ held: Peer?, at now: Instant) -> Bool {
-        held?.heard.map { $0.duration(to: now) < configuration.probeInterval * 2 } ?? false
+    private func wasRecentlyHeard(_ existing: Peer?, at now: Instant) -> Bool {
+        existing?.lastHeardAt.map { $0.duration(to: now) < configuration.probeInterval * 2 } ?? false
     }
 
     /// Whether the node speaks for itself, from the address that it is reached at.
-    private func isFirstHand(_ record: Record, from origin: Origin) -> Bool {
+    private func isFirstHand(_ record: MemberRecord, from origin: Origin) -> Bool {
         record.session == origin.sender && record.address == origin.source
     }
 
-    private mutating func welcome(
-        _ record: Record, from origin: Origin, at now: Instant, into actions: inout [Action]
+    private mutating func addPeer(
+        _ record: MemberRecord, from origin: Origin, at now: Instant, into actions: inout [Action]
     ) {
         guard record.address != nil else { return actions.append(.ignored(.noAddress)) }
-        if roster.peers.count >= configuration.memberLimit - 1 {
-            guard let gone = roster.longestGone, record.state.isPresent else {
+        if peerTable.peers.count >= configuration.maxMembers - 1 {
+            guard let gone = peerTable.oldestDeparted, record.state.isPresent else {
                 return actions.append(.ignored(.full))
             }
-            roster.remove(gone)
-            news.remove(gone)
-            calls.end(.peer(gone))
+            peerTable.remove(gone)
+            gossipQueue.remove(gone)
+            helloSchedule.cancel(.peer(gone))
         }
-        adopt(record, firstHand: isFirstHand(record, from: origin), at: now, into: &actions)
+        apply(record, isFirstHand: isFirstHand(record, from: origin), at: now, into: &actions)
     }
 
     /// The same statement as the one held: it may name another accuser, or a newer address.
-    private mutating func confirm(
-        _ record: Record, held: Peer, at now: Instant, into actions: inout [Action]
+    private mutating func mergeConfirmation(
+        _ record: MemberRecord, existing: Peer, at now: Instant, into actions: inout [Action]
     ) {
-        var peer = held
-        var isNews = false
-        for accuser in record.accusers where peer.suspicion?.add(accuser) == true { isNews = true }
+        var peer = existing
+        var hasNewSuspecter = false
+        for suspecter in record.suspectedBy where peer.suspicion?.add(suspecter) == true { hasNewSuspecter = true }
         let moved = peer.record.address != record.address
         if moved {
             peer.record.address = record.address
-            peer.heard = nil
+            peer.lastHeardAt = nil
         }
-        guard isNews || moved else { return }
-        peer.record.accusers = peer.suspicion?.accusers ?? []
-        roster.set(peer)
-        if isNews { spread(peer.node, at: now) }
+        guard hasNewSuspecter || moved else { return }
+        peer.record.suspectedBy = peer.suspicion?.suspectedBy ?? []
+        peerTable.set(peer)
+        if hasNewSuspecter { enqueueGossip(peer.node, at: now) }
         guard moved else { return }
-        rememberPeers(at: now)
+        schedulePeerStore(at: now)
         actions.append(.changed(peer.member, before: peer.state))
     }
 
     /// What others say about ourselves: our own word counts more, so a wrong belief is answered with a newer statement.
-    private mutating func mergeOwn(
-        _ heard: Record, from origin: Origin, at now: Instant, into actions: inout [Action]
+    private mutating func mergeLocalRecord(
+        _ received: MemberRecord, from origin: Origin, at now: Instant, into actions: inout [Action]
     ) {
-        let claimed = (heard.session.boot, heard.session.salt)
-        guard claimed <= (session.boot, session.salt) else {
-            laterRun = heard.session
+        let claimed = (received.session.bootCounter, received.session.salt)
+        guard claimed <= (session.bootCounter, session.salt) else {
+            newerSession = received.session
             return actions.append(.ignored(.duplicateIdentity))
         }
-        guard heard.session == session else {
+        guard received.session == session else {
             // They believe in an earlier run of ours.
-            return spread(session.node, at: now)
+            return enqueueGossip(session.node, at: now)
         }
-        if let seen = heard.address { ownAddress = seen }
-        if heard.state != .alive, heard.counter < own.counter { ways.accused(by: origin.sender.node, at: now) }
-        guard !isLeaving, heard.supersedes(own) else { return }
-        awareness.worsen()
-        restate(above: heard.counter, at: now, into: &actions)
+        if let seen = received.address { observedAddress = seen }
+        if received.state != .alive, received.counter < localRecord.counter {
+            pathMonitor.recordStaleSuspicion(by: origin.sender.node, at: now)
+        }
+        guard !isLeaving, received.supersedes(localRecord) else { return }
+        healthMultiplier.increment()
+        incrementIncarnation(above: received.counter, at: now, into: &actions)
     }
 
     /// Makes `record` the one that is held, with all that follows from it.
-    mutating func adopt(_ record: Record, firstHand: Bool, at now: Instant, into actions: inout [Action]) {
-        let before = roster[record.node]
-        var peer = before ?? Peer(record: record, since: now, met: memory[record.node] == nil ? now : nil)
+    mutating func apply(_ record: MemberRecord, isFirstHand: Bool, at now: Instant, into actions: inout [Action]) {
+        let before = peerTable[record.node]
+        var peer =
+            before ?? Peer(record: record, since: now, firstSeenAt: knownPeerCache[record.node] == nil ? now : nil)
         let keepsAddress = before?.record.address == record.address
         peer.record = record
-        peer.heard = firstHand ? now : (keepsAddress ? before?.heard : nil)
+        peer.lastHeardAt = isFirstHand ? now : (keepsAddress ? before?.lastHeardAt : nil)
         if before?.state != record.state || before?.record.session != record.session { peer.since = now }
-        peer.suspicion = record.state == .suspect ? Suspicion(start: now, accusers: record.accusers) : nil
-        peer.record.accusers = peer.suspicion?.accusers ?? []
+        peer.suspicion = record.state == .suspect ? Suspicion(start: now, suspectedBy: record.suspectedBy) : nil
+        peer.record.suspectedBy = peer.suspicion?.suspectedBy ?? []
         if record.state.isPresent { peer.wasPresent = true }
-        peer.ended = record.state == .alive ? nil : peer.ended ?? now
-        roster.set(peer)
-        follow(peer, before: before, at: now)
-        spread(peer.node, at: now)
+        peer.downSince = record.state == .alive ? nil : peer.downSince ?? now
+        peerTable.set(peer)
+        reconcile(peer, before: before, at: now)
+        enqueueGossip(peer.node, at: now)
         actions.append(.changed(peer.member, before: before?.state))
-        if record.state == .suspect { checkSuspect(peer, at: now, into: &actions) }
-        let isKnown = before?.state == record.state && before?.record.info.name == record.info.name
-        if !isKnown, !record.isForgotten { forgetReplaced(named: record.info.name, at: now, into: &actions) }
+        if record.state == .suspect { probeSuspect(peer, at: now, into: &actions) }
+        let isUnchanged = before?.state == record.state && before?.record.info.name == record.info.name
+        if !isUnchanged, !record.isForgotten { forgetReplaced(named: record.info.name, at: now, into: &actions) }
     }
 
     /// Brings the probe list, the calls and what is stored into line with a peer's new state.
-    private mutating func follow(_ peer: Peer, before: Peer?, at now: Instant) {
+    private mutating func reconcile(_ peer: Peer, before: Peer?, at now: Instant) {
         if peer.state.isPresent {
             probeList.insert(peer.node, using: &random)
-            calls.end(.peer(peer.node))
+            helloSchedule.cancel(.peer(peer.node))
         } else {
-            ways.forget(peer.node)
+            pathMonitor.remove(peer.node)
             probeList.remove(peer.node)
             probes.removeAll { $0.target == peer.node }
-            if before?.state != peer.state { callAgain(peer, at: now) }
+            if before?.state != peer.state { scheduleReconnect(peer, at: now) }
         }
         let isSame = before?.record.address == peer.record.address && before?.record.info.name == peer.record.info.name
-        if !isSame || before?.isForgotten != peer.isForgotten { rememberPeers(at: now) }
+        if !isSame || before?.isForgotten != peer.isForgotten { schedulePeerStore(at: now) }
     }
 }

@@ -56,24 +56,24 @@ public struct Member: Sendable, Equatable, Identifiable {
 /// made from one card, so that everybody decides alike.
 public struct Incarnation: Sendable, Hashable, Comparable, CustomStringConvertible {
     /// The boot counter of the node's run.
-    public var boot: UInt64
+    public var bootCounter: UInt64
     /// The salt of the node's run.
     public var salt: UInt64
     /// How often the node has refuted or changed something in this run.
     public var counter: UInt32
 
     /// The `counter`-th statement of the run of `boot` and `salt`.
-    public init(boot: UInt64, salt: UInt64, counter: UInt32) {
-        self.boot = boot
+    public init(bootCounter: UInt64, salt: UInt64, counter: UInt32) {
+        self.bootCounter = bootCounter
         self.salt = salt
         self.counter = counter
     }
 
     /// Whether `right` is the later statement.
     public static func < (left: Incarnation, right: Incarnation) -> Bool {
-        (left.boot, left.salt, left.counter) < (right.boot, right.salt, right.counter)
+        (left.bootCounter, left.salt, left.counter) < (right.bootCounter, right.salt, right.counter)
     }
 
     /// The boot counter and the counter: `7.2`.
-    public var description: String { "\(boot).\(counter)" }
+    public var description: String { "\(bootCounter).\(counter)" }
 }

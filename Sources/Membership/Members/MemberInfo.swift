@@ -9,37 +9,37 @@ public struct MemberInfo: Sendable, Hashable {
     /// Bits 0 and 1 are `serving` and `draining`, bits 2 to 7 the `versions`, bits 8 to 15 the `priority`.
     public var flags: UInt16
     /// What it says of its keys; nil for a node of a version that cannot be given new ones.
-    public var keys: HeldKeys?
-    /// Bit 0 is `answersKnocks`, bit 1 `isForgotten`, bit 2 `sharesSite`, bit 3
-    /// `isCutFromReleases`; nil if there are none, as in what an older version says.
-    var traits: UInt8?
+    public var keys: MemberKeyState?
+    /// Bit 0 is `answersTCPProbes`, bit 1 `isForgotten`, bit 2 `replicatesSite`, bit 3
+    /// `cannotFetchReleases`; nil if there are none, as in what an older version says.
+    var extendedFlags: UInt8?
     /// Stands for its private pages and who may see them: it is the same on nodes that have the same ones. 0 and nil
     /// stand for none; later fields need it to be there.
-    public var privacy: UInt32?
+    public var protectedPathsHash: UInt32?
     /// Fields of a newer version, handed on as they came.
-    var extra: [UInt8] = []
+    var unknownFields: [UInt8] = []
 
     /// What a node tells about itself.
     public init(
-        name: String, httpPort: UInt16 = 0, serving: Bool = false, draining: Bool = false, release: UInt64 = 0,
+        name: String, httpPort: UInt16 = 0, isServing: Bool = false, isDraining: Bool = false, release: UInt64 = 0,
         flags: UInt16 = 0
     ) {
         self.name = name
         self.httpPort = httpPort
         self.release = release
         self.flags = flags
-        if serving { self.serving = true }
-        if draining { self.draining = true }
+        if isServing { self.isServing = true }
+        if isDraining { self.isDraining = true }
     }
 
     /// Whether it can serve the site.
-    public var serving: Bool {
+    public var isServing: Bool {
         get { flags & 1 != 0 }
         set { flags = newValue ? flags | 1 : flags & ~1 }
     }
 
     /// Whether it has been taken out of service by a person.
-    public var draining: Bool {
+    public var isDraining: Bool {
         get { flags & 2 != 0 }
         set { flags = newValue ? flags | 2 : flags & ~2 }
     }
@@ -66,42 +66,42 @@ public struct MemberInfo: Sendable, Hashable {
 
     /// Whether its program answers when it is asked at its TCP port whether it runs. One of an older version never does, so
     /// that its silence says nothing.
-    public var answersKnocks: Bool {
-        get { has(trait: 1) }
-        set { set(trait: 1, newValue) }
+    public var answersTCPProbes: Bool {
+        get { has(extendedFlag: 1) }
+        set { set(extendedFlag: 1, newValue) }
     }
 
     /// Whether it counts as a member no more: another node has taken its place, or a person has said so. That is what the
     /// others say, once it is gone; what it says of itself makes it a member again.
     public internal(set) var isForgotten: Bool {
-        get { has(trait: 2) }
-        set { set(trait: 2, newValue) }
+        get { has(extendedFlag: 2) }
+        set { set(extendedFlag: 2, newValue) }
     }
 
     /// Whether it serves the release that the others serve, and hands on what it has. One of an older version serves its own folder.
-    public var sharesSite: Bool {
-        get { has(trait: 4) }
-        set { set(trait: 4, newValue) }
+    public var replicatesSite: Bool {
+        get { has(extendedFlag: 4) }
+        set { set(extendedFlag: 4, newValue) }
     }
 
     /// Whether it can't connect to any other node to get the next release.
-    public var isCutFromReleases: Bool {
-        get { has(trait: 8) }
-        set { set(trait: 8, newValue) }
+    public var cannotFetchReleases: Bool {
+        get { has(extendedFlag: 8) }
+        set { set(extendedFlag: 8, newValue) }
     }
 
-    private func has(trait: UInt8) -> Bool { (traits ?? 0) & trait != 0 }
+    private func has(extendedFlag: UInt8) -> Bool { (extendedFlags ?? 0) & extendedFlag != 0 }
 
-    private mutating func set(trait: UInt8, _ isSet: Bool) {
-        let others = (traits ?? 0) & ~trait
-        let all = isSet ? others | trait : others
-        traits = all == 0 ? nil : all
+    private mutating func set(extendedFlag: UInt8, _ isSet: Bool) {
+        let others = (extendedFlags ?? 0) & ~extendedFlag
+        let all = isSet ? others | extendedFlag : others
+        extendedFlags = all == 0 ? nil : all
     }
 
     /// The name as it is sent: at most 63 bytes, cut between characters.
     var wireName: String {
-        var cut = name[...]
-        while cut.utf8.count > 63 { cut = cut.dropLast() }
-        return String(cut)
+        var truncated = name[...]
+        while truncated.utf8.count > 63 { truncated = truncated.dropLast() }
+        return String(truncated)
     }
 }

@@ -2,24 +2,26 @@ internal import Wire
 
 /// What a member says of the cluster keys that it has on its disk. Keys are named by their hints, which give nothing of
 /// them away.
-public struct HeldKeys: Sendable, Hashable {
+public struct MemberKeyState: Sendable, Hashable {
     /// In which rotation its newest key was made; 0 for one that was there from the start.
     public var generation: UInt32
     /// Its newest key.
-    public var newest: UInt32
+    public var newestHint: UInt32
     /// Its oldest key, which it still opens.
-    public var oldest: UInt32
+    public var oldestHint: UInt32
     /// The generation of the last drop that it has followed.
-    public var floor: UInt32
+    public var lastDropGeneration: UInt32
     /// Whether it seals with the newest key what it says to all.
     public var sealsWithNewest: Bool
 
     /// All of it.
-    public init(generation: UInt32, newest: UInt32, oldest: UInt32, floor: UInt32, sealsWithNewest: Bool) {
+    public init(
+        generation: UInt32, newestHint: UInt32, oldestHint: UInt32, lastDropGeneration: UInt32, sealsWithNewest: Bool
+    ) {
         self.generation = generation
-        self.newest = newest
-        self.oldest = oldest
-        self.floor = floor
+        self.newestHint = newestHint
+        self.oldestHint = oldestHint
+        self.lastDropGeneration = lastDropGeneration
         self.sealsWithNewest = sealsWithNewest
     }
 
@@ -28,19 +30,20 @@ public struct HeldKeys: Sendable, Hashable {
 }
 
 extension ByteWriter {
-    mutating func heldKeys(_ keys: HeldKeys) {
-        integer(keys.generation)
-        integer(keys.newest)
-        integer(keys.oldest)
-        integer(keys.floor)
-        integer(UInt8(keys.sealsWithNewest ? 1 : 0))
+    mutating func writeKeyState(_ keys: MemberKeyState) {
+        writeInteger(keys.generation)
+        writeInteger(keys.newestHint)
+        writeInteger(keys.oldestHint)
+        writeInteger(keys.lastDropGeneration)
+        writeInteger(UInt8(keys.sealsWithNewest ? 1 : 0))
     }
 }
 
 extension ByteReader {
-    mutating func heldKeys() throws(DecodeError) -> HeldKeys {
-        HeldKeys(
-            generation: try integer(), newest: try integer(), oldest: try integer(), floor: try integer(),
-            sealsWithNewest: try integer(UInt8.self) & 1 != 0)
+    mutating func readKeyState() throws(DecodeError) -> MemberKeyState {
+        MemberKeyState(
+            generation: try readInteger(), newestHint: try readInteger(), oldestHint: try readInteger(),
+            lastDropGeneration: try readInteger(),
+            sealsWithNewest: try readInteger(UInt8.self) & 1 != 0)
     }
 }

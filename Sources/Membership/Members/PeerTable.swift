@@ -2,17 +2,17 @@ import Wire
 
 /// What is known about one other node.
 struct Peer: Sendable, Equatable {
-    var record: Record
+    var record: MemberRecord
     /// When its state began.
     var since: Instant
     /// When a datagram of its own last came from `record.address`; nil if that address is hearsay.
-    var heard: Instant?
+    var lastHeardAt: Instant?
     /// Present exactly while the state is suspect.
     var suspicion: Suspicion?
     /// When it was first heard of; nil if an earlier run has known it.
-    var met: Instant?
+    var firstSeenAt: Instant?
     /// When it was last found silent, or gone; nil while it is alive.
-    var ended: Instant?
+    var downSince: Instant?
     /// Whether it has been there, alive or suspect, since we run.
     var wasPresent = false
 
@@ -28,46 +28,46 @@ struct Peer: Sendable, Equatable {
 }
 
 /// All other nodes, ordered by node ID, so that going through them is the same everywhere.
-struct Roster: Sendable {
+struct PeerTable: Sendable {
     private(set) var peers: [Peer] = []
     private(set) var aliveCount = 0
     private(set) var suspectCount = 0
 
     subscript(node: NodeID) -> Peer? {
-        let index = position(of: node)
+        let index = insertionIndex(of: node)
         return index < peers.count && peers[index].node == node ? peers[index] : nil
     }
 
     /// Replaces what is known about the node, or adds it.
     mutating func set(_ peer: Peer) {
-        let index = position(of: peer.node)
+        let index = insertionIndex(of: peer.node)
         if index < peers.count, peers[index].node == peer.node {
-            count(peers[index].state, by: -1)
+            adjustCount(peers[index].state, by: -1)
             peers[index] = peer
         } else {
             peers.insert(peer, at: index)
         }
-        count(peer.state, by: 1)
+        adjustCount(peer.state, by: 1)
     }
 
     mutating func remove(_ node: NodeID) {
-        let index = position(of: node)
+        let index = insertionIndex(of: node)
         guard index < peers.count, peers[index].node == node else { return }
-        count(peers[index].state, by: -1)
+        adjustCount(peers[index].state, by: -1)
         peers.remove(at: index)
     }
 
     /// Whoever has been dead or gone for the longest time.
-    var longestGone: NodeID? {
+    var oldestDeparted: NodeID? {
         peers.filter { !$0.state.isPresent }.min { ($0.since, $0.node) < ($1.since, $1.node) }?.node
     }
 
-    private mutating func count(_ state: Member.State, by change: Int) {
+    private mutating func adjustCount(_ state: Member.State, by change: Int) {
         if state == .alive { aliveCount += change }
         if state == .suspect { suspectCount += change }
     }
 
-    private func position(of node: NodeID) -> Int {
+    private func insertionIndex(of node: NodeID) -> Int {
         var low = 0
         var high = peers.count
         while low < high {

@@ -8,7 +8,7 @@ struct Message: Equatable, Sendable {
         /// I am; or: the one that you asked me to ping is.
         case ack(sequence: UInt32)
         /// Ping `target` for me, and say so if it has not answered within `patience` milliseconds.
-        case pingRequest(sequence: UInt32, target: NodeID, patience: UInt16)
+        case pingRequest(sequence: UInt32, target: NodeID, timeoutMilliseconds: UInt16)
         /// I am there, but the one that you asked me to ping has not answered.
         case nack(sequence: UInt32)
         /// News only.
@@ -16,13 +16,13 @@ struct Message: Equatable, Sendable {
         /// A part of everything that I know; the last part asks for the same in return.
         case sync(wantsReply: Bool)
         /// A datagram of full length: does it reach you? Acknowledge it.
-        case stretch(sequence: UInt32)
+        case mtuProbe(sequence: UInt32)
         /// I exist: sent to everybody, and to peers that may have come back.
         case hello
     }
 
     var body: Body
-    var records: [Record]
+    var records: [MemberRecord]
 }
 
 extension Message.Body {
@@ -35,7 +35,7 @@ extension Message.Body {
         case .gossip: 0x14
         case .sync: 0x15
         case .hello: 0x16
-        case .stretch: 0x17
+        case .mtuProbe: 0x17
         }
     }
 

@@ -1,5 +1,5 @@
 /// What is wrong with the way between us and a member, although the member lives.
-public enum WayFault: String, Sendable, Hashable, CaseIterable {
+public enum PathFault: String, Sendable, Hashable, CaseIterable {
     /// We hear it, but it does not hear us.
     case unheard
     /// It is there, as others tell, but we do not hear it.

@@ -1,79 +1,86 @@
 import Wire
 
 /// What was seen of the ways to other members, beyond whether they live.
-struct Ways: Sendable {
-    private struct Evidence: Sendable {
+struct PathMonitor: Sendable {
+    private struct PathStats: Sendable {
         /// Since when, and until when, it kept accusing us although we had refuted that.
-        var accused: (since: Instant, last: Instant)?
+        var staleSuspicion: (since: Instant, last: Instant)?
         /// How many of our last probes were answered through others alone.
-        var detours = 0
+        var indirectAcks = 0
         /// When the first of them was.
-        var detoured = Instant.zero
+        var firstIndirectAckAt = Instant.zero
         /// How many large datagrams in a row it did not acknowledge.
-        var lostLarge = 0
+        var lostMTUProbes = 0
     }
 
     /// An accusation is stale news, unless it goes on for so long, with no longer pause than this.
-    private static let stubborn = Duration.seconds(3)
-    private static let pause = Duration.seconds(2)
+    private static let minStaleSuspicionDuration = Duration.seconds(3)
+    private static let maxStaleSuspicionGap = Duration.seconds(2)
     /// So many probes in a row find no direct way. At 20 % loss that happens once in 20,000 rounds.
-    private static let mostDetours = 5
+    private static let indirectAckThreshold = 5
     /// So many large datagrams in a row are lost. At 20 % loss that happens once in 3,000 attempts.
-    private static let mostLost = 8
+    private static let lostMTUProbeThreshold = 8
 
-    private var evidence: [NodeID: Evidence] = [:]
+    private var statsByNode: [NodeID: PathStats] = [:]
 
     /// It holds us for suspect or dead by an older statement of ours than our last.
-    mutating func accused(by node: NodeID, at now: Instant) {
-        let before = evidence[node]?.accused
-        let goesOn = before.map { $0.last.advanced(by: Self.pause) >= now } ?? false
-        evidence[node, default: Evidence()].accused = (goesOn ? before?.since ?? now : now, now)
+    mutating func recordStaleSuspicion(by node: NodeID, at now: Instant) {
+        let before = statsByNode[node]?.staleSuspicion
+        let isContinuing = before.map { $0.last.advanced(by: Self.maxStaleSuspicionGap) >= now } ?? false
+        statsByNode[node, default: PathStats()].staleSuspicion = (isContinuing ? before?.since ?? now : now, now)
     }
 
     /// It answered a probe, by itself or through another.
-    mutating func answered(_ node: NodeID, directly: Bool, at now: Instant) {
+    mutating func recordAck(_ node: NodeID, directly: Bool, at now: Instant) {
         if directly {
             // Who answers a probe itself has heard it.
-            evidence[node]?.accused = nil
-            evidence[node]?.detours = 0
+            statsByNode[node]?.staleSuspicion = nil
+            statsByNode[node]?.indirectAcks = 0
         } else {
-            var found = evidence[node] ?? Evidence()
-            if found.detours == 0 { found.detoured = now }
-            found.detours += 1
-            evidence[node] = found
+            var stats = statsByNode[node] ?? PathStats()
+            if stats.indirectAcks == 0 { stats.firstIndirectAckAt = now }
+            stats.indirectAcks += 1
+            statsByNode[node] = stats
         }
     }
 
     /// A large datagram was acknowledged, or was not although it lives.
-    mutating func large(to node: NodeID, arrived: Bool) {
-        if arrived { evidence[node]?.lostLarge = 0 } else { evidence[node, default: Evidence()].lostLarge += 1 }
+    mutating func recordMTUProbe(to node: NodeID, acknowledged: Bool) {
+        if acknowledged {
+            statsByNode[node]?.lostMTUProbes = 0
+        } else {
+            statsByNode[node, default: PathStats()].lostMTUProbes += 1
+        }
     }
 
     /// Whether a large datagram was lost on the way there, but not yet so many that it can't be chance.
-    func isInDoubt(_ node: NodeID) -> Bool { (1..<Self.mostLost).contains(evidence[node]?.lostLarge ?? 0) }
+    func isMTUFaultSuspected(_ node: NodeID) -> Bool {
+        (1..<Self.lostMTUProbeThreshold).contains(statsByNode[node]?.lostMTUProbes ?? 0)
+    }
 
     /// Whether so many large datagrams were lost that only small ones seem to pass.
-    func isNarrow(_ node: NodeID) -> Bool { (evidence[node]?.lostLarge ?? 0) >= Self.mostLost }
+    func hasMTUFault(_ node: NodeID) -> Bool { (statsByNode[node]?.lostMTUProbes ?? 0) >= Self.lostMTUProbeThreshold }
 
     /// Whether several probes in a row found no direct way, so that it may have another address. At 20 % loss two in a row
     /// do so once in 60 rounds.
-    func isElsewhere(_ node: NodeID) -> Bool { evidence[node].map { $0.detours >= 2 } ?? false }
+    func mayHaveMoved(_ node: NodeID) -> Bool { statsByNode[node].map { $0.indirectAcks >= 2 } ?? false }
 
-    mutating func forget(_ node: NodeID) { evidence[node] = nil }
+    mutating func remove(_ node: NodeID) { statsByNode[node] = nil }
 
     /// What follows for a member that was last heard at `heard`; nil if its way is well.
-    func fault(with node: NodeID, heard: Instant?, at now: Instant) -> WayFault? {
-        guard let found = evidence[node] else { return nil }
-        if let accused = found.accused, accused.since.advanced(by: Self.stubborn) <= accused.last,
-            now <= accused.last.advanced(by: Self.pause)
+    func fault(with node: NodeID, lastHeardAt: Instant?, at now: Instant) -> PathFault? {
+        guard let stats = statsByNode[node] else { return nil }
+        if let staleSuspicion = stats.staleSuspicion,
+            staleSuspicion.since.advanced(by: Self.minStaleSuspicionDuration) <= staleSuspicion.last,
+            now <= staleSuspicion.last.advanced(by: Self.maxStaleSuspicionGap)
         {
             return .unheard
         }
-        if found.detours >= Self.mostDetours {
+        if stats.indirectAcks >= Self.indirectAckThreshold {
             // So many rounds were turns enough for it to probe us.
-            let isHeard = heard.map { found.detoured < $0 } ?? false
+            let isHeard = lastHeardAt.map { stats.firstIndirectAckAt < $0 } ?? false
             return isHeard ? .unheard : .unhearing
         }
-        return found.lostLarge >= Self.mostLost ? .narrow : nil
+        return stats.lostMTUProbes >= Self.lostMTUProbeThreshold ? .narrow : nil
     }
 }

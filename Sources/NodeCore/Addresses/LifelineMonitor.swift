@@ -5,45 +5,45 @@ internal import Wire
 /// A lifeline that ends is no proof: connections break. So the holder is asked, and its kernel too: only when that
 /// refuses a new connection, because nobody listens there any more, and the question stays unanswered for a moment, is
 /// the process known to have ended.
-struct LifelineWatch: Sendable {
-    private struct Doubt: Sendable {
+struct LifelineMonitor: Sendable {
+    private struct Suspect: Sendable {
         let node: NodeID
         let since: Instant
         /// When the process counts as ended; nil as long as its kernel has not refused a connection.
-        var endsAt: Instant?
+        var confirmAt: Instant?
     }
 
     /// The nodes that lifelines are held to, sorted.
     var peers: [LifelinePeer] = []
-    private var doubts: [Doubt] = []
+    private var suspects: [Suspect] = []
 
     /// How long a holder has for its answer: it crosses a LAN in less than one, and a real-time thread gives it.
-    private static let grace = Duration.milliseconds(3)
+    private static let gracePeriod = Duration.milliseconds(3)
     /// A refusal long after the end of the lifeline says nothing about it.
-    private static let memory = Duration.milliseconds(200)
+    private static let suspicionTimeout = Duration.milliseconds(200)
 
     /// When the next process counts as ended.
-    var nextDeadline: Instant? { doubts.compactMap(\.endsAt).min() }
+    var nextDeadline: Instant? { suspects.compactMap(\.confirmAt).min() }
 
-    mutating func broke(_ node: NodeID, at now: Instant) {
-        doubts.removeAll { $0.node == node || $0.since.advanced(by: Self.memory) <= now }
-        doubts.append(Doubt(node: node, since: now))
+    mutating func recordDisconnect(_ node: NodeID, at now: Instant) {
+        suspects.removeAll { $0.node == node || $0.since.advanced(by: Self.suspicionTimeout) <= now }
+        suspects.append(Suspect(node: node, since: now))
     }
 
-    mutating func refused(_ node: NodeID, at now: Instant) {
-        guard let index = doubts.firstIndex(where: { $0.node == node }), doubts[index].endsAt == nil,
-            now <= doubts[index].since.advanced(by: Self.memory)
+    mutating func recordConnectionRefused(_ node: NodeID, at now: Instant) {
+        guard let index = suspects.firstIndex(where: { $0.node == node }), suspects[index].confirmAt == nil,
+            now <= suspects[index].since.advanced(by: Self.suspicionTimeout)
         else { return }
-        doubts[index].endsAt = max(now, doubts[index].since.advanced(by: Self.grace))
+        suspects[index].confirmAt = max(now, suspects[index].since.advanced(by: Self.gracePeriod))
     }
 
     /// The node has advertised: it lives.
-    mutating func heard(_ node: NodeID) { doubts.removeAll { $0.node == node } }
+    mutating func markAlive(_ node: NodeID) { suspects.removeAll { $0.node == node } }
 
     /// The nodes whose processes have ended, once.
-    mutating func takeEnded(at now: Instant) -> [NodeID] {
-        let ended = doubts.filter { $0.endsAt.map { $0 <= now } ?? false }.map(\.node)
-        doubts.removeAll { ended.contains($0.node) }
+    mutating func takeExited(at now: Instant) -> [NodeID] {
+        let ended = suspects.filter { $0.confirmAt.map { $0 <= now } ?? false }.map(\.node)
+        suspects.removeAll { ended.contains($0.node) }
         return ended
     }
 }

@@ -6,49 +6,49 @@ internal import Wire
 extension Node {
     /// How seldom a dead member's address gets an advertisement: one in fifty, a second at the default interval. It may
     /// live behind a cut that multicast does not cross; or its address may be another machine's by now.
-    private static let deadShare: UInt64 = 50
+    private static let deadMemberStride: UInt64 = 50
     /// How seldom an advertisement goes to the group while every member is there: five times a second at the default interval.
-    private static let groupShare: UInt64 = 10
+    private static let multicastStride: UInt64 = 10
 
     /// Runs for the addresses that this node may hold, and lets go of those that it may not.
-    mutating func settleRouters(at now: Instant, into actions: inout [Action]) {
+    mutating func reconcileRouters(at now: Instant, into actions: inout [Action]) {
         for index in routers.indices {
             // By a copy: to hand over an element would copy the whole node, at every datagram.
             let router = routers[index]
-            routers[index].router.setRank(rank(for: router))
-            let eligible = mayRun(for: router, at: now)
-            let runs = router.router.state != .initialize
-            if eligible { stay(index) }
-            if eligible && !runs {
-                let reason: TransitionReason = service.isResumed ? .resumed : .started
+            routers[index].vrrp.setRank(rank(for: router))
+            let eligible = isEligible(for: router, at: now)
+            let isRunning = router.vrrp.state != .initialize
+            if eligible { cancelDeparture(index) }
+            if eligible && !isRunning {
+                let reason: TransitionReason = lifecycle.wasJustResumed ? .resumed : .started
                 perform(
-                    routers[index].router.startup(because: reason, at: now), of: index, at: now, into: &actions)
-            } else if !eligible && runs {
+                    routers[index].vrrp.startup(because: reason, at: now), of: index, at: now, into: &actions)
+            } else if !eligible && isRunning {
                 resign(index, because: reasonToResign(routers[index]), at: now, into: &actions)
             }
         }
-        if routers.contains(where: { $0.router.state != .initialize }) { service.isResumed = false }
+        if routers.contains(where: { $0.vrrp.state != .initialize }) { lifecycle.wasJustResumed = false }
     }
 
     /// Whether this node may hold a virtual router's addresses.
-    func mayRun(for router: FloatingRouter, at now: Instant) -> Bool {
-        health.isServing && !site.isBehind && router.obstacle == nil && !isDraining && !isStopping && service.isInformed
+    func isEligible(for router: FloatingRouter, at now: Instant) -> Bool {
+        health.isServing && !site.isBehind && router.fault == nil && !isDraining && !isStopping && lifecycle.hasSynced
             && !isInConflict(router) && canAdvertise(router)
     }
 
     private func isInConflict(_ router: FloatingRouter) -> Bool {
-        router.addresses.contains { strangers[$0.ip] != nil }
+        router.addresses.contains { conflicts[$0.ip] != nil }
     }
 
     /// Notes what stands against single addresses, and tells people.
     /// - Returns: whether anything has changed.
-    mutating func note(_ obstacles: [IPAddress: Health.Reason], into actions: inout [Action]) -> Bool {
+    mutating func updateFaults(_ faults: [IPAddress: Health.Reason], into actions: inout [Action]) -> Bool {
         var isNew = false
         for index in routers.indices {
             for address in routers[index].addresses {
-                let noted = routers[index].note(obstacles[address.ip], against: address.ip)
-                if noted.isNew { isNew = true }
-                if noted.isNews { actions.append(.tell(.obstacle(address, obstacles[address.ip]))) }
+                let change = routers[index].setFault(faults[address.ip], for: address.ip)
+                if change.isNew { isNew = true }
+                if change.isNews { actions.append(.log(.addressFault(address, faults[address.ip]))) }
             }
         }
         return isNew
@@ -58,7 +58,7 @@ extension Node {
         if isInConflict(router) { return .addressConflict }
         if isStopping { return .stopping }
         if isDraining { return .draining }
-        let reasons = health.reasons + [router.obstacle].compactMap { $0 }
+        let reasons = health.reasons + [router.fault].compactMap { $0 }
         return reasons.contains { if case .linkDown = $0 { true } else { false } } ? .linkDown : .cannotServe
     }
 
@@ -66,77 +66,79 @@ extension Node {
         _ payload: [UInt8], sender: Session, at now: Instant, into actions: inout [Action]
     ) {
         guard configuration.mode == .sealed else {
-            return ignored.count("sealed advertisement, but this node's mode is standard")
+            return ignored.increment("sealed advertisement, but this node's mode is standard")
         }
         let advertisement: Advertisement
         do {
             advertisement = try Advertisement.decode(sealed: payload.dropFirst())
         } catch {
-            return ignored.count("malformed advertisement")
+            return ignored.increment("malformed advertisement")
         }
-        guard let index = routers.firstIndex(where: { $0.isMeant(by: advertisement) }) else {
-            return ignored.count("advertisement of a virtual router that is not configured here")
+        guard let index = routers.firstIndex(where: { $0.isTargeted(by: advertisement) }) else {
+            return ignored.increment("advertisement of a virtual router that is not configured here")
         }
-        lifelines.heard(sender.node)
+        lifelines.markAlive(sender.node)
         perform(
-            routers[index].router.receive(advertisement, from: TieBreaker(sender.node), at: now), of: index, at: now,
+            routers[index].vrrp.receive(advertisement, from: TieBreaker(sender.node), at: now), of: index, at: now,
             into: &actions)
-        noteHolder(index, advertisement, sender: sender.node, at: now, into: &actions)
-        tellHolder(sender.node, at: now, into: &actions)
+        updateHolder(index, advertisement, sender: sender.node, at: now, into: &actions)
+        sendShareHeartbeat(sender.node, at: now, into: &actions)
     }
 
-    mutating func routerDeadline(_ index: Int, at now: Instant, into actions: inout [Action]) {
-        if let due = routers[index].router.nextDeadline, due <= now {
-            perform(routers[index].router.deadlineReached(at: now), of: index, at: now, into: &actions)
+    mutating func handleRouterDeadline(_ index: Int, at now: Instant, into actions: inout [Action]) {
+        if let due = routers[index].vrrp.nextDeadline, due <= now {
+            perform(routers[index].vrrp.deadlineReached(at: now), of: index, at: now, into: &actions)
         }
         if let due = routers[index].renewAt, due <= now {
-            if !routers[index].router.isInDoubt { actions += routers[index].addresses.map { .claim($0) } }
-            routers[index].renewAt = now.advanced(by: configuration.renewal)
+            if !routers[index].vrrp.isConfirmingLeadership { actions += routers[index].addresses.map { .claim($0) } }
+            routers[index].renewAt = now.advanced(by: configuration.addressRenewalInterval)
         }
         if let due = routers[index].holderExpiresAt, due <= now { setHolder(index, nil, until: nil, into: &actions) }
-        routers[index].forgetRival(at: now)
-        carryOnHandover(index, at: now, into: &actions)
-        if let due = routers[index].succession?.until, due <= now { succeed(index, at: now, into: &actions) }
+        routers[index].expireRival(at: now)
+        retryHandoverIfDue(index, at: now, into: &actions)
+        if let due = routers[index].incomingHandover?.deadline, due <= now {
+            completeTakeover(index, at: now, into: &actions)
+        }
     }
 
     /// Carries out what a virtual router wants.
     mutating func perform(
-        _ wanted: [VirtualRouter.Action], of index: Int, at now: Instant, into actions: inout [Action]
+        _ routerActions: [VirtualRouter.Action], of index: Int, at now: Instant, into actions: inout [Action]
     ) {
         let addresses = routers[index].addresses
-        for action in wanted {
+        for action in routerActions {
             switch action {
             case .advertise(let advertisement): advertise(advertisement, into: &actions)
             case .claim:
                 actions += addresses.map { .claim($0) }
-                routers[index].renewAt = now.advanced(by: configuration.renewal)
+                routers[index].renewAt = now.advanced(by: configuration.addressRenewalInterval)
             case .release:
                 actions += addresses.map { .release($0) }
                 routers[index].renewAt = nil
-            case .relinquish:
+            case .releaseGracefully:
                 actions += addresses.map { .relinquish($0) }
                 routers[index].renewAt = nil
-                routers[index].heir = routers[index].handover?.successor.address
-            case .askForSignOfLife:
+                routers[index].lastSuccessor = routers[index].handover?.successor.address
+            case .sendLivenessProbe:
                 guard let holder = routers[index].holder else {
-                    routers[index].router.activeCannotBeAsked()
+                    routers[index].vrrp.handleProbeUnavailable()
                     continue
                 }
-                actions.append(.askForSignOfLife(holder))
+                actions.append(.probeLiveness(holder))
             case .announce: actions += addresses.map { .announce($0) }
             case .transition(let from, let to, let reason):
-                routers[index].remember(.init(from: from, to: to, reason: reason, at: now))
-                actions += addresses.map { .tell(.transition($0, from: from, to: to, reason)) }
-                routers[index].isUnwanted = false
-                routers[index].succession = nil
-                if to == .active { routers[index].heir = nil }
+                routers[index].record(.init(from: from, to: to, reason: reason, at: now))
+                actions += addresses.map { .log(.transition($0, from: from, to: to, reason)) }
+                routers[index].hasHandoverFailed = false
+                routers[index].incomingHandover = nil
+                if to == .active { routers[index].lastSuccessor = nil }
                 if from == .active { routers[index].handover = nil }
-                if to == .active { sharing.leads(after: routers[index].holder, at: now) }
+                if to == .active { sharing.didBecomeHolder(after: routers[index].holder, at: now) }
                 if to == .active { setHolder(index, session.node, until: nil, into: &actions) }
                 if from == .active { setHolder(index, nil, until: nil, into: &actions) }
-            case .noticed(let disagreement):
-                actions += addresses.prefix(1).map { .tell(.disagreement($0, disagreement)) }
-            case .ignored(let reason): ignored.count("advertisement: \(reason)")
+            case .mismatchDetected(let disagreement):
+                actions += addresses.prefix(1).map { .log(.configurationMismatch($0, disagreement)) }
+            case .ignored(let reason): ignored.increment("advertisement: \(reason)")
             }
         }
     }
@@ -146,14 +148,16 @@ extension Node {
     /// most of the work; who gets it twice leaves out the copy.
     private mutating func advertise(_ advertisement: Advertisement, into actions: inout [Action]) {
         guard configuration.mode == .sealed else { return actions.append(.advertise(advertisement)) }
-        var destinations = company.presentAddresses.map { Destination.address($0) }
+        var destinations = membershipView.presentAddresses.map { Destination.address($0) }
         // Who speaks another version of membership is no member, and is not to run against a holder that it can hear.
-        let isHeardBeyond = company.isLost || diagnosis.holds(\.isOfOtherVersion)
-        if destinations.isEmpty || isHeardBeyond || advertisements % Self.groupShare == 0 {
-            destinations.append(.group)
+        let mayHaveUnknownPeers = membershipView.hasDeadPeers || diagnosis.hasProblem(\.isVersionMismatch)
+        if destinations.isEmpty || mayHaveUnknownPeers || advertisementCount % Self.multicastStride == 0 {
+            destinations.append(.multicast)
         }
-        if advertisements % Self.deadShare == 0 { destinations += company.dead.map { .address($0) } }
-        advertisements += 1
+        if advertisementCount % Self.deadMemberStride == 0 {
+            destinations += membershipView.deadAddresses.map { .address($0) }
+        }
+        advertisementCount += 1
         send(Self.message(of: advertisement), to: destinations, into: &actions)
     }
 
@@ -161,30 +165,32 @@ extension Node {
         [MessageKind.advertisement] + advertisement.encoded(checksum: .none)
     }
 
-    private mutating func noteHolder(
+    private mutating func updateHolder(
         _ index: Int, _ advertisement: Advertisement, sender: NodeID, at now: Instant, into actions: inout [Action]
     ) {
-        routers[index].rivalHeardAt = now
-        guard routers[index].router.state != .active else {
-            if advertisement.priority != 0 { routers[index].heardRival(at: now) }
+        routers[index].lastPeerAdvertisementAt = now
+        guard routers[index].vrrp.state != .active else {
+            if advertisement.priority != 0 { routers[index].recordRival(at: now) }
             return
         }
         if advertisement.priority == 0 {
             if routers[index].holder == sender { setHolder(index, nil, until: nil, into: &actions) }
             return
         }
-        for address in routers[index].addresses { strangers.membersHave(address.ip) }
-        if routers[index].succession?.predecessor != sender { routers[index].succession = nil }
-        setHolder(index, sender, until: now.advanced(by: FloatingRouter.memory(advertisement.interval)), into: &actions)
+        for address in routers[index].addresses { conflicts.clearConflict(address.ip) }
+        if routers[index].incomingHandover?.predecessor != sender { routers[index].incomingHandover = nil }
+        setHolder(
+            index, sender, until: now.advanced(by: FloatingRouter.holderTimeout(advertisement.interval)), into: &actions
+        )
     }
 
     mutating func setHolder(_ index: Int, _ holder: NodeID?, until: Instant?, into actions: inout [Action]) {
         routers[index].holderExpiresAt = until
-        guard routers[index].holder != holder || routers[index].outsider != nil else { return }
+        guard routers[index].holder != holder || routers[index].externalHolder != nil else { return }
         routers[index].holder = holder
-        siteNews.isStale = true
-        spread.disturb()
-        routers[index].outsider = nil
-        actions += routers[index].addresses.map { .tell(.holder($0, holder)) }
+        siteNotifications.isStale = true
+        rebalancer.resetTimer()
+        routers[index].externalHolder = nil
+        actions += routers[index].addresses.map { .log(.holderChanged($0, holder)) }
     }
 }

@@ -24,40 +24,40 @@ public struct PrimaryAddresses: Hashable, Sendable {
 
 /// Which senders say what otherwise than this node's configuration, of what people have been told. Anybody on the LAN can
 /// advertise in standard mode: two that disagree with each other, or one under many names, must not fill the log.
-struct Disagreements: Sendable {
-    private struct Topic: Hashable {
+struct MismatchLogLimiter: Sendable {
+    private struct Key: Hashable {
         let source: IPAddress
         let virtualRouterID: UInt8
-        let isOfInterval: Bool
+        let isIntervalMismatch: Bool
     }
 
-    private var told: [Topic: (last: Disagreement, times: Int)] = [:]
+    private var logged: [Key: (last: AdvertisementMismatch, times: Int)] = [:]
     /// There are not so many honest ones; of further ones nobody is told.
-    static let most = 64
+    static let maxEntries = 64
     /// Nor does an honest one change its word so often.
-    static let mostTimes = 4
+    static let maxLogsPerEntry = 4
 
     /// Whether this sender's word is another than the one that people know; they know it from now on.
-    mutating func isNews(_ disagreement: Disagreement, in virtualRouterID: UInt8, from source: IPAddress) -> Bool {
-        let isOfInterval = if case .interval = disagreement { true } else { false }
-        let topic = Topic(source: source, virtualRouterID: virtualRouterID, isOfInterval: isOfInterval)
-        guard let before = told[topic] else {
-            guard told.count < Self.most else { return false }
-            told[topic] = (disagreement, 1)
+    mutating func record(_ mismatch: AdvertisementMismatch, in virtualRouterID: UInt8, from source: IPAddress) -> Bool {
+        let isIntervalMismatch = if case .interval = mismatch { true } else { false }
+        let key = Key(source: source, virtualRouterID: virtualRouterID, isIntervalMismatch: isIntervalMismatch)
+        guard let before = logged[key] else {
+            guard logged.count < Self.maxEntries else { return false }
+            logged[key] = (mismatch, 1)
             return true
         }
-        guard before.last != disagreement, before.times < Self.mostTimes else { return false }
-        told[topic] = (disagreement, before.times + 1)
+        guard before.last != mismatch, before.times < Self.maxLogsPerEntry else { return false }
+        logged[key] = (mismatch, before.times + 1)
         return true
     }
 }
 
 /// What a node has to know in standard mode alone.
-struct StandardMode: Sendable {
+struct StandardModeState: Sendable {
     /// The addresses that this node's advertisements leave from.
     var primary = PrimaryAddresses()
     /// What people have been told of others' advertisements.
-    var disagreements = Disagreements()
+    var mismatchLimiter = MismatchLogLimiter()
 }
 
 /// Standard mode: the group of a floating address may hold others than nodes. They know neither node IDs nor ranks, so
@@ -70,78 +70,78 @@ extension Node {
     ) -> [Action] {
         guard !isStopped else { return [] }
         guard configuration.mode == .standard else {
-            ignored.count("advertisement without a seal, but this node's mode is sealed")
+            ignored.increment("advertisement without a seal, but this node's mode is sealed")
             return []
         }
-        guard let index = routers.firstIndex(where: { $0.isMeant(by: advertisement) }) else {
-            ignored.count("advertisement of a virtual router that is not configured here")
+        guard let index = routers.firstIndex(where: { $0.isTargeted(by: advertisement) }) else {
+            ignored.increment("advertisement of a virtual router that is not configured here")
             return []
         }
         var actions: [Action] = []
-        let heard = routers[index].router.receive(advertisement, from: TieBreaker(source), at: now).filter {
-            guard case .noticed(let disagreement) = $0 else { return true }
-            return standard.disagreements.isNews(disagreement, in: advertisement.virtualRouterID, from: source)
+        let routerActions = routers[index].vrrp.receive(advertisement, from: TieBreaker(source), at: now).filter {
+            guard case .mismatchDetected(let disagreement) = $0 else { return true }
+            return standardMode.mismatchLimiter.record(disagreement, in: advertisement.virtualRouterID, from: source)
         }
-        perform(heard, of: index, at: now, into: &actions)
-        if source != standard.primary[isIPv4: source.isIPv4] {
-            noteHolder(index, advertisement, source: source, at: now, into: &actions)
+        perform(routerActions, of: index, at: now, into: &actions)
+        if source != standardMode.primary[isIPv4: source.isIPv4] {
+            updateHolder(index, advertisement, source: source, at: now, into: &actions)
         }
-        settle(at: now, into: &actions)
+        reconcile(at: now, into: &actions)
         return actions
     }
 
     /// The addresses that this node's advertisements leave from are these now. Without one, it does not run for the
     /// floating addresses of that IP version.
     public mutating func update(primary: PrimaryAddresses, at now: Instant) -> [Action] {
-        guard !isStopped, configuration.mode == .standard, primary != standard.primary else { return [] }
-        standard.primary = primary
+        guard !isStopped, configuration.mode == .standard, primary != standardMode.primary else { return [] }
+        standardMode.primary = primary
         for index in routers.indices {
             guard let address = primary[isIPv4: routers[index].isIPv4] else { continue }
-            routers[index].router.setTieBreaker(TieBreaker(address))
+            routers[index].vrrp.setTieBreaker(TieBreaker(address))
         }
         var actions: [Action] = []
-        settle(at: now, into: &actions)
+        reconcile(at: now, into: &actions)
         return actions
     }
 
     /// Whether this node's advertisements for a virtual router have an address to leave from.
     func canAdvertise(_ router: FloatingRouter) -> Bool {
-        configuration.mode == .sealed || standard.primary[isIPv4: router.isIPv4] != nil
+        configuration.mode == .sealed || standardMode.primary[isIPv4: router.isIPv4] != nil
     }
 
     /// This node's place among those who wait for the holder's end: none where others than nodes wait, too, for their
     /// skew is that of the RFC.
     func rank(for router: FloatingRouter) -> Int {
-        configuration.mode == .sealed ? router.rank(of: session.node, in: company) : 0
+        configuration.mode == .sealed ? router.rank(of: session.node, in: membershipView) : 0
     }
 
-    private mutating func noteHolder(
+    private mutating func updateHolder(
         _ index: Int, _ advertisement: Advertisement, source: IPAddress, at now: Instant, into actions: inout [Action]
     ) {
-        routers[index].rivalHeardAt = now
-        guard routers[index].router.state != .active else {
-            if advertisement.priority != Advertisement.resignation { routers[index].heardRival(at: now) }
+        routers[index].lastPeerAdvertisementAt = now
+        guard routers[index].vrrp.state != .active else {
+            if advertisement.priority != Advertisement.resignationPriority { routers[index].recordRival(at: now) }
             return
         }
-        let member = company.nodes[source]
-        if advertisement.priority == Advertisement.resignation {
-            let isHolder = member.map { $0 == routers[index].holder } ?? (routers[index].outsider == source)
+        let member = membershipView.nodesByIP[source]
+        if advertisement.priority == Advertisement.resignationPriority {
+            let isHolder = member.map { $0 == routers[index].holder } ?? (routers[index].externalHolder == source)
             if isHolder { setHolder(index, nil, until: nil, into: &actions) }
             return
         }
-        for address in routers[index].addresses { strangers.membersHave(address.ip) }
-        let until = now.advanced(by: FloatingRouter.memory(advertisement.interval))
+        for address in routers[index].addresses { conflicts.clearConflict(address.ip) }
+        let until = now.advanced(by: FloatingRouter.holderTimeout(advertisement.interval))
         if let member { return setHolder(index, member, until: until, into: &actions) }
-        setOutsider(index, source, until: until, into: &actions)
+        setExternalHolder(index, source, until: until, into: &actions)
     }
 
-    private mutating func setOutsider(
-        _ index: Int, _ outsider: IPAddress, until: Instant, into actions: inout [Action]
+    private mutating func setExternalHolder(
+        _ index: Int, _ externalHolder: IPAddress, until: Instant, into actions: inout [Action]
     ) {
         routers[index].holderExpiresAt = until
         routers[index].holder = nil
-        guard routers[index].outsider != outsider else { return }
-        routers[index].outsider = outsider
-        actions += routers[index].addresses.map { .tell(.outsider($0, outsider)) }
+        guard routers[index].externalHolder != externalHolder else { return }
+        routers[index].externalHolder = externalHolder
+        actions += routers[index].addresses.map { .log(.externalHolder($0, externalHolder)) }
     }
 }

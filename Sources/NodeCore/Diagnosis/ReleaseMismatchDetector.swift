@@ -1,9 +1,9 @@
 internal import Wire
 
 /// Whether the nodes in service serve the same version of the site, and since when they don't.
-struct SiteComparison: Sendable {
+struct ReleaseMismatchDetector: Sendable {
     /// How long they may differ before people are told: somebody may be copying the site to one after the other.
-    static let patience = Duration.seconds(60)
+    static let gracePeriod = Duration.seconds(60)
 
     private var differsSince: Instant?
 
@@ -13,16 +13,16 @@ struct SiteComparison: Sendable {
     /// `releases` are those of the nodes in service that have one.
     mutating func update(_ releases: [NodeID: UInt64], leader: NodeID?, at now: Instant) -> [NodeID] {
         let counts = releases.values.reduce(into: [:]) { $0[$1, default: 0] += 1 }
-        guard counts.count > 1, let most = counts.values.max() else {
+        guard counts.count > 1, let maxCount = counts.values.max() else {
             differsSince = nil
             return []
         }
         let since = differsSince ?? now
         differsSince = since
-        guard since.advanced(by: Self.patience) <= now else { return [] }
-        let rest = releases.filter { counts[$0.value] == most }.keys.sorted()
-        let model = rest.first { $0 == leader } ?? rest.first
-        let usual = model.flatMap { releases[$0] }
-        return releases.filter { $0.value != usual }.keys.sorted()
+        guard since.advanced(by: Self.gracePeriod) <= now else { return [] }
+        let majority = releases.filter { counts[$0.value] == maxCount }.keys.sorted()
+        let reference = majority.first { $0 == leader } ?? majority.first
+        let expected = reference.flatMap { releases[$0] }
+        return releases.filter { $0.value != expected }.keys.sorted()
     }
 }

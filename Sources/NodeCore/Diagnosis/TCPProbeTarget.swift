@@ -1,5 +1,5 @@
 /// At whose door to knock.
-public enum KnockTarget: Hashable, Sendable {
+public enum TCPProbeTarget: Hashable, Sendable {
     /// That of a dead member.
     case member(LifelinePeer)
     /// That of this network's gateway, which tells whether the network is there at all.

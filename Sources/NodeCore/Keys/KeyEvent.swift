@@ -1,11 +1,11 @@
 /// Something about the cluster's keys that people are told. Keys are named by their fingerprints.
 public enum KeyEvent: Equatable, Sendable {
     /// A person began a rotation on this node.
-    case began(String)
+    case rotationStarted(String)
     /// This node has newer keys, its own or a member's, on its disk; the newest is this one.
     case received(String)
     /// All members that are present have the newest key, and this node seals with it.
-    case sealing(String)
+    case activated(String)
     /// These keys open nothing any more.
     case dropped([String])
     /// Newer keys could not be written to the disk, so this node does not count as having them.
@@ -14,7 +14,7 @@ public enum KeyEvent: Equatable, Sendable {
     /// How loud it is.
     public var level: Event.Level {
         switch self {
-        case .began, .received, .sealing, .dropped: .notice
+        case .rotationStarted, .received, .activated, .dropped: .notice
         case .notStored: .warning
         }
     }
@@ -22,10 +22,10 @@ public enum KeyEvent: Equatable, Sendable {
     /// The line that a person reads.
     public var text: String {
         switch self {
-        case .began(let key):
+        case .rotationStarted(let key):
             "the new cluster key \(key) is on its way to all nodes; the cluster uses the old one until they have it"
         case .received(let key): "this node has saved the new cluster key \(key)"
-        case .sealing(let key): "all running nodes have the new cluster key \(key), and this node uses it now"
+        case .activated(let key): "all running nodes have the new cluster key \(key), and this node uses it now"
         case .dropped(let keys):
             "the old cluster key\(keys.count == 1 ? "" : "s") \(keys.joined(separator: ", ")) no longer "
                 + "work\(keys.count == 1 ? "s" : "")"

@@ -9,18 +9,18 @@ struct KeyMessage: Hashable, Sendable {
     /// dropped key: generation, hint, fingerprint.
     var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 512)
-        writer.integer(MessageKind.keys)
-        writer.integer(ring.floor)
-        writer.integer(UInt8(ring.entries.count))
+        writer.writeInteger(MessageKind.keys)
+        writer.writeInteger(ring.dropGeneration)
+        writer.writeInteger(UInt8(ring.entries.count))
         for entry in ring.entries {
-            writer.integer(entry.generation)
-            writer.append(entry.key.bytes)
+            writer.writeInteger(entry.generation)
+            writer.writeBytes(entry.key.bytes)
         }
-        writer.integer(UInt8(ring.dropped.count))
+        writer.writeInteger(UInt8(ring.dropped.count))
         for key in ring.dropped {
-            writer.integer(key.generation)
-            writer.integer(key.hint)
-            writer.integer(key.mark)
+            writer.writeInteger(key.generation)
+            writer.writeInteger(key.hint)
+            writer.writeInteger(key.fingerprintValue)
         }
         return writer.bytes
     }
@@ -30,12 +30,12 @@ struct KeyMessage: Hashable, Sendable {
     /// Reads a message whose kind is known to be `keys`. Bytes at its end are a newer version's.
     init(decoding payload: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(payload.dropFirst())
-        let floor = try reader.integer(UInt32.self)
+        let dropGeneration = try reader.readInteger(UInt32.self)
         let entries = try reader.keyEntries()
         let dropped = try reader.droppedKeys()
         // Keys that nobody rotated are the business of each node's own file.
-        guard let ring = KeyRing(entries, floor: floor, dropped: dropped), ring.isRotated,
-            ring.entries.count == entries.count, ring.newest.generation >= floor
+        guard let ring = KeyRing(entries, dropGeneration: dropGeneration, dropped: dropped), ring.isRotated,
+            ring.entries.count == entries.count, ring.newest.generation >= dropGeneration
         else { throw .badValue }
         self.ring = ring
     }
@@ -43,27 +43,27 @@ struct KeyMessage: Hashable, Sendable {
 
 extension ByteReader {
     fileprivate mutating func keyEntries() throws(DecodeError) -> [KeyRing.Entry] {
-        let count = try integer(UInt8.self)
-        guard (1...KeyRing.limit).contains(Int(count)) else { throw .badValue }
+        let count = try readInteger(UInt8.self)
+        guard (1...KeyRing.maxKeys).contains(Int(count)) else { throw .badValue }
         var entries: [KeyRing.Entry] = []
         for _ in 0..<count {
-            let generation = try integer(UInt32.self)
-            guard let key = ClusterKey(bytes: Array(try bytes(ClusterKey.byteCount))),
-                generation <= KeyRing.lastGeneration, !entries.contains(where: { $0.key == key })
+            let generation = try readInteger(UInt32.self)
+            guard let key = ClusterKey(bytes: Array(try readBytes(ClusterKey.byteCount))),
+                generation <= KeyRing.maxGeneration, !entries.contains(where: { $0.key == key })
             else { throw .badValue }
             entries.append(KeyRing.Entry(key, generation: generation))
         }
         return entries
     }
 
-    fileprivate mutating func droppedKeys() throws(DecodeError) -> [KeyRing.Dropped] {
-        let count = try integer(UInt8.self)
-        guard count <= KeyRing.memory else { throw .badValue }
-        var dropped: [KeyRing.Dropped] = []
+    fileprivate mutating func droppedKeys() throws(DecodeError) -> [KeyRing.DroppedKey] {
+        let count = try readInteger(UInt8.self)
+        guard count <= KeyRing.maxDroppedKeys else { throw .badValue }
+        var dropped: [KeyRing.DroppedKey] = []
         for _ in 0..<count {
-            let (generation, hint) = (try integer(UInt32.self), try integer(UInt32.self))
-            guard generation <= KeyRing.lastGeneration else { throw .badValue }
-            dropped.append(.init(hint: hint, mark: try integer(UInt64.self), generation: generation))
+            let (generation, hint) = (try readInteger(UInt32.self), try readInteger(UInt32.self))
+            guard generation <= KeyRing.maxGeneration else { throw .badValue }
+            dropped.append(.init(hint: hint, fingerprintValue: try readInteger(UInt64.self), generation: generation))
         }
         return dropped
     }

@@ -2,16 +2,16 @@ internal import Membership
 internal import Wire
 
 /// What of this node's keys others know, so that they are told what is new.
-struct KeyNews: Sendable {
+struct KeyNotificationState: Sendable {
     /// Whether members or keys have changed since conclusions were drawn from them.
     var isStale = false
     /// What the members were told last.
-    var toldHeld: HeldKeys
+    var lastGossiped: MemberKeyState
     /// With which key people were told last that all is sealed.
-    var toldToSeal: ClusterKey
+    var lastLoggedActiveKey: ClusterKey
     /// Whether people were told that keys can't be kept on the disk.
-    var hasToldOfDisk = false
+    var hasLoggedStoreFailure = false
 
     /// Nothing is new of these keys.
-    init(_ keys: KeyRotation) { (toldHeld, toldToSeal) = (keys.held, keys.ring.newest.key) }
+    init(_ keys: KeyRotation) { (lastGossiped, lastLoggedActiveKey) = (keys.summary, keys.ring.newest.key) }
 }

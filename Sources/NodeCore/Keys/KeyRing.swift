@@ -24,39 +24,39 @@ public struct KeyRing: Hashable, Sendable {
 
     /// No ring has more keys. A command makes no more than four; rings that met after they were apart may have more, and
     /// so may two clusters that became one.
-    public static let limit = 8
-    static let commandLimit = 4
+    public static let maxKeys = 8
+    static let maxKeysFromCommands = 4
     /// How many dropped keys are remembered.
-    static let memory = 16
+    static let maxDroppedKeys = 16
     /// A generation beyond this could not be followed by others.
-    static let lastGeneration = UInt32.max / 2
+    static let maxGeneration = UInt32.max / 2
 
     /// The keys, newest first; never empty. Those of the configuration stand last, in its order.
     public private(set) var entries: [Entry]
     /// The generation of the last drop. Whoever has an earlier one has not dropped yet.
-    public private(set) var floor: UInt32
+    public private(set) var dropGeneration: UInt32
     /// What is remembered of the dropped keys, the last one last.
-    public private(set) var dropped: [Dropped]
+    public private(set) var dropped: [DroppedKey]
 
     /// The ring of keys that nobody has rotated yet, as a configuration names them.
     public init(_ sealingKeys: SealingKeys) {
-        entries = sealingKeys.keys.prefix(Self.limit).map { Entry($0, generation: 0) }
-        floor = 0
+        entries = sealingKeys.keys.prefix(Self.maxKeys).map { Entry($0, generation: 0) }
+        dropGeneration = 0
         dropped = []
     }
 
     /// A ring of these keys in any order, without those that were dropped; nil for none. There is no room for more than
     /// `limit`: the oldest are dropped.
-    public init?(_ keys: [Entry], floor: UInt32, dropped: [Dropped] = []) {
+    public init?(_ keys: [Entry], dropGeneration: UInt32, dropped: [DroppedKey] = []) {
         let sorted = Self.sorted(keys)
         guard let first = sorted.first else { return nil }
-        var kept = sorted.filter { entry in !dropped.contains { $0.isWhatIsLeft(of: entry.key) } }
+        var kept = sorted.filter { entry in !dropped.contains { $0.isRecord(of: entry.key) } }
         // Two halves have each dropped what the other one kept. A cluster has to have a key.
         if kept.isEmpty { kept = [first] }
-        entries = Array(kept.prefix(Self.limit))
-        self.floor = floor
-        let surplus = kept.dropFirst(Self.limit).map { Dropped($0.key, generation: $0.generation) }
-        self.dropped = Dropped.list(dropped + surplus, without: entries.map(\.key))
+        entries = Array(kept.prefix(Self.maxKeys))
+        self.dropGeneration = dropGeneration
+        let surplus = kept.dropFirst(Self.maxKeys).map { DroppedKey($0.key, generation: $0.generation) }
+        self.dropped = DroppedKey.normalized(dropped + surplus, without: entries.map(\.key))
     }
 
     /// The newest first. Of those of one generation, made by two people at once, all nodes take the same for the newer.
@@ -79,7 +79,7 @@ public struct KeyRing: Hashable, Sendable {
     func knows(_ key: ClusterKey) -> Bool { entries.contains { $0.key == key } || hasDropped(key) }
 
     /// Whether this key opens nothing any more.
-    func hasDropped(_ key: ClusterKey) -> Bool { dropped.contains { $0.isWhatIsLeft(of: key) } }
+    func hasDropped(_ key: ClusterKey) -> Bool { dropped.contains { $0.isRecord(of: key) } }
 
     /// Both rings in one.
     func merged(with other: KeyRing) -> KeyRing {
@@ -91,36 +91,41 @@ public struct KeyRing: Hashable, Sendable {
                 keys.append(entry)
             }
         }
-        return KeyRing(keys, floor: max(floor, other.floor), dropped: dropped + other.dropped) ?? self
+        return KeyRing(
+            keys, dropGeneration: max(dropGeneration, other.dropGeneration), dropped: dropped + other.dropped) ?? self
     }
 
     /// The ring with a new key; nil if there is no room for it.
-    func adding(_ key: ClusterKey, limit: Int = Self.limit) -> KeyRing? {
-        guard entries.count < limit, newest.generation < Self.lastGeneration, !knows(key) else { return nil }
-        return KeyRing([Entry(key, generation: newest.generation + 1)] + entries, floor: floor, dropped: dropped)
+    func adding(_ key: ClusterKey, limit: Int = Self.maxKeys) -> KeyRing? {
+        guard entries.count < limit, newest.generation < Self.maxGeneration, !knows(key) else { return nil }
+        return KeyRing(
+            [Entry(key, generation: newest.generation + 1)] + entries, dropGeneration: dropGeneration, dropped: dropped)
     }
 
     /// The ring of a cluster that becomes a part of another one, whose newest key this is: newest here, too, and newer than
     /// it is there, so that the rings of both go to all.
     func joining(_ key: ClusterKey, generation: UInt32) -> KeyRing {
-        let next = min(max(newest.generation, generation), Self.lastGeneration - 1) + 1
+        let next = min(max(newest.generation, generation), Self.maxGeneration - 1) + 1
         return KeyRing(
-            [Entry(key, generation: next)] + entries.filter { $0.key != key }, floor: floor, dropped: dropped) ?? self
+            [Entry(key, generation: next)] + entries.filter { $0.key != key }, dropGeneration: dropGeneration,
+            dropped: dropped) ?? self
     }
 
     /// The ring without any key but the newest; nil if there is no other. The newest takes a new generation, so that
     /// all hear of the drop.
-    func droppingOlder() -> KeyRing? {
-        guard isRotated, entries.count > 1, newest.generation < Self.lastGeneration else { return nil }
+    func droppingOldKeys() -> KeyRing? {
+        guard isRotated, entries.count > 1, newest.generation < Self.maxGeneration else { return nil }
         let generation = newest.generation + 1
         return KeyRing(
-            [Entry(newest.key, generation: generation)], floor: generation,
-            dropped: dropped + entries.dropFirst().reversed().map { Dropped($0.key, generation: generation) })
+            [Entry(newest.key, generation: generation)], dropGeneration: generation,
+            dropped: dropped + entries.dropFirst().reversed().map { DroppedKey($0.key, generation: generation) })
     }
 
     /// Whether `other` lacks something that this ring would give it.
-    func adds(to other: KeyRing) -> Bool {
-        if floor > other.floor || dropped.contains(where: { !other.dropped.contains($0) }) { return true }
+    func hasUpdates(for other: KeyRing) -> Bool {
+        if dropGeneration > other.dropGeneration || dropped.contains(where: { !other.dropped.contains($0) }) {
+            return true
+        }
         return entries.contains { entry in
             entry.generation > 0
                 && !other.entries.contains { $0.key == entry.key && $0.generation >= entry.generation }
@@ -128,21 +133,24 @@ public struct KeyRing: Hashable, Sendable {
     }
 
     /// Whether a member that says this of its keys is to be given this ring.
-    func isAhead(of keys: HeldKeys) -> Bool {
-        isRotated && (newest.generation, newest.key.hint, floor) > (keys.generation, keys.newest, keys.floor)
+    func isAhead(of keys: MemberKeyState) -> Bool {
+        isRotated
+            && (newest.generation, newest.key.hint, dropGeneration) > (
+                keys.generation, keys.newestHint, keys.lastDropGeneration
+            )
     }
 
     /// What is told of it to all.
-    func held(sealsWithNewest: Bool) -> HeldKeys {
-        HeldKeys(
-            generation: newest.generation, newest: newest.key.hint, oldest: entries[entries.count - 1].key.hint,
-            floor: floor, sealsWithNewest: sealsWithNewest)
+    func summary(sealsWithNewest: Bool) -> MemberKeyState {
+        MemberKeyState(
+            generation: newest.generation, newestHint: newest.key.hint, oldestHint: entries[entries.count - 1].key.hint,
+            lastDropGeneration: dropGeneration, sealsWithNewest: sealsWithNewest)
     }
 
     /// What opens, and what does no more: with `fading`, keys that open for a moment yet.
-    public func sealingKeys(fading: [ClusterKey] = []) -> SealingKeys {
+    public func sealingKeys(retiring: [ClusterKey] = []) -> SealingKeys {
         SealingKeys(
-            newest.key, older: entries.dropFirst().map(\.key) + fading,
-            dropped: dropped.map(\.hint).filter { hint in !fading.contains { $0.hint == hint } })
+            newest.key, older: entries.dropFirst().map(\.key) + retiring,
+            droppedHints: dropped.map(\.hint).filter { hint in !retiring.contains { $0.hint == hint } })
     }
 }

@@ -9,13 +9,13 @@ public struct LeaseLink: Hashable, Sendable {
     /// The IPv4 networks of the link.
     public var networks: [DHCPClient.Network]
     /// The IPv4 addresses that this machine has for itself.
-    public var taken: Set<UInt32>
+    public var localAddresses: Set<UInt32>
 
     /// A link with all that is known of it.
-    public init(ownHardwareAddress: [UInt8]?, networks: [DHCPClient.Network], taken: Set<UInt32>) {
+    public init(ownHardwareAddress: [UInt8]?, networks: [DHCPClient.Network], localAddresses: Set<UInt32>) {
         self.ownHardwareAddress = ownHardwareAddress
         self.networks = networks
-        self.taken = taken
+        self.localAddresses = localAddresses
     }
 }
 
@@ -33,13 +33,13 @@ public struct DHCPRequest: Hashable, Sendable {
 ///
 /// Only one node need speak with the server at a time: the holder of the address, or while there is none the one that
 /// searches. Two that do it at once get the same address, for they are one client to the server.
-struct LeaseKeeper: Sendable {
+struct LeaseManager: Sendable {
     /// The VRID of the leased address.
     let virtualRouterID: UInt8
     /// What is known.
     var record: LeaseRecord
     /// What was stored last.
-    var stored: LeaseRecord?
+    var storedRecord: LeaseRecord?
     /// The client; nil while others speak with the server.
     var client: DHCPClient?
     /// Where this node can ask.
@@ -49,51 +49,51 @@ struct LeaseKeeper: Sendable {
     /// When this node begins to search, unless another does.
     var searchAt: Instant?
     /// When this node says again what it knows, while it is the one that speaks with the server.
-    var speakAt: Instant?
+    var resendAt: Instant?
     /// The address for which there is a virtual router.
-    var floated: FloatingAddress?
+    var installedAddress: FloatingAddress?
     /// When this node declined addresses that somebody else uses.
-    private var declined: [Instant] = []
+    private var recentDeclines: [Instant] = []
     /// Another node that searches.
-    var searcher: Searcher?
+    var peerSearch: PeerSearch?
     /// What was wrong with the last offer here.
-    var flaw: DHCPLease.Flaw?
+    var offerProblem: DHCPLease.OfferError?
     /// Whether people have been told that nobody answers.
-    var hasToldOfSilence = false
+    var hasLoggedNoResponse = false
     var random: SeededGenerator
 
     /// Another node that searches, and until when that is believed.
-    struct Searcher: Sendable {
+    struct PeerSearch: Sendable {
         let node: NodeID
         let search: LeaseMessage.Search
-        let until: Instant
+        let expiresAt: Instant
     }
 
     /// How often the one that speaks with the server tells the others what it knows.
-    static let repetition = Duration.seconds(3)
+    static let resendInterval = Duration.seconds(3)
     /// How long a searcher that is not heard is believed in.
-    static let memory = Duration.seconds(10)
+    static let peerSearchTimeout = Duration.seconds(10)
     /// How long a node listens to the others before it searches; a node of a lower rank gives those before it more.
-    static let listening = Duration.seconds(1)
-    static let step = Duration.seconds(5)
+    static let listenDelay = Duration.seconds(1)
+    static let rankDelay = Duration.seconds(5)
     /// After how many questions in vain, a minute or so, a node lets another one ask; and for how long, if none does.
-    static let longestSilence = 4
-    static let rest = Duration.seconds(60)
+    static let maxUnansweredRequests = 4
+    static let searchCooldown = Duration.seconds(60)
 
     /// A node that hears nothing of its own cluster takes the holder for a stranger; it must not decline its way through
     /// all that the server has. Three addresses in an hour are enough for machines that are in the way.
-    mutating func mayDecline(at now: Instant) -> Bool {
-        declined.removeAll { $0.advanced(by: .seconds(3600)) <= now }
-        guard declined.count < 3 else { return false }
-        declined.append(now)
+    mutating func consumeDeclineQuota(at now: Instant) -> Bool {
+        recentDeclines.removeAll { $0.advanced(by: .seconds(3600)) <= now }
+        guard recentDeclines.count < 3 else { return false }
+        recentDeclines.append(now)
         return true
     }
 
-    init(virtualRouterID: UInt8, remembered: LeaseRecord?, key: ClusterKey, random: SeededGenerator) {
+    init(virtualRouterID: UInt8, stored: LeaseRecord?, key: ClusterKey, random: SeededGenerator) {
         self.virtualRouterID = virtualRouterID
-        record = remembered ?? LeaseRecord(identity: LANIdentity(of: key))
+        record = stored ?? LeaseRecord(identity: LANIdentity(of: key))
         record.isLive = false
-        stored = remembered
+        storedRecord = stored
         self.random = random
     }
 
@@ -105,12 +105,15 @@ struct LeaseKeeper: Sendable {
     /// This node's search, if it is the one that searches.
     var search: LeaseMessage.Search? {
         guard let client, client.lease == nil else { return nil }
-        return LeaseMessage.Search(unanswered: UInt16(clamping: client.unanswered), flaw: flaw)
+        return LeaseMessage.Search(unanswered: UInt16(clamping: client.unansweredCount), offerProblem: offerProblem)
     }
 
     var nextDeadline: Instant? {
-        [client?.nextDeadline, searchAt, client == nil ? nil : speakAt, searcher?.until, record.liveLease?.expiresAt]
-            .compactMap { $0 }.min()
+        [
+            client?.nextDeadline, searchAt, client == nil ? nil : resendAt, peerSearch?.expiresAt,
+            record.liveLease?.expiresAt,
+        ]
+        .compactMap { $0 }.min()
     }
 
     /// A new client on this link, which knows the addresses that members have.
@@ -120,12 +123,12 @@ struct LeaseKeeper: Sendable {
             hardwareAddress: link.ownHardwareAddress ?? record.identity.hardwareAddress,
             wantsBroadcast: link.ownHardwareAddress != nil, hostName: "bramble")
         return DHCPClient(
-            identity, place: Self.place(link, members), random: SeededGenerator(seed: random.next()))
+            identity, constraints: Self.networkContext(link, members), random: SeededGenerator(seed: random.next()))
     }
 
-    static func place(_ link: LeaseLink, _ members: [SocketAddress]) -> DHCPClient.Place {
-        var taken = link.taken
+    static func networkContext(_ link: LeaseLink, _ members: [SocketAddress]) -> DHCPClient.AddressConstraints {
+        var taken = link.localAddresses
         for case .v4(let address) in members.map(\.ip) { taken.insert(address) }
-        return DHCPClient.Place(networks: link.networks, taken: taken)
+        return DHCPClient.AddressConstraints(networks: link.networks, nodeAddresses: taken)
     }
 }

@@ -8,7 +8,7 @@ struct LeaseMessage: Hashable, Sendable {
         /// How many questions were not answered.
         var unanswered: UInt16
         /// What was wrong with the last offer.
-        var flaw: DHCPLease.Flaw?
+        var offerProblem: DHCPLease.OfferError?
     }
 
     /// The record. On the way a lease has an age in place of an instant: clocks differ.
@@ -25,18 +25,18 @@ struct LeaseMessage: Hashable, Sendable {
     /// The message at `now`: kind, flags, body.
     func encoded(at now: Instant) -> [UInt8] {
         var writer = ByteWriter(capacity: 96)
-        writer.integer(MessageKind.lease)
-        writer.integer(
+        writer.writeInteger(MessageKind.lease)
+        writer.writeInteger(
             (record.isLive ? Flag.live : 0) | (record.lease == nil ? 0 : Flag.lease) | (search == nil ? 0 : Flag.search)
         )
-        writer.integer(record.version)
-        writer.append(record.identity.seed)
+        writer.writeInteger(record.version)
+        writer.writeBytes(record.identity.seed)
         if let lease = record.lease { Self.write(lease, at: now, with: &writer) }
         if let search {
-            let (code, address) = Self.number(search.flaw)
-            writer.integer(search.unanswered)
-            writer.integer(code)
-            writer.integer(address)
+            let (code, address) = Self.encodeOfferProblem(search.offerProblem)
+            writer.writeInteger(search.unanswered)
+            writer.writeInteger(code)
+            writer.writeInteger(address)
         }
         return writer.bytes
     }
@@ -44,16 +44,20 @@ struct LeaseMessage: Hashable, Sendable {
     /// Reads a message whose kind is known to be `lease`. Bytes at its end are a newer version's.
     init(decoding payload: [UInt8], at now: Instant) throws(DecodeError) {
         var reader = ByteReader(payload.dropFirst())
-        let flags = try reader.integer(UInt8.self)
-        let version = try reader.integer(UInt64.self)
-        guard let identity = LANIdentity(seed: Array(try reader.bytes(LANIdentity.byteCount))) else { throw .badValue }
-        let lease = flags & Flag.lease != 0 ? try Self.lease(&reader, at: now) : nil
+        let flags = try reader.readInteger(UInt8.self)
+        let version = try reader.readInteger(UInt64.self)
+        guard let identity = LANIdentity(seed: Array(try reader.readBytes(LANIdentity.byteCount))) else {
+            throw .badValue
+        }
+        let lease = flags & Flag.lease != 0 ? try Self.readLease(&reader, at: now) : nil
         // A record of the highest version could never be superseded.
         guard version < .max / 2 else { throw .badValue }
         record = LeaseRecord(version: version, identity: identity, lease: lease, isLive: flags & Flag.live != 0)
         guard flags & Flag.search != 0 else { return }
-        let unanswered = try reader.integer(UInt16.self)
-        search = Search(unanswered: unanswered, flaw: Self.flaw(try reader.integer(), try reader.integer()))
+        let unanswered = try reader.readInteger(UInt16.self)
+        search = Search(
+            unanswered: unanswered,
+            offerProblem: Self.decodeOfferProblem(try reader.readInteger(), try reader.readInteger()))
     }
 
     init(record: LeaseRecord, search: Search?) {
@@ -62,55 +66,56 @@ struct LeaseMessage: Hashable, Sendable {
     }
 
     private static func write(_ lease: DHCPLease, at now: Instant, with writer: inout ByteWriter) {
-        writer.integer(lease.address)
-        writer.integer(lease.prefix ?? .max)
-        writer.integer(lease.router ?? 0)
-        writer.integer(lease.server)
-        writer.append((lease.serverHardware + [0, 0, 0, 0, 0, 0]).prefix(6))
-        for duration in [lease.duration, lease.renewal, lease.rebinding, lease.obtainedAt.duration(to: now)] {
-            writer.integer(UInt64(max(0, duration.wholeNanoseconds / 1_000_000)))
+        writer.writeInteger(lease.address)
+        writer.writeInteger(lease.prefix ?? .max)
+        writer.writeInteger(lease.router ?? 0)
+        writer.writeInteger(lease.server)
+        writer.writeBytes((lease.serverHardwareAddress + [0, 0, 0, 0, 0, 0]).prefix(6))
+        for duration in [lease.duration, lease.renewalTime, lease.rebindingTime, lease.obtainedAt.duration(to: now)] {
+            writer.writeInteger(UInt64(max(0, duration.wholeNanoseconds / 1_000_000)))
         }
     }
 
-    private static func lease(_ reader: inout ByteReader, at now: Instant) throws(DecodeError) -> DHCPLease {
-        let address = try reader.integer(UInt32.self)
-        let prefix = try reader.integer(UInt8.self)
-        let router = try reader.integer(UInt32.self)
-        let server = try reader.integer(UInt32.self)
-        let hardware = Array(try reader.bytes(6))
+    private static func readLease(_ reader: inout ByteReader, at now: Instant) throws(DecodeError) -> DHCPLease {
+        let address = try reader.readInteger(UInt32.self)
+        let prefix = try reader.readInteger(UInt8.self)
+        let router = try reader.readInteger(UInt32.self)
+        let server = try reader.readInteger(UInt32.self)
+        let hardware = Array(try reader.readBytes(6))
         func duration() throws(DecodeError) -> Duration {
-            let milliseconds = try reader.integer(UInt64.self)
-            guard milliseconds <= longest else { throw .badValue }
+            let milliseconds = try reader.readInteger(UInt64.self)
+            guard milliseconds <= maxMilliseconds else { throw .badValue }
             return .milliseconds(milliseconds)
         }
-        let (whole, renewal, rebinding) = (try duration(), try duration(), try duration())
+        let (total, renewal, rebinding) = (try duration(), try duration(), try duration())
         let age = try duration()
-        guard renewal <= rebinding, rebinding <= whole, prefix <= 32 || prefix == .max else { throw .badValue }
+        guard renewal <= rebinding, rebinding <= total, prefix <= 32 || prefix == .max else { throw .badValue }
         return DHCPLease(
             address: address, prefix: prefix <= 32 ? prefix : nil, router: router == 0 ? nil : router, server: server,
-            serverHardware: hardware.allSatisfy { $0 == 0 } ? [] : hardware, duration: whole, renewal: renewal,
-            rebinding: rebinding, obtainedAt: now.advanced(by: .zero - age))
+            serverHardwareAddress: hardware.allSatisfy { $0 == 0 } ? [] : hardware, duration: total,
+            renewalTime: renewal,
+            rebindingTime: rebinding, obtainedAt: now.advanced(by: .zero - age))
     }
 
     /// Beyond any lease: an endless one has 2³² seconds.
-    private static let longest: UInt64 = 1 << 43
+    private static let maxMilliseconds: UInt64 = 1 << 43
 
-    private static func number(_ flaw: DHCPLease.Flaw?) -> (UInt8, UInt32) {
-        switch flaw {
+    private static func encodeOfferProblem(_ offerProblem: DHCPLease.OfferError?) -> (UInt8, UInt32) {
+        switch offerProblem {
         case nil: (0, 0)
         case .incomplete: (1, 0)
-        case .outside(let address): (2, address)
-        case .taken(let address): (3, address)
-        case .refused(let address): (4, address)
+        case .outsideSubnet(let address): (2, address)
+        case .usedByNode(let address): (3, address)
+        case .withdrawn(let address): (4, address)
         }
     }
 
-    private static func flaw(_ code: UInt8, _ address: UInt32) -> DHCPLease.Flaw? {
+    private static func decodeOfferProblem(_ code: UInt8, _ address: UInt32) -> DHCPLease.OfferError? {
         switch code {
         case 1: .incomplete
-        case 2: .outside(address)
-        case 3: .taken(address)
-        case 4: .refused(address)
+        case 2: .outsideSubnet(address)
+        case 3: .usedByNode(address)
+        case 4: .withdrawn(address)
         default: nil
         }
     }

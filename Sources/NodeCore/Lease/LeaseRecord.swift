@@ -34,18 +34,18 @@ public struct LeaseRecord: Hashable, Sendable {
         if isLive != other.isLive { return isLive }
         if version != other.version { return version > other.version }
         if (lease == nil) != (other.lease == nil) { return lease != nil }
-        return other.order.lexicographicallyPrecedes(order)
+        return other.sortKey.lexicographicallyPrecedes(sortKey)
     }
 
     /// Whether both come to the same address of the same server, for the same client: then nothing need be stored.
-    func hasContent(of other: LeaseRecord) -> Bool { order == other.order }
+    func hasSameContent(as other: LeaseRecord) -> Bool { sortKey == other.sortKey }
 
-    private var order: [UInt8] {
+    private var sortKey: [UInt8] {
         var writer = ByteWriter()
-        writer.append(identity.seed)
-        writer.integer(lease?.address ?? 0)
-        writer.integer(lease?.server ?? 0)
-        writer.append(lease?.serverHardware ?? [])
+        writer.writeBytes(identity.seed)
+        writer.writeInteger(lease?.address ?? 0)
+        writer.writeInteger(lease?.server ?? 0)
+        writer.writeBytes(lease?.serverHardwareAddress ?? [])
         return writer.bytes
     }
 }
@@ -70,8 +70,8 @@ extension LeaseRecord {
         guard let leased = address("address"), let server = address("server") else { return }
         lease = DHCPLease(
             address: leased, prefix: nil, router: address("router"), server: server,
-            serverHardware: values["hardware"].flatMap(Self.bytes) ?? [], duration: .zero, renewal: .zero,
-            rebinding: .zero, obtainedAt: .zero)
+            serverHardwareAddress: values["hardware"].flatMap(Self.bytes) ?? [], duration: .zero, renewalTime: .zero,
+            rebindingTime: .zero, obtainedAt: .zero)
     }
 
     /// The record as a file keeps it: a line for each value.
@@ -80,7 +80,9 @@ extension LeaseRecord {
         if let lease {
             lines += ["address \(IPAddress.v4(lease.address))", "server \(IPAddress.v4(lease.server))"]
             if let router = lease.router { lines.append("router \(IPAddress.v4(router))") }
-            if !lease.serverHardware.isEmpty { lines.append("hardware \(Self.hexadecimal(lease.serverHardware))") }
+            if !lease.serverHardwareAddress.isEmpty {
+                lines.append("hardware \(Self.hexadecimal(lease.serverHardwareAddress))")
+            }
         }
         return lines.map { $0 + "\n" }.joined()
     }

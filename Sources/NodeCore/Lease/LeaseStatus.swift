@@ -8,7 +8,7 @@ public struct LeaseStatus: Sendable {
         /// The cluster has an address.
         case leased(DHCPLease)
         /// A node asks for one: so many of its questions were not answered, and this was wrong with the last offer.
-        case searching(NodeID, unanswered: Int, flaw: DHCPLease.Flaw?)
+        case searching(NodeID, unanswered: Int, offerProblem: DHCPLease.OfferError?)
         /// Nobody asks yet; or this node, which would, cannot, and why.
         case waiting(String?)
     }
@@ -18,29 +18,31 @@ public struct LeaseStatus: Sendable {
     /// Who the cluster is to the server.
     public let identity: LANIdentity
     /// The address that the cluster had last, if it has none now.
-    public let remembered: IPAddress?
+    public let previousAddress: IPAddress?
     /// Whether this node speaks with the server.
-    public let isKeeper: Bool
+    public let runsClient: Bool
 }
 
 extension Node {
     /// How it stands with the leased address; nil if addresses are configured.
     var leaseStatus: LeaseStatus? {
-        guard let leasing else { return nil }
+        guard let leaseManager else { return nil }
         let phase: LeaseStatus.Phase
-        if let lease = leasing.record.liveLease {
+        if let lease = leaseManager.record.liveLease {
             phase = .leased(lease)
-        } else if let search = leasing.search {
-            phase = .searching(session.node, unanswered: Int(search.unanswered), flaw: search.flaw)
-        } else if let searcher = leasing.searcher {
+        } else if let search = leaseManager.search {
+            phase = .searching(session.node, unanswered: Int(search.unanswered), offerProblem: search.offerProblem)
+        } else if let peerSearch = leaseManager.peerSearch {
             phase = .searching(
-                searcher.node, unanswered: Int(searcher.search.unanswered), flaw: searcher.search.flaw)
+                peerSearch.node, unanswered: Int(peerSearch.search.unanswered),
+                offerProblem: peerSearch.search.offerProblem)
         } else {
-            phase = .waiting(leasing.link == nil ? leasing.linkProblem : nil)
+            phase = .waiting(leaseManager.link == nil ? leaseManager.linkProblem : nil)
         }
         return LeaseStatus(
-            phase: phase, identity: leasing.record.identity,
-            remembered: leasing.record.liveLease == nil ? leasing.record.lease.map { .v4($0.address) } : nil,
-            isKeeper: leasing.client != nil)
+            phase: phase, identity: leaseManager.record.identity,
+            previousAddress: leaseManager.record.liveLease == nil
+                ? leaseManager.record.lease.map { .v4($0.address) } : nil,
+            runsClient: leaseManager.client != nil)
     }
 }

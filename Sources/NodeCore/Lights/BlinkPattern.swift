@@ -1,7 +1,7 @@
 internal import Wire
 
 /// How a light behaves over time. Times count from when the signal began to be shown.
-public struct Pattern: Hashable, Sendable {
+public struct BlinkPattern: Hashable, Sendable {
     /// A stretch in which the light doesn't change.
     public struct Step: Hashable, Sendable {
         /// Whether it is lit.
@@ -26,31 +26,31 @@ public struct Pattern: Hashable, Sendable {
     }
 
     /// Dark.
-    public static let off = Pattern("off", steps: [Step(isOn: false, milliseconds: 1000)])
+    public static let off = BlinkPattern("off", steps: [Step(isOn: false, milliseconds: 1000)])
     /// Lit without a change.
-    public static let steady = Pattern("steady", on: 1000)
+    public static let steady = BlinkPattern("steady", on: 1000)
     /// On and off once a second: something is going on, no hurry.
-    public static let slow = Pattern("slow blink", on: 500, 500)
+    public static let slow = BlinkPattern("slow blink", on: 500, 500)
     /// On and off four times a second: look here.
-    public static let fast = Pattern("fast blink", on: 125, 125)
+    public static let fast = BlinkPattern("fast blink", on: 125, 125)
     /// Two short flashes and a long pause: a heartbeat.
-    public static let heartbeat = Pattern("heartbeat", on: 100, 150, 100, 1050)
+    public static let heartbeat = BlinkPattern("heartbeat", on: 100, 150, 100, 1050)
     /// Three short flashes and a long pause: a heart that stumbles.
-    public static let limp = Pattern("limping heartbeat", on: 100, 150, 100, 150, 100, 1050)
+    public static let tripleHeartbeat = BlinkPattern("limping heartbeat", on: 100, 150, 100, 150, 100, 1050)
     /// Lit for two seconds, dark for two.
-    public static let long = Pattern("long blink", on: 2000, 2000)
+    public static let long = BlinkPattern("long blink", on: 2000, 2000)
     /// Lit, with a short dark moment every two seconds.
-    public static let wink = Pattern("wink", on: 1800, 200)
+    public static let wink = BlinkPattern("wink", on: 1800, 200)
 
     /// Lit, with two short dark moments every two seconds.
-    public static let doubleWink = Pattern("double wink", on: 1400, 200, 200, 200)
+    public static let doubleWink = BlinkPattern("double wink", on: 1400, 200, 200, 200)
 
     /// A number to be counted: this many flashes, then a pause that can't be taken for one between flashes.
-    public static func flashes(_ count: Int) -> Pattern {
+    public static func flashes(_ count: Int) -> BlinkPattern {
         let flash = [Step(isOn: true, milliseconds: 200), Step(isOn: false, milliseconds: 300)]
         let row = Array(repeating: flash, count: max(count, 1)).flatMap { $0 }.dropLast()
         let name = count == 1 ? "1 flash" : "\(count) flashes"
-        return Pattern(name, steps: row + [Step(isOn: false, milliseconds: 1800)])
+        return BlinkPattern(name, steps: row + [Step(isOn: false, milliseconds: 1800)])
     }
 
     /// Whether the light is lit this long after the signal began.
@@ -65,8 +65,8 @@ public struct Pattern: Hashable, Sendable {
     /// The step at `time`, and when it ends in nanoseconds.
     private func position(at time: Duration) -> (step: Step, end: Int64) {
         let now = max(time.wholeNanoseconds, 0)
-        let round = steps.reduce(0) { $0 + $1.milliseconds } * 1_000_000
-        var end = now - now % round
+        let period = steps.reduce(0) { $0 + $1.milliseconds } * 1_000_000
+        var end = now - now % period
         for step in steps {
             end += step.milliseconds * 1_000_000
             if now < end { return (step, end) }

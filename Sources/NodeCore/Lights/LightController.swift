@@ -40,21 +40,21 @@ public struct LightController: Hashable, Sendable {
     }
 
     /// Keeps the lights dark in these hours from now on; nil for none.
-    public mutating func keepQuiet(in hours: QuietHours?, at now: Instant) {
+    public mutating func setQuietHours(to hours: QuietHours?, at now: Instant) {
         quietHours = hours
         nextDeadline = now
     }
 
     /// It is this minute of the day (0 to 1439) where the node is; nil if the clock has not been set, as after the start of
     /// a board without a battery: then no hour is quiet.
-    public mutating func note(minuteOfDay minute: Int?, at now: Instant) {
-        let before = standing
+    public mutating func update(minuteOfDay minute: Int?, at now: Instant) {
+        let before = quietHoursStatus
         self.minute = minute
-        if standing != before { nextDeadline = now }
+        if quietHoursStatus != before { nextDeadline = now }
     }
 
     /// Whether the lights are dark because of the hour.
-    public var standing: QuietHours.Standing {
+    public var quietHoursStatus: QuietHours.Status {
         guard let quietHours else { return .lit }
         guard let minute else { return .unknownTime }
         return quietHours.contains(minute) && !quietHours.shows(signal) ? .dark : .lit
@@ -62,7 +62,7 @@ public struct LightController: Hashable, Sendable {
 
     /// The levels now, however late it is asked; sets `nextDeadline` to the next change.
     public mutating func levels(at now: Instant) -> Levels {
-        guard standing != .dark else {
+        guard quietHoursStatus != .dark else {
             nextDeadline = nil
             return .dark
         }

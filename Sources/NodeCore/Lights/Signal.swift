@@ -54,7 +54,7 @@ public enum Signal: Int, CaseIterable, Comparable, Sendable {
     public static func < (left: Signal, right: Signal) -> Bool { left.rawValue < right.rawValue }
 
     /// The signal to show: the first by priority that holds. `starting` if none does.
-    public static func first(where holds: (Signal) -> Bool) -> Signal { allCases.first(where: holds) ?? .starting }
+    public static func first(where applies: (Signal) -> Bool) -> Signal { allCases.first(where: applies) ?? .starting }
 }
 
 /// The three lights of the default wiring.

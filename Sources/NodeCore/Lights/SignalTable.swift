@@ -12,9 +12,9 @@ public enum SignalTable {
         /// Its name for people.
         public let name: String
         /// What the three lights do.
-        public let lamps: Lamps<Pattern>
+        public let lamps: Lamps<BlinkPattern>
         /// What the board's own ACT light does when it has to stand for all three.
-        public let act: Pattern
+        public let act: BlinkPattern
         /// What it means, and what to do if anything.
         public let meaning: String
     }
@@ -26,94 +26,94 @@ public enum SignalTable {
     public static func row(_ signal: Signal) -> Row {
         switch signal {
         case .identify:
-            line(signal, "identify", .fast, .fast, .fast, act: .fast, "This is the Pi that you asked for.")
+            makeRow(signal, "identify", .fast, .fast, .fast, act: .fast, "This is the Pi that you asked for.")
         case .duplicateIdentity:
-            line(
+            makeRow(
                 signal, "duplicate identity", .off, .off, .fast, act: .flashes(7),
                 "Another machine uses this node's identity, for example after copying a card. The one that has been started fewer times takes a new identity."
             )
         case .addressConflict:
-            line(
+            makeRow(
                 signal, "address conflict", .steady, .steady, .fast, act: .flashes(6),
                 "A device outside the cluster uses the floating address. Give it or the cluster another one.")
         case .split:
-            line(
+            makeRow(
                 signal, "split", .steady, .slow, .fast, act: .flashes(5),
                 "Some nodes can't reach each other. Check switches, Wi-Fi and firewalls between them.")
         case .cannotServe:
-            line(
+            makeRow(
                 signal, "cannot serve", .off, .off, .steady, act: .flashes(4),
                 "This node can't serve the site. `bramble status` says why.")
         case .isolated:
-            line(
+            makeRow(
                 signal, "isolated", .steady, .off, .slow, act: .flashes(3),
                 "This node can't reach any other. Either they are off, or its own cable, switch port or Wi-Fi is the problem."
             )
         case .blocked:
-            line(
+            makeRow(
                 signal, "udp blocked", .steady, .slow, .steady, act: .flashes(8),
                 "Another node answers over TCP but not over UDP. Open UDP port 7373 in firewalls, and turn off client isolation on your Wi-Fi."
             )
         case .oneWay:
-            line(
+            makeRow(
                 signal, "one way", .steady, .slow, .slow, act: .flashes(9),
                 "This node and another reach each other in one direction only. Check firewalls and switches.")
         case .otherVersion:
-            line(
+            makeRow(
                 signal, "other version", .steady, .fast, .steady, act: .flashes(10),
                 "Another node runs a version of Bramble that doesn't work with this one. Install the same on all nodes."
             )
         case .otherKey:
-            line(
+            makeRow(
                 signal, "other key", .steady, .fast, .slow, act: .flashes(11),
                 "All other nodes have a different key than this one. Give them all the same key.")
         case .narrow:
-            line(
+            makeRow(
                 signal, "small mtu", .steady, .steady, .slow, act: .flashes(12),
                 "Large datagrams don't reach another node. Check the MTU of the interfaces on both sides.")
         case .attention:
-            line(
+            makeRow(
                 signal, "attention", .steady, .steady, .steady, act: .flashes(14),
                 "Serves the site, but needs your attention, for example because of a mistake in `bramble.toml`. `bramble status` says why."
             )
         case .draining:
-            line(
+            makeRow(
                 signal, "draining", .slow, .steady, .off, act: .wink,
                 "Out of service because you ran `bramble drain`, or about to stop.")
         case .pairing:
-            line(
+            makeRow(
                 signal, "pairing", .slow, .slow, .off, act: .flashes(2),
                 "Has no key yet, and looks for other new nodes to form a cluster with. Takes three minutes.")
         case .starting:
-            line(signal, "starting", .slow, .off, .off, act: .slow, "Not ready yet. Takes seconds.")
+            makeRow(signal, "starting", .slow, .off, .off, act: .slow, "Not ready yet. Takes seconds.")
         case .asking:
-            line(
+            makeRow(
                 signal, "asking", .heartbeat, .fast, .off, act: .flashes(13),
                 "Serves the site alone, and asks to join a cluster. To let it in, run `bramble admit` on a member.")
         case .joining:
-            line(
+            makeRow(
                 signal, "joining", .steady, .fast, .off, act: .long,
                 "Serves the site, and is getting to know the other nodes.")
         case .alone:
-            line(
+            makeRow(
                 signal, "alone", .heartbeat, .off, .off, act: .flashes(1),
                 "Serves the site and is the leader. It has found no other node.")
         case .leaderOfFewer:
-            line(
-                signal, "leader of fewer", .heartbeat, .slow, .off, act: .limp,
+            makeRow(
+                signal, "leader of fewer", .heartbeat, .slow, .off, act: .tripleHeartbeat,
                 "Serves the site and is the leader, but another node is dead or lacks the newest release. `bramble status` says which."
             )
         case .memberOfFewer:
-            line(
+            makeRow(
                 signal, "member of fewer", .steady, .slow, .off, act: .doubleWink,
                 "Serves the site and could take over, but another node is dead or lacks the newest release. `bramble status` says which."
             )
         case .leader:
-            line(
+            makeRow(
                 signal, "leader", .heartbeat, .steady, .off, act: .heartbeat,
                 "Everything is fine. Serves the site, and has a floating address.")
         case .member:
-            line(
+            makeRow(
                 signal, "member", .steady, .steady, .off, act: .steady,
                 "Everything is fine. Serves the site, and could take over.")
         }
@@ -133,8 +133,9 @@ public enum SignalTable {
         return "| " + cells.joined(separator: " | ") + " |\n"
     }
 
-    private static func line(
-        _ signal: Signal, _ name: String, _ green: Pattern, _ yellow: Pattern, _ red: Pattern, act: Pattern,
+    private static func makeRow(
+        _ signal: Signal, _ name: String, _ green: BlinkPattern, _ yellow: BlinkPattern, _ red: BlinkPattern,
+        act: BlinkPattern,
         _ meaning: String
     ) -> Row {
         Row(

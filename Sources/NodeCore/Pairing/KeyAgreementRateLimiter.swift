@@ -4,30 +4,32 @@ internal import Wire
 ///
 /// What a person asked for has a share of its own, so that no stranger uses it up; and no address has all that is there for
 /// strangers.
-struct AgreementBudget: Sendable {
+struct KeyAgreementRateLimiter: Sendable {
     /// How many agreements there are for strangers, and as many more for those that a person named.
-    static let limit = 20
+    static let maxPerSecond = 20
     /// How many of them one address has.
-    static let limitPerAddress = 5
+    static let maxPerAddress = 5
 
-    private var from = Instant.zero
-    private var named = 0
-    private var strangers: [IPAddress: Int] = [:]
-    private var sum = 0
+    private var windowStart = Instant.zero
+    private var approvedCount = 0
+    private var unknownCountsByAddress: [IPAddress: Int] = [:]
+    private var unknownCount = 0
 
     /// Whether there is time for one more.
-    mutating func allows(_ source: IPAddress, isNamed: Bool, at now: Instant) -> Bool {
-        if from.advanced(by: .seconds(1)) <= now {
-            self = AgreementBudget()
-            from = now
+    mutating func tryAcquire(_ source: IPAddress, isApproved: Bool, at now: Instant) -> Bool {
+        if windowStart.advanced(by: .seconds(1)) <= now {
+            self = KeyAgreementRateLimiter()
+            windowStart = now
         }
-        if isNamed {
-            named += 1
-            return named <= Self.limit
+        if isApproved {
+            approvedCount += 1
+            return approvedCount <= Self.maxPerSecond
         }
-        guard sum < Self.limit, strangers[source, default: 0] < Self.limitPerAddress else { return false }
-        sum += 1
-        strangers[source, default: 0] += 1
+        guard unknownCount < Self.maxPerSecond, unknownCountsByAddress[source, default: 0] < Self.maxPerAddress else {
+            return false
+        }
+        unknownCount += 1
+        unknownCountsByAddress[source, default: 0] += 1
         return true
     }
 }

@@ -6,19 +6,19 @@ extension Pairing {
         /// How long after the last newcomer a group closes.
         public var window = Duration.seconds(180)
         /// How long it is open at most, whoever comes.
-        public var longestWindow = Duration.seconds(1800)
+        public var maxWindow = Duration.seconds(1800)
         /// The time between two announcements of an open node.
         public var announceInterval = Duration.seconds(1)
         /// The same of one that asks to be admitted.
-        public var askInterval = Duration.seconds(5)
+        public var requestInterval = Duration.seconds(5)
         /// The least time between two offers to one node.
-        public var offerSpacing = Duration.milliseconds(500)
+        public var minOfferInterval = Duration.milliseconds(500)
         /// Who was not heard for so long is not shown any more.
-        public var memory = Duration.seconds(60)
+        public var candidateTimeout = Duration.seconds(60)
         /// For how long a node that has joined others gathers with them at least: those that it was with come along.
-        public var following = Duration.seconds(10)
+        public var followGracePeriod = Duration.seconds(10)
         /// How many others are remembered.
-        public var limit = 64
+        public var maxCandidates = 64
 
         /// The defaults.
         public init() {}
@@ -29,7 +29,7 @@ extension Pairing {
         /// Send to this address.
         case send([UInt8], to: SocketAddress)
         /// Send to this address as soon as all is on the disk that was to be stored.
-        case confirm([UInt8], to: SocketAddress)
+        case sendAfterStore([UInt8], to: SocketAddress)
         /// Send to everyone on every interface.
         case broadcast([UInt8])
         /// Keep this on disk in place of what was kept before.
@@ -38,8 +38,8 @@ extension Pairing {
         /// of this node's cluster come along, and their keys go on opening; others find the open group by themselves.
         case useKey(PairingOffer, bringsMembers: Bool)
         /// Tell the member at this address, sealed, that the group takes nobody in by itself any more; or all members.
-        case sayComplete(to: SocketAddress?)
+        case sendComplete(to: SocketAddress?)
         /// Tell people.
-        case tell(PairingEvent)
+        case log(PairingEvent)
     }
 }

@@ -32,47 +32,47 @@ public struct Pairing: Sendable {
     /// In which rotation the group's key came.
     var generation: UInt32 = 0
     /// The hints of the keys that the group has dropped: it takes none of them again.
-    var dropped: [UInt32] = []
+    var droppedKeyHints: [UInt32] = []
 
     let configuration: Configuration
     let identity: PairingIdentity
     private let name: String
     private var random: SeededGenerator
-    let secureNonce: @Sendable () -> PairingNonce
+    let makeSecureNonce: @Sendable () -> PairingNonce
     /// What offers to this run have to name.
-    var announced: PairingNonce
+    var announcedNonce: PairingNonce
     /// Whether a person has said by the configuration where the node belongs: then it takes nobody's key.
-    var isFixed: Bool
-    var budget = AgreementBudget()
-    var candidates: Candidates
+    var isKeyConfigured: Bool
+    var rateLimiter = KeyAgreementRateLimiter()
+    var candidates: PairingCandidates
     /// Who has proven to be in this group.
-    var proven: Set<PairingKey> = []
+    var verifiedPeers: Set<PairingPublicKey> = []
     /// The other members of the cluster: all that it has had, and those that are present.
-    var members = (ever: 0, present: 0)
+    var memberCounts = (ever: 0, present: 0)
     /// Whom a person has admitted, and until when that holds.
-    var admitted: [PairingKey: Instant] = [:]
+    var admitted: [PairingPublicKey: Instant] = [:]
     /// Until when it asks another group to admit it, though its own is complete.
-    var asksUntil: Instant?
+    var requestExpiresAt: Instant?
     /// Whose key it takes meanwhile: nobody else proves to be of that group.
-    var hoped: String?
+    var expectedFingerprint: String?
     /// The key with that fingerprint, once it was heard: to make one of every key that is heard again is a lot of work.
-    var hopedKey: PairingKey?
+    var expectedKey: PairingPublicKey?
     /// Whether a person has opened the group again: then it stays open though other members are closed.
     var isReopened = false
     /// Whether an earlier run has had company in this group. It gathers on for now, for its company may have gone to another
     /// group meanwhile, and be gathering there; but it goes nowhere, for it may be complete as well.
-    var isReturning: Bool
+    var restartedWithPeers: Bool
     /// Whether it was taken in, while it gathers, by a group that is established by the word of whoever took it in.
-    var isLed = false
+    var hasJoinedEstablishedGroup = false
     /// Until when it gathers though the group that it joined is complete.
-    var followedUntil = Instant.zero
+    var staysOpenUntil = Instant.zero
     /// Whether the disk knows of the group that it has joined. Until then a power cut takes it back, so it leads nobody there.
     var isStored = true
     /// When it closes at the latest.
-    var lastCall: Instant
+    var latestCloseAt: Instant
     var announceAt: Instant
     /// When people were told last of somebody who asks.
-    var toldAt: Instant?
+    var lastLoggedAt: Instant?
 
     /// A node that has just started.
     /// - Parameters:
@@ -83,71 +83,72 @@ public struct Pairing: Sendable {
     ///   - random: when to announce; not for secrets.
     ///   - nonces: makes a fresh nonce; from the system's random source outside of simulations.
     public init(
-        identity: PairingIdentity, record: PairingRecord, name: String, isFixed: Bool = false,
+        identity: PairingIdentity, record: PairingRecord, name: String, isKeyConfigured: Bool = false,
         configuration: Configuration = .init(),
-        random: SeededGenerator, nonces: @escaping @Sendable () -> PairingNonce, at now: Instant
+        random: SeededGenerator, makeNonce: @escaping @Sendable () -> PairingNonce, at now: Instant
     ) {
         self.identity = identity
-        self.isFixed = isFixed
+        self.isKeyConfigured = isKeyConfigured
         self.record = record
         self.name = name
         self.configuration = configuration
         self.random = random
-        candidates = Candidates(limit: configuration.limit)
-        secureNonce = nonces
-        announced = nonces()
+        candidates = PairingCandidates(capacity: configuration.maxCandidates)
+        makeSecureNonce = makeNonce
+        announcedNonce = makeNonce()
         announceAt = now
-        lastCall = now.advanced(by: configuration.longestWindow)
-        isReturning = record.standing == .open && record.hasMetOthers
-        closesAt = record.standing == .open ? now.advanced(by: configuration.window) : nil
+        latestCloseAt = now.advanced(by: configuration.maxWindow)
+        restartedWithPeers = record.state == .open && record.hasMetOthers
+        closesAt = record.state == .open ? now.advanced(by: configuration.window) : nil
     }
 
     /// The key that people compare.
-    public var publicKey: PairingKey { identity.publicKey }
+    public var publicKey: PairingPublicKey { identity.publicKey }
 
     /// The others that were heard lately, sorted by key.
-    public var others: [Other] { candidates.distinct() }
+    public var recentCandidates: [Candidate] { candidates.distinct() }
 
     /// How many nodes of this group have been found, this one included: those that have proven it, or the members of the
     /// cluster where they are more, for of two that others have let in neither has proven anything to the other.
-    public var found: Int { 1 + max(proven.count, members.present) }
+    public var groupSize: Int { 1 + max(verifiedPeers.count, memberCounts.present) }
 
     /// The others that ask to be let in, and do not come by themselves.
-    public var asking: [Other] { candidates.distinct(where: asks) }
+    public var awaitingAdmission: [Candidate] { candidates.distinct(where: needsAdmission) }
 
     /// When to call `deadlineReached`.
     public var nextDeadline: Instant {
         // Asked at every event of the node, so it makes no arrays.
         let never = Instant(nanoseconds: .max)
-        var next = min(closesAt ?? never, asksUntil ?? never)
-        if announces { next = min(next, announceAt) }
-        for other in candidates.all { next = min(next, other.heard.advanced(by: configuration.memory)) }
+        var next = min(closesAt ?? never, requestExpiresAt ?? never)
+        if isAnnouncing { next = min(next, announceAt) }
+        for other in candidates.all { next = min(next, other.lastSeenAt.advanced(by: configuration.candidateTimeout)) }
         return next
     }
 
     /// Whether it shows itself: while it may be taken in, or takes others in.
-    private var announces: Bool { isStored && (record.standing != .closed || asksUntil != nil) }
+    private var isAnnouncing: Bool { isStored && (record.state != .closed || requestExpiresAt != nil) }
 
-    var isOpen: Bool { record.standing == .open }
+    var isOpen: Bool { record.state == .open }
 
     /// Whether there are others whom it would leave behind.
-    var hasCompany: Bool { members.ever > 0 || !proven.isEmpty }
+    var hasPeers: Bool { memberCounts.ever > 0 || !verifiedPeers.isEmpty }
 
     /// Whether it goes to no open group, and open groups come to it.
-    var isEstablished: Bool { record.isEstablished || isReturning }
+    var isEstablished: Bool { record.isEstablished || restartedWithPeers }
 
     /// Whether its group goes before others with lower numbers.
-    var leads: Bool { isEstablished || isLed }
+    var hasPrecedence: Bool { isEstablished || hasJoinedEstablishedGroup }
 
-    func asks(_ other: Other) -> Bool {
-        let settleIt = isOpen && other.isOpen && !(isEstablished && other.isEstablished)
-        return other.group != record.group && other.asks && !settleIt
+    func needsAdmission(_ other: Candidate) -> Bool {
+        let mergesAutomatically = isOpen && other.isOpen && !(isEstablished && other.isEstablished)
+        return other.group != record.group && other.requestsAdmission && !mergesAutomatically
     }
 
     private var announcement: [UInt8] {
         let body = PairingMessage.Announcement(
-            group: record.group, isOpen: isOpen, isEstablished: isEstablished, asks: takesAdmissions, name: name)
-        return PairingMessage(sender: publicKey, nonce: announced, body: .announce(body)).encoded
+            group: record.group, isOpen: isOpen, isEstablished: isEstablished, requestsAdmission: acceptsAdmission,
+            name: name)
+        return PairingMessage(sender: publicKey, nonce: announcedNonce, body: .announce(body)).encoded
     }
 
     // MARK: - What happens
@@ -155,12 +156,12 @@ public struct Pairing: Sendable {
     /// Time has come to, or passed, `nextDeadline`.
     public mutating func deadlineReached(at now: Instant) -> [Action] {
         var actions: [Action] = []
-        candidates.forget(after: configuration.memory, at: now)
+        candidates.removeExpired(after: configuration.candidateTimeout, at: now)
         admitted = admitted.filter { now < $0.value }
-        if let due = asksUntil, due <= now { stopAsking() }
+        if let due = requestExpiresAt, due <= now { endAdmissionRequest() }
         if let due = closesAt, due <= now { close(into: &actions) }
-        if announces, announceAt <= now {
-            let interval = isOpen ? configuration.announceInterval : configuration.askInterval
+        if isAnnouncing, announceAt <= now {
+            let interval = isOpen ? configuration.announceInterval : configuration.requestInterval
             announceAt = now.advanced(by: interval * Int.random(in: 750...1250, using: &random) / 1000)
             actions.append(.broadcast(announcement))
         }
@@ -177,39 +178,39 @@ public struct Pairing: Sendable {
         }
         guard message.sender != publicKey else { return ignore(.ownEcho) }
         switch message.body {
-        case .announce(let announcement): return heard(announcement, message, from: source, at: now)
+        case .announce(let announcement): return handleAnnouncement(announcement, message, from: source, at: now)
         case .offer(let to, let nonce, let sealed):
-            guard to == publicKey, nonce == announced else { return ignore(.notForUs) }
-            return offered(sealed, message, from: source, at: now)
+            guard to == publicKey, nonce == announcedNonce else { return ignore(.notForUs) }
+            return handleOffer(sealed, message, from: source, at: now)
         case .accept(let to, let nonce, let sealed):
-            let index = candidates.all.firstIndex { $0.key == message.sender && $0.offered == nonce }
+            let index = candidates.all.firstIndex { $0.key == message.sender && $0.offerNonce == nonce }
             guard to == publicKey, let index else { return ignore(.notForUs) }
-            return accepted(sealed, message, from: index, at: now)
+            return handleAcceptance(sealed, message, from: index, at: now)
         }
     }
 
     /// So many other members has the cluster had, and so many are present.
-    public mutating func met(members ever: Int, present: Int, at now: Instant) -> [Action] {
-        guard (ever, present) != members else { return [] }
-        let before = found
-        members = (ever, present)
-        if found > before { stayOpen(at: now) }
-        var actions = noteCompany()
+    public mutating func updateMemberCounts(total ever: Int, present: Int, at now: Instant) -> [Action] {
+        guard (ever, present) != memberCounts else { return [] }
+        let before = groupSize
+        memberCounts = (ever, present)
+        if groupSize > before { extendWindow(at: now) }
+        var actions = recordPeersIfNeeded()
         // Who was alone and has let somebody in is a cluster.
-        if record.standing == .alone, hasCompany { close(into: &actions) }
+        if record.state == .alone, hasPeers { close(into: &actions) }
         return actions
     }
 
     /// A run after this one has to know that there are others.
-    mutating func noteCompany() -> [Action] {
-        guard hasCompany, !record.isEstablished, !record.hasMetOthers else { return [] }
+    mutating func recordPeersIfNeeded() -> [Action] {
+        guard hasPeers, !record.isEstablished, !record.hasMetOthers else { return [] }
         record.hasMetOthers = true
         return [.store(record)]
     }
 
     /// A member says, sealed, that the group takes nobody in by itself any more.
-    public mutating func groupIsComplete(at now: Instant) -> [Action] {
-        guard isOpen, !isReopened, followedUntil <= now else { return [] }
+    public mutating func handleGroupComplete(at now: Instant) -> [Action] {
+        guard isOpen, !isReopened, staysOpenUntil <= now else { return [] }
         // There is at least that member, met or not.
         record.isEstablished = true
         var actions: [Action] = []
@@ -218,7 +219,7 @@ public struct Pairing: Sendable {
     }
 
     /// The record is on the disk, as was asked for.
-    public mutating func recordIsStored() { isStored = true }
+    public mutating func markRecordStored() { isStored = true }
 
     /// The key of the group is another from now on: it was rotated.
     public mutating func keyChanged(to key: ClusterKey) -> [Action] {
@@ -228,35 +229,35 @@ public struct Pairing: Sendable {
     }
 
     /// What the group has besides its newest key.
-    mutating func follow(_ ring: KeyRing) {
+    mutating func updateKeyHistory(_ ring: KeyRing) {
         generation = ring.newest.generation
-        dropped = ring.dropped.map(\.hint)
+        droppedKeyHints = ring.dropped.map(\.hint)
     }
 
     // MARK: - How it stands
 
     /// Somebody came, or it has just opened.
-    mutating func stayOpen(at now: Instant) {
-        closesAt = isOpen ? min(now.advanced(by: configuration.window), lastCall) : nil
+    mutating func extendWindow(at now: Instant) {
+        closesAt = isOpen ? min(now.advanced(by: configuration.window), latestCloseAt) : nil
     }
 
     mutating func close(into actions: inout [Action]) {
         closesAt = nil
-        (isReopened, isReturning, isLed) = (false, false, false)
-        announced = secureNonce()
-        record.isEstablished = record.isEstablished || hasCompany
-        record.standing = record.isEstablished ? .closed : .alone
+        (isReopened, restartedWithPeers, hasJoinedEstablishedGroup) = (false, false, false)
+        announcedNonce = makeSecureNonce()
+        record.isEstablished = record.isEstablished || hasPeers
+        record.state = record.isEstablished ? .closed : .alone
         // Whoever was there has not come back: it asks like one that has never met anybody.
         record.hasMetOthers = record.isEstablished
-        actions += [.store(record), .tell(.closed(isAlone: !record.isEstablished))]
-        if record.standing == .closed { actions.append(.sayComplete(to: nil)) }
+        actions += [.store(record), .log(.closed(isAlone: !record.isEstablished))]
+        if record.state == .closed { actions.append(.sendComplete(to: nil)) }
     }
 
     /// It has been let in, or nobody has heard it, or a person has decided otherwise.
-    mutating func stopAsking() {
-        (asksUntil, hoped, hopedKey) = (nil, nil, nil)
+    mutating func endAdmissionRequest() {
+        (requestExpiresAt, expectedFingerprint, expectedKey) = (nil, nil, nil)
         // What was announced is worth nothing any more to whoever recorded it.
-        announced = secureNonce()
+        announcedNonce = makeSecureNonce()
     }
 
     mutating func ignore(_ reason: PairingIgnoreReason) -> [Action] {

@@ -2,9 +2,9 @@ public import Wire
 
 extension Pairing {
     /// Another node, as it presents itself from one address.
-    public struct Other: Hashable, Sendable {
+    public struct Candidate: Hashable, Sendable {
         /// What it is known by.
-        public let key: PairingKey
+        public let key: PairingPublicKey
         /// Where it was heard.
         public let address: SocketAddress
         /// Its name for people. Nothing proves it.
@@ -16,31 +16,31 @@ extension Pairing {
         /// Whether its group is a cluster already.
         public private(set) var isEstablished: Bool
         /// Whether it takes the key of whoever admits it.
-        public private(set) var asks: Bool
+        public private(set) var requestsAdmission: Bool
         /// When it was heard last.
-        public private(set) var heard: Instant
+        public private(set) var lastSeenAt: Instant
         /// What offers to it have to name.
         private(set) var nonce: PairingNonce
         /// Our last offer to it, until it is accepted, and when it was.
-        var offered: PairingNonce?
+        var offerNonce: PairingNonce?
         var offeredAt: Instant?
         /// Whether its last announcement was answered: one datagram is answered by one.
         var isAnswered = false
 
         init(
-            key: PairingKey, _ announcement: PairingMessage.Announcement, _ nonce: PairingNonce,
+            key: PairingPublicKey, _ announcement: PairingMessage.Announcement, _ nonce: PairingNonce,
             _ address: SocketAddress, at now: Instant
         ) {
-            (self.key, self.nonce, self.address, heard) = (key, nonce, address, now)
+            (self.key, self.nonce, self.address, lastSeenAt) = (key, nonce, address, now)
             (name, group) = (announcement.name, announcement.group)
             (isOpen, isEstablished) = (announcement.isOpen, announcement.isEstablished)
-            asks = announcement.asks
+            requestsAdmission = announcement.requestsAdmission
         }
 
         /// Takes over what a newer announcement says.
-        mutating func update(by newer: Other) {
+        mutating func update(by newer: Candidate) {
             var next = newer
-            (next.offered, next.offeredAt) = (offered, offeredAt)
+            (next.offerNonce, next.offeredAt) = (offerNonce, offeredAt)
             self = next
         }
     }
@@ -49,46 +49,46 @@ extension Pairing {
 /// Something of pairing that people are told.
 public enum PairingEvent: Hashable, Sendable {
     /// Another node has joined; so many are in the group now.
-    case found(Pairing.Other, count: Int)
+    case nodeJoined(Pairing.Candidate, count: Int)
     /// This node has joined another group.
-    case joined(UInt64)
+    case joinedGroup(UInt64)
     /// The group takes nobody in by itself any more; whether this node is all of it.
     case closed(isAlone: Bool)
     /// The group gathers nodes again.
     case opened
     /// A node asks to be admitted.
-    case asks(Pairing.Other)
+    case admissionRequested(Pairing.Candidate)
     /// A cluster that was asked for admission has a key that this one has dropped.
-    case offersDroppedKey
+    case droppedKeyOffered
     /// What the group is could not be written to the disk.
     case notStored
 
     /// How loud it is.
     var level: Event.Level {
         switch self {
-        case .asks, .offersDroppedKey, .notStored: .warning
-        case .found, .joined, .closed, .opened: .notice
+        case .admissionRequested, .droppedKeyOffered, .notStored: .warning
+        case .nodeJoined, .joinedGroup, .closed, .opened: .notice
         }
     }
 
     /// The line that a person reads.
     public var text: String {
         switch self {
-        case .found(let other, let count):
+        case .nodeJoined(let other, let count):
             "pairing: \(other.name) (\(other.key.fingerprint)) has joined; there are \(count) nodes now"
-        case .joined: "pairing: this node has joined other nodes and now has their key"
+        case .joinedGroup: "pairing: this node has joined other nodes and now has their key"
         case .closed(true):
             "pairing is over: no other node was found. To add this node to a cluster, run `bramble admit` there"
         case .closed(false): "pairing is over. To let in another node, run `bramble admit`"
         case .opened: "pairing: nodes without a key can join again"
-        case .offersDroppedKey:
+        case .droppedKeyOffered:
             "this node can't join the other cluster, which uses a key that was dropped here. Nothing has changed. Run "
                 + "`bramble key rotate` there, then join again"
         case .notStored:
             "the result of pairing couldn't be written to the disk, so a restart would undo it. This node keeps "
                 + "trying; if it has just joined other nodes, it lets nobody in and doesn't count as paired until "
                 + "then. Free some space in the [node] data directory"
-        case .asks(let other):
+        case .admissionRequested(let other):
             "\(other.name) at \(other.address.ip) wants to join. If it's yours, run: "
                 + "bramble admit \(other.key.fingerprint)"
         }

@@ -3,7 +3,7 @@ public import Wire
 /// What a node keeps on disk of its pairing.
 public struct PairingRecord: Hashable, Sendable {
     /// Who takes others in by itself, and is taken in.
-    public enum Standing: String, Hashable, Sendable, CaseIterable {
+    public enum State: String, Hashable, Sendable, CaseIterable {
         /// Nodes are being gathered: whoever is open joins whoever is open.
         case open
         /// The time of gathering is over, and nobody was found. A group may still admit this node.
@@ -17,7 +17,7 @@ public struct PairingRecord: Hashable, Sendable {
     /// The cluster key of the group.
     public var key: ClusterKey
     /// How it stands with newcomers.
-    public var standing: Standing
+    public var state: State
     /// Whether the group was complete once while this node was in it: then it leaves it for no open group, and open groups
     /// join it, whatever the numbers.
     public var isEstablished: Bool
@@ -28,16 +28,16 @@ public struct PairingRecord: Hashable, Sendable {
     public var isConfigured = false
 
     /// The record with these values.
-    public init(group: UInt64, key: ClusterKey, standing: Standing, isEstablished: Bool = false) {
+    public init(group: UInt64, key: ClusterKey, state: State, isEstablished: Bool = false) {
         self.group = group
         self.key = key
-        self.standing = standing
+        self.state = state
         self.isEstablished = isEstablished
     }
 
     /// A complete group of this key, which no other node need have paired with.
     public init(complete key: ClusterKey) {
-        self.init(group: UInt64(key.hint), key: key, standing: .closed, isEstablished: true)
+        self.init(group: UInt64(key.hint), key: key, state: .closed, isEstablished: true)
     }
 
     /// What a node is that has this key by its configuration.
@@ -48,6 +48,6 @@ public struct PairingRecord: Hashable, Sendable {
 
     /// A node that has never met another: a group of its own, with a fresh key.
     public init(using random: inout some RandomNumberGenerator) {
-        self.init(group: random.next(), key: ClusterKey(using: &random), standing: .open)
+        self.init(group: random.next(), key: ClusterKey(using: &random), state: .open)
     }
 }

@@ -11,20 +11,20 @@ public struct PairingSetup: Sendable {
     /// The times.
     public var configuration = Pairing.Configuration()
     /// Makes a fresh nonce: from the system's random source outside of simulations.
-    public var nonces: @Sendable () -> PairingNonce
+    public var makeNonce: @Sendable () -> PairingNonce
 
     /// What a node without a key in its configuration starts with.
-    public init(identity: PairingIdentity, record: PairingRecord, nonces: @escaping @Sendable () -> PairingNonce) {
+    public init(identity: PairingIdentity, record: PairingRecord, makeNonce: @escaping @Sendable () -> PairingNonce) {
         self.identity = identity
         self.record = record
-        self.nonces = nonces
+        self.makeNonce = makeNonce
         isKeyConfigured = false
     }
 
     /// What one with this key in its configuration starts with.
-    public init(identity: PairingIdentity, key: ClusterKey, nonces: @escaping @Sendable () -> PairingNonce) {
+    public init(identity: PairingIdentity, key: ClusterKey, makeNonce: @escaping @Sendable () -> PairingNonce) {
         self.identity = identity
-        self.nonces = nonces
+        self.makeNonce = makeNonce
         record = PairingRecord(configured: key)
         isKeyConfigured = true
     }

@@ -11,71 +11,71 @@ struct PairingStorage: Sendable {
     /// What is to be on the disk; nil if it is.
     private(set) var pending: PairingRecord?
     /// The key that this node's cluster is to have before the record is stored.
-    private(set) var joining: PairingOffer?
+    private(set) var awaitedOffer: PairingOffer?
     /// When to try again what has failed.
     private(set) var retryAt: Instant?
-    private var isAsked = false
-    private var hasTold = false
-    private var pause = Self.shortestPause
-    private var answers: [Action] = []
+    private var isWriteRequested = false
+    private var hasLoggedFailure = false
+    private var backoff = Self.minBackoff
+    private var deferredResponses: [Action] = []
 
-    private static let shortestPause = Duration.seconds(1)
-    private static let longestPause = Duration.seconds(60)
-    private static let mostAnswers = 16
+    private static let minBackoff = Duration.seconds(1)
+    private static let maxBackoff = Duration.seconds(60)
+    private static let maxDeferredResponses = 16
 
     /// This is to be stored, in place of whatever was to be.
-    mutating func begin(_ record: PairingRecord) {
-        if record.group != pending?.group { (answers, joining) = ([], nil) }
+    mutating func stage(_ record: PairingRecord) {
+        if record.group != pending?.group { (deferredResponses, awaitedOffer) = ([], nil) }
         pending = record
-        isAsked = false
-        (retryAt, pause) = (nil, Self.shortestPause)
+        isWriteRequested = false
+        (retryAt, backoff) = (nil, Self.minBackoff)
     }
 
     /// The record waits until the cluster has this key.
-    mutating func wait(for offer: PairingOffer) { joining = offer }
+    mutating func wait(for offer: PairingOffer) { awaitedOffer = offer }
 
     /// These keys are in force and on the disk. Whether the cluster has what it waited for.
-    mutating func note(_ ring: KeyRing) -> Bool {
-        if let offer = joining, ring.entries.contains(where: { $0.key == offer.key }) { joining = nil }
-        return joining == nil
+    mutating func keyRingStored(_ ring: KeyRing) -> Bool {
+        if let offer = awaitedOffer, ring.entries.contains(where: { $0.key == offer.key }) { awaitedOffer = nil }
+        return awaitedOffer == nil
     }
 
     /// What is to be written now, if anything is.
-    mutating func due() -> PairingRecord? {
-        guard joining == nil, !isAsked else { return nil }
-        isAsked = pending != nil
+    mutating func takeNextWrite() -> PairingRecord? {
+        guard awaitedOffer == nil, !isWriteRequested else { return nil }
+        isWriteRequested = pending != nil
         return pending
     }
 
     /// Says this as soon as everything is on the disk, which may be now.
-    mutating func say(_ answer: Action) -> [Action] {
-        guard pending != nil else { return [answer] }
-        if answers.count < Self.mostAnswers { answers.append(answer) }
+    mutating func sendWhenStored(_ response: Action) -> [Action] {
+        guard pending != nil else { return [response] }
+        if deferredResponses.count < Self.maxDeferredResponses { deferredResponses.append(response) }
         return []
     }
 
     /// It is on the disk. What is to be said.
-    mutating func stored() -> [Action] {
+    mutating func completeWrite() -> [Action] {
         defer { self = PairingStorage() }
-        return answers
+        return deferredResponses
     }
 
     /// It is not, or the keys that it waits for are not.
-    mutating func failed(at now: Instant) {
-        retryAt = now.advanced(by: pause)
-        pause = min(pause + pause, Self.longestPause)
+    mutating func scheduleRetry(at now: Instant) {
+        retryAt = now.advanced(by: backoff)
+        backoff = min(backoff + backoff, Self.maxBackoff)
     }
 
     /// Whether people are to be told of it: they are, once.
-    mutating func tells() -> Bool {
-        defer { hasTold = true }
-        return !hasTold
+    mutating func markFailureLogged() -> Bool {
+        defer { hasLoggedFailure = true }
+        return !hasLoggedFailure
     }
 
     /// Whether the time has come to try again.
-    mutating func retries(at now: Instant) -> Bool {
+    mutating func takeDueRetry(at now: Instant) -> Bool {
         guard let due = retryAt, due <= now else { return false }
-        (retryAt, isAsked) = (nil, false)
+        (retryAt, isWriteRequested) = (nil, false)
         return true
     }
 }

@@ -14,118 +14,120 @@ public struct SitePeer: Hashable, Sendable {
     public init(_ node: NodeID, at address: SocketAddress) { (self.node, self.address) = (node, address) }
 }
 
-/// The release that all nodes serve: `SiteAgreement` decides, here it is told who the others are.
+/// The release that all nodes serve: `SiteReplication` decides, here it is told who the others are.
 extension Node {
     /// Lets the shell, or a person, tell the site's part of the node something.
-    public mutating func changeSite(
-        at now: Instant, _ change: (inout SiteAgreement) -> [SiteAgreement.Action]
+    public mutating func updateSite(
+        at now: Instant, _ change: (inout SiteReplication) -> [SiteReplication.Action]
     ) -> [Action] {
         guard !isStopped else { return [] }
         var actions: [Action] = []
         perform(change(&site), into: &actions)
-        settle(at: now, into: &actions)
+        reconcile(at: now, into: &actions)
         return actions
     }
 
     /// The shell has found out whether a release could be got from any other node. The others are told.
-    public mutating func setCutFromReleases(_ isCutOff: Bool, at now: Instant) -> [Action] {
-        guard !isStopped, isCutOff != siteNews.isCutFromReleases else { return [] }
-        siteNews.isCutFromReleases = isCutOff
+    public mutating func setReleaseSourcesUnreachable(_ areUnreachable: Bool, at now: Instant) -> [Action] {
+        guard !isStopped, areUnreachable != siteNotifications.areReleaseSourcesUnreachable else { return [] }
+        siteNotifications.areReleaseSourcesUnreachable = areUnreachable
         var actions: [Action] = []
-        informMembers(at: now, into: &actions)
-        settle(at: now, into: &actions)
+        updateMemberInfo(at: now, into: &actions)
+        reconcile(at: now, into: &actions)
         return actions
     }
 
     /// This node has other private pages from now on. The others are told.
-    public mutating func setPrivacy(_ privacy: UInt32?, at now: Instant) -> [Action] {
-        guard !isStopped, privacy != self.privacy else { return [] }
-        self.privacy = privacy
+    public mutating func setPrivatePagesFingerprint(_ fingerprint: UInt32?, at now: Instant) -> [Action] {
+        guard !isStopped, fingerprint != self.privatePagesFingerprint else { return [] }
+        self.privatePagesFingerprint = fingerprint
         var actions: [Action] = []
-        informMembers(at: now, into: &actions)
+        updateMemberInfo(at: now, into: &actions)
         return actions
     }
 
     /// What of the shared records is to be on the disk: for a node that starts anew under another ID.
-    public var keptSite: [UInt8] { site.kept }
+    public var storedSiteState: [UInt8] { site.encodedState }
 
     mutating func receiveSite(_ payload: [UInt8], sender: Session, at now: Instant, into actions: inout [Action]) {
         do {
-            let wanted = try site.receive(payload.dropFirst(), from: sender, at: now)
+            let siteActions = try site.receive(payload.dropFirst(), from: sender, at: now)
             // Before the records get to the disk: see `restoreDraining`.
-            followRecord(at: now, into: &actions)
-            perform(wanted, into: &actions)
+            applyDrainRecord(at: now, into: &actions)
+            perform(siteActions, into: &actions)
         } catch {
-            ignored.count("malformed word of a site")
+            ignored.increment("malformed word of a site")
         }
     }
 
     /// Says who is there, if that has changed, and lets the members know if visitors get the site from this node.
-    mutating func settleSite(at now: Instant, into actions: inout [Action]) {
-        if siteNews.isStale {
-            siteNews.isStale = false
-            let members = company.presentMembers.filter(\.info.sharesSite).map {
+    mutating func reconcileSite(at now: Instant, into actions: inout [Action]) {
+        if siteNotifications.isStale {
+            siteNotifications.isStale = false
+            let members = membershipView.presentMembers.filter(\.info.replicatesSite).map {
                 SiteMember($0.session, isAlive: $0.state == .alive)
             }
-            let leader = routers.first.flatMap { $0.router.state == .active ? session.node : $0.holder }
+            let leader = routers.first.flatMap { $0.vrrp.state == .active ? session.node : $0.holder }
             perform(site.update(members: members, leader: leader, at: now), into: &actions)
         }
-        noteRecords(at: now)
+        updateSyncState(at: now)
         // One that was off, or is new, does not know yet what the others serve.
-        let access: SiteAccess = site.isBehind ? .behind : isUnsure(at: now) ? .unsure : .open
+        let access: SiteAccess = site.isBehind ? .behind : isAwaitingPeerStatus(at: now) ? .awaitingPeers : .open
         if access != siteAccess {
             siteAccess = access
             actions.append(.setSiteAccess(access))
         }
-        if siteNews.toldOpen != (access == .open) { informMembers(at: now, into: &actions) }
+        if siteNotifications.lastGossipedOpen != (access == .open) { updateMemberInfo(at: now, into: &actions) }
     }
 
     /// Whether others may serve a later release, for all that this node has heard.
-    func isUnsure(at now: Instant) -> Bool {
+    func isAwaitingPeerStatus(at now: Instant) -> Bool {
         // The sites of hosts follow from the shared records.
-        now < heardAt && (site.isUnsure || site.hasHostedSites && site.lacksRecords)
+        now < peerStatusDeadline && (site.hasNoPeerStatus || site.hasHostedSites && site.hasUnsyncedPeers)
     }
 
     /// Until then, others may still be heard for the first time. One that knows of none, and has a site that was published, need
     /// not wait as long as a new one; one that knows others gives them time to answer over a slow link.
-    var heardAt: Instant {
-        guard company.count > 0 || !start.formerPeers.isEmpty else {
-            return site.served == nil ? settledAt : start.at.advanced(by: configuration.settling)
+    var peerStatusDeadline: Instant {
+        guard membershipView.peerCount > 0 || !startup.formerPeers.isEmpty else {
+            return site.served == nil ? startupDelayEndsAt : startup.time.advanced(by: configuration.startupDelay)
         }
         // Members of an earlier version have no answer to wait for.
-        let isAnswerComing = !company.isPresent || company.presentMembers.contains(where: \.info.sharesSite)
-        return isAnswerComing ? max(settledAt, start.at.advanced(by: Self.answering)) : settledAt
+        let expectsResponse =
+            !membershipView.hasPresentPeers || membershipView.presentMembers.contains(where: \.info.replicatesSite)
+        return expectsResponse
+            ? max(startupDelayEndsAt, startup.time.advanced(by: Self.peerStatusTimeout)) : startupDelayEndsAt
     }
 
     /// How long the others may take to say what they serve.
-    private static let answering = Duration.seconds(1)
+    private static let peerStatusTimeout = Duration.seconds(1)
 
-    mutating func perform(_ wanted: [SiteAgreement.Action], into actions: inout [Action]) {
-        for action in wanted {
+    mutating func perform(_ siteActions: [SiteReplication.Action], into actions: inout [Action]) {
+        for action in siteActions {
             switch action {
             case .send(let bytes, let node):
-                guard let address = place(of: node) else { continue }
+                guard let address = presentAddress(of: node) else { continue }
                 send([MessageKind.site] + bytes, to: .address(address), into: &actions)
             case .fetch(let release, let sources, let receivers):
-                actions.append(.fetch(release, sources: peers(sources), receivers: peers(receivers)))
-            case .collect(let release, let sources, let receivers):
-                actions.append(.collect(release, sources: peers(sources), receivers: peers(receivers)))
-            case .showDrafts(let drafts): actions.append(.showDrafts(drafts))
+                actions.append(.fetch(release, sources: sitePeers(sources), receivers: sitePeers(receivers)))
+            case .prefetch(let release, let sources, let receivers):
+                actions.append(.prefetch(release, sources: sitePeers(sources), receivers: sitePeers(receivers)))
+            case .serveDrafts(let drafts): actions.append(.serveDrafts(drafts))
             case .serveHosts(let sites): actions.append(.serveHosts(sites))
-            case .stopCollecting: actions.append(.stopCollecting)
-            case .clear(let releases): actions.append(.clear(releases))
+            case .cancelPrefetch: actions.append(.stopPrefetching)
+            case .deleteReleases(let releases): actions.append(.removeReleases(releases))
             case .activate(let release): actions.append(.serve(release))
-            case .store(let bytes, let number): actions.append(.storeSite(bytes, number: number))
-            case .tell(let event): actions.append(.tell(.site(event, name: name(in: event))))
+            case .persist(let bytes, let number): actions.append(.storeSite(bytes, number: number))
+            case .report(let event): actions.append(.log(.site(event, name: memberName(in: event))))
             }
         }
     }
 
-    private func peers(_ nodes: [NodeID]) -> [SitePeer] {
-        nodes.compactMap { node in place(of: node).map { SitePeer(node, at: $0) } }
+    private func sitePeers(_ nodes: [NodeID]) -> [SitePeer] {
+        nodes.compactMap { node in presentAddress(of: node).map { SitePeer(node, at: $0) } }
     }
 
-    private func name(in event: SiteEvent) -> String {
+    private func memberName(in event: SiteEvent) -> String {
         guard case .leftBehind(let node, _) = event else { return "" }
         return membership.members.first { $0.id == node }?.info.name ?? node.short
     }
@@ -134,15 +136,15 @@ extension Node {
 
     /// The key of another cluster is to be this node's: what its own has published does not count there.
     mutating func leaveSite(for key: ClusterKey, at now: Instant, into actions: inout [Action]) {
-        perform(site.leave(for: KeyRing.Dropped.mark(of: key), at: now), into: &actions)
+        perform(site.joinCluster(withKey: KeyRing.DroppedKey.fingerprintValue(of: key), at: now), into: &actions)
     }
 
     /// The keys in force have changed. Without one in common with those before, they are another cluster's.
-    mutating func siteFollowsKeys(insteadOf before: KeyRing, at now: Instant, into actions: inout [Action]) {
+    mutating func updateSiteKeys(replacing before: KeyRing, at now: Instant, into actions: inout [Action]) {
         let newest = keys.ring.newest.key
         guard newest != before.newest.key else { return }
         if keys.ring.entries.contains(where: { before.knows($0.key) }) {
-            site.keyMark = KeyRing.Dropped.mark(of: newest)
+            site.keyFingerprint = KeyRing.DroppedKey.fingerprintValue(of: newest)
         } else {
             leaveSite(for: newest, at: now, into: &actions)
         }

@@ -7,7 +7,7 @@ public import Wire
 /// Of the nodes that are alive and up to date, the one with the lowest ID does it. What it has got so far is shared, so the next one goes on
 /// from there when it dies. If the first one does nothing for long, the next one does it, too: the first may have an earlier version, or
 /// other settings.
-public struct IssuanceCare: Hashable, Sendable {
+public struct RenewalSchedule: Hashable, Sendable {
     /// What this node is to do now.
     public enum Step: Hashable, Sendable {
         /// Have the issuer know the cluster's account.
@@ -15,29 +15,29 @@ public struct IssuanceCare: Hashable, Sendable {
         /// Order a certificate, and share what the issuer asks for.
         case order
         /// All nodes can answer the issuer: have it ask, and get the certificate.
-        case collect
+        case finalize
     }
 
     /// What was last waited for, and since when.
     private struct Wait: Hashable {
-        let wish: CertificateWish
+        let desired: CertificateSpec
         let order: String?
-        let turn: Int
+        let rank: Int
         let since: Instant
     }
 
     private var wait: Wait?
     /// Whether this node has begun, and so goes on at once.
-    private var isActing = false
+    private var hasStarted = false
 
     /// For so long, a node must have been in charge, and an order must have been there: the others hear of it at the same time, and their
     /// web servers a little later.
-    static let settling = Duration.seconds(3)
+    static let propagationDelay = Duration.seconds(3)
     /// A node that lives and doesn't get the records is waited for no longer than this. The issuer may ask another one.
-    static let patience = Duration.seconds(60)
+    static let replicationTimeout = Duration.seconds(60)
 
     /// For so long, each node leaves it to the one before it. No issuer takes as long.
-    static let deference = Duration.seconds(600)
+    static let rankDelay = Duration.seconds(600)
 
     /// Care that begins now.
     public init() {}
@@ -45,41 +45,44 @@ public struct IssuanceCare: Hashable, Sendable {
     /// Judges the node as it is at this time. `time` is in seconds since 1970, nil on a node that doesn't know it: it can't tell whether a
     /// certificate is old, or believe the issuer's own.
     public mutating func advance(
-        _ node: NodeSnapshot, for wish: CertificateWish, time: Int64?, at now: Instant
+        _ node: NodeSnapshot, for desired: CertificateSpec, time: Int64?, at now: Instant
     ) -> Step? {
         advance(
-            node.site.issuance, for: wish, turn: node.turnForIssuance, isSpread: !node.site.lacksRecords,
+            node.site.issuance, for: desired, rank: node.renewalRank, isReplicated: !node.site.hasUnsyncedPeers,
             time: time, at: now)
     }
 
     /// Whether this node is to ask the issuer now when to renew the certificate.
-    public static func isCheckDue(_ node: NodeSnapshot, for wish: CertificateWish, time: Int64) -> Bool {
+    public static func isCheckDue(_ node: NodeSnapshot, for desired: CertificateSpec, time: Int64) -> Bool {
         let issuance = node.site.issuance
-        guard let turn = node.turnForIssuance, turn == 0 || issuance.isOpen(to: wish),
-            let due = IssuanceSchedule(issuance, for: wish).nextCheck(at: time)
+        guard let rank = node.renewalRank, rank == 0 || issuance.isCompatible(with: desired),
+            let due = IssuanceSchedule(issuance, for: desired).nextCheck(at: time)
         else { return false }
-        return due + Int64(turn) * deference.components.seconds <= time
+        return due + Int64(rank) * rankDelay.components.seconds <= time
     }
 
     /// `turn`: how many nodes go before this one; nil if it can't do it.
     mutating func advance(
-        _ issuance: Issuance, for wish: CertificateWish, turn: Int?, isSpread: Bool, time: Int64?, at now: Instant
+        _ issuance: Issuance, for desired: CertificateSpec, rank: Int?, isReplicated: Bool, time: Int64?,
+        at now: Instant
     ) -> Step? {
-        guard let turn, let time, !wish.names.isEmpty, issuance.nextTry(for: wish, at: time) <= time,
-            turn == 0 || issuance.isOpen(to: wish)
+        guard let rank, let time, !desired.names.isEmpty, issuance.nextAttempt(for: desired, at: time) <= time,
+            rank == 0 || issuance.isCompatible(with: desired)
         else {
-            (wait, isActing) = (nil, false)
+            (wait, hasStarted) = (nil, false)
             return nil
         }
-        let order = issuance.order.flatMap { $0.wish == wish ? $0.address : nil }
-        if wait?.turn != turn || wait?.wish != wish { isActing = false }
-        let current = Wait(wish: wish, order: order, turn: turn, since: wait?.since ?? now)
-        if wait != current { wait = Wait(wish: wish, order: order, turn: turn, since: now) }
-        let since = (wait?.since ?? now).advanced(by: isActing ? .zero : Self.deference * turn)
-        guard since.advanced(by: isSpread ? Self.settling : Self.patience) <= now else { return nil }
-        isActing = true
-        if order != nil { return .collect }
-        guard let account = issuance.account, account.issuer == wish.issuer, !account.address.isEmpty else {
+        let order = issuance.order.flatMap { $0.spec == desired ? $0.url : nil }
+        if wait?.rank != rank || wait?.desired != desired { hasStarted = false }
+        let current = Wait(desired: desired, order: order, rank: rank, since: wait?.since ?? now)
+        if wait != current { wait = Wait(desired: desired, order: order, rank: rank, since: now) }
+        let since = (wait?.since ?? now).advanced(by: hasStarted ? .zero : Self.rankDelay * rank)
+        guard since.advanced(by: isReplicated ? Self.propagationDelay : Self.replicationTimeout) <= now else {
+            return nil
+        }
+        hasStarted = true
+        if order != nil { return .finalize }
+        guard let account = issuance.account, account.directoryURL == desired.directoryURL, !account.url.isEmpty else {
             return .register
         }
         return .order
@@ -88,22 +91,22 @@ public struct IssuanceCare: Hashable, Sendable {
 
 extension Issuance {
     /// Whether nobody has got anything for other names: two nodes with different settings would take turns for ever.
-    fileprivate func isOpen(to wish: CertificateWish) -> Bool {
-        [order?.wish, issued?.wish, history?.wish].allSatisfy { $0 == nil || $0 == wish }
+    fileprivate func isCompatible(with desired: CertificateSpec) -> Bool {
+        [order?.spec, issued?.spec, history?.spec].allSatisfy { $0 == nil || $0 == desired }
     }
 
     /// When a new certificate is to be got, in seconds since 1970.
-    public func nextTry(for wish: CertificateWish, at time: Int64) -> Int64 {
-        IssuanceSchedule(self, for: wish).nextTry(at: time)
+    public func nextAttempt(for desired: CertificateSpec, at time: Int64) -> Int64 {
+        IssuanceSchedule(self, for: desired).nextTry(at: time)
     }
 }
 
 extension NodeSnapshot {
     /// How many nodes go before this one. Those that are behind, or can't serve, come last.
-    fileprivate var turnForIssuance: Int? {
-        guard pairing?.closesAt == nil, siteAccess != .unsure else { return nil }
-        let alive = members.filter { $0.state == .alive && $0.info.sharesSite }
-        let (sound, others) = (alive.filter(\.info.serving), alive.filter { !$0.info.serving })
-        return (sound.map(\.id).sorted() + others.map(\.id).sorted()).firstIndex(of: session.node)
+    fileprivate var renewalRank: Int? {
+        guard pairing?.closesAt == nil, siteAccess != .awaitingPeers else { return nil }
+        let alive = members.filter { $0.state == .alive && $0.info.replicatesSite }
+        let (serving, others) = (alive.filter(\.info.isServing), alive.filter { !$0.info.isServing })
+        return (serving.map(\.id).sorted() + others.map(\.id).sorted()).firstIndex(of: session.node)
     }
 }

@@ -3,7 +3,7 @@ public enum SiteAccess: Hashable, Sendable {
     /// They do.
     case open
     /// Not yet: it has just started, and has not heard what the others serve.
-    case unsure
+    case awaitingPeers
     /// The others have a later release.
     case behind
 }

@@ -4,8 +4,8 @@ extension SiteEvent {
     /// How loud it is.
     var level: Event.Level {
         switch self {
-        case .live, .behind(false), .joined: .notice
-        case .overtaken, .abandoned, .leftBehind, .stuck, .behind(true), .chosen: .warning
+        case .live, .behind(false), .joinedCluster: .notice
+        case .superseded, .abandoned, .leftBehind, .stuck, .behind(true), .localSiteChosen: .warning
         }
     }
 
@@ -13,10 +13,10 @@ extension SiteEvent {
     func text(naming name: String) -> String {
         switch self {
         case .live(let release):
-            "release \(release.edition)" + (release.site.map { " of \(AppSite.title($0))" } ?? "") + " is live"
-        case .overtaken(let mine, let other):
+            "release \(release.edition)" + (release.site.map { " of \(AppSite.displayName($0))" } ?? "") + " is live"
+        case .superseded(let mine, let other):
             "release \(other.edition) was published on another node too, and is the one that goes live. Release "
-                + "\(mine.brought.edition) is in the list of releases, without a number"
+                + "\(mine.unnumbered.edition) is in the list of releases, without a number"
         case .abandoned(let release):
             "release \(release.edition) isn't published: the node that published it went away before any other had all of "
                 + "it. The site stays as it was"
@@ -27,10 +27,10 @@ extension SiteEvent {
             "this node can't get release \(release.edition): \(problem.text). It keeps trying"
         case .behind(true): "the other nodes serve a newer release, so this node serves nothing until it has that one"
         case .behind(false): "this node has caught up with the other nodes"
-        case .chosen(let release):
+        case .localSiteChosen(let release):
             "the nodes had different sites. Every node now gets the one from this node, as release \(release.edition). The "
                 + "other sites are in the list of releases"
-        case .joined:
+        case .joinedCluster:
             "this node's cluster has joined another one, so it now gets that cluster's site. Its own site is in the list of "
                 + "releases"
         }
@@ -42,7 +42,7 @@ extension SiteProblem {
     public var text: String {
         switch self {
         case .noSpace: "there's no space left on its disk"
-        case .diskFails: "its disk can't be written"
+        case .diskFailure: "its disk can't be written"
         case .unreachable: "it can't connect to the nodes that have it. Open the TCP port after the [cluster] port"
         case .damaged: "a file is damaged on the nodes that have it. Publish the site again"
         }

@@ -7,17 +7,17 @@ internal import Wire
 enum AppChecks {
     static func findings(_ configuration: Configuration) -> [Finding] {
         configuration.apps.flatMap { app in
-            [finding(app, in: configuration)]
-                + app.backups.compactMap { finding($0, of: app, configuration.floating.addresses) }
+            [checkApp(app, in: configuration)]
+                + app.backups.compactMap { checkBackup($0, of: app, configuration.floating.addresses) }
         }
     }
 
-    private static func finding(_ app: Configuration.App, in configuration: Configuration) -> Finding {
+    private static func checkApp(_ app: Configuration.App, in configuration: Configuration) -> Finding {
         let subject = "app \(app.name)"
-        let check = AppCheck(
-            port: app.port, path: app.check, hosts: configuration.checkHosts(of: app),
-            isSecure: configuration.https.redirects)
-        guard let problem = check.wait() else {
+        let check = UpstreamHealthCheck(
+            port: app.port, path: app.healthCheckPath, hosts: configuration.healthCheckHosts(of: app),
+            isSecure: configuration.https.redirectsHTTP)
+        guard let problem = check.runBlocking() else {
             return .good(subject, "it answers at port \(app.port)")
         }
         return .warning(
@@ -27,18 +27,21 @@ enum AppChecks {
                 + "at another address, correct that under [[app]].")
     }
 
-    private static func finding(_ backup: WebOrigin, of app: Configuration.App, _ floating: [IPAddress]) -> Finding? {
+    private static func checkBackup(_ backup: WebOrigin, of app: Configuration.App, _ floatingAddresses: [IPAddress])
+        -> Finding?
+    {
         let subject = "backup of \(app.name)"
-        let addresses = AppCheck.addresses(of: backup)
+        let addresses = UpstreamHealthCheck.resolveAddresses(of: backup)
         let advice = "Correct `backup` under [[app]]."
         if addresses.isEmpty {
             return .warning(
                 subject, "no host is called \(backup.host)", unaffected: "visitors, as long as a node can answer",
                 advice: advice)
         }
-        guard let own = addresses.first(where: floating.contains) else { return nil }
+        guard let floatingAddress = addresses.first(where: floatingAddresses.contains) else { return nil }
         return .warning(
-            subject, "\(backup) leads to \(own), the floating address, so requests would go round in circles",
+            subject,
+            "\(backup) leads to \(floatingAddress), the floating address, so requests would go round in circles",
             unaffected: "visitors, as long as a node can answer", advice: advice)
     }
 }

@@ -2,86 +2,95 @@ public import ControlAPI
 internal import Settings
 
 /// All that is counted of one app, as people read it: a column for the whole app, and one for each copy.
-public struct AppDetails: Sendable {
+public struct AppDetailsTable: Sendable {
     /// The name of a line, and what it shows; nil where there is nothing to show.
-    private typealias Line = (name: String, value: @Sendable (AppNumbers) -> String?)
+    private typealias Row = (name: String, value: @Sendable (AppTrafficStats) -> String?)
 
     private let app: AppStatus
-    private let shape: TerminalShape
+    private let terminal: TerminalInfo
 
     /// A text for an output of this shape.
-    public init(_ app: AppStatus, shape: TerminalShape) { (self.app, self.shape) = (app, shape) }
+    public init(_ app: AppStatus, terminal: TerminalInfo) { (self.app, self.terminal) = (app, terminal) }
 
-    private static let summary: [Line] = [
-        count("errors that visitors saw", \.noticed), time("half of the answers began in", \.medianMilliseconds),
-        time("99 % of them began in", \.p99Milliseconds), ("received", { PlainNumbers.size($0.receivedBytes) }),
-        ("sent", { PlainNumbers.size($0.sentBytes) }),
+    private static let summaryRows: [Row] = [
+        countRow("errors that visitors saw", \.clientVisibleErrors),
+        durationRow("half of the answers began in", \.medianMilliseconds),
+        durationRow("99 % of them began in", \.p99Milliseconds), ("received", { HumanFormat.size($0.receivedBytes) }),
+        ("sent", { HumanFormat.size($0.sentBytes) }),
     ]
-    private static let requests: [Line] = [
-        count("requests", \.requests), count("  succeeded (2xx)", \.successes),
-        count("  redirected or unchanged (3xx)", \.redirects), count("  refused or not found (4xx)", \.clientErrors),
-        count("  error in the app (5xx)", \.errors), count("  became a WebSocket (101)", \.upgrades),
-        count("  got no whole answer", \.failures), count("    and went to another copy", \.repeated),
-        count("  the visitor left", \.abandoned), ("most requests at once", { $0.mostUnderWay?.description }),
+    private static let requestRows: [Row] = [
+        countRow("requests", \.requests), countRow("  succeeded (2xx)", \.successes),
+        countRow("  redirected or unchanged (3xx)", \.redirects),
+        countRow("  refused or not found (4xx)", \.clientErrors),
+        countRow("  error in the app (5xx)", \.errors), countRow("  became a WebSocket (101)", \.upgrades),
+        countRow("  got no whole answer", \.failures), countRow("    and went to another copy", \.repeated),
+        countRow("  the visitor left", \.abandoned), ("most requests at once", { $0.mostUnderWay?.description }),
         ("most requests a second", { $0.mostPerSecond?.description }),
     ]
-    private static let health: [Line] = [
-        time("average time for a whole answer", \.totalMilliseconds), count("new connections", \.connections),
-        time("  average time to connect", \.connectMilliseconds), count("failed to connect", \.failedConnections),
-        count("health checks", \.checks), count("  failed", \.failedChecks),
-        time("  average time", \.checkMilliseconds),
-        count("times it went down", \.outages), ("  down in all", { PlainNumbers.duration(seconds: $0.downSeconds) }),
+    private static let healthRows: [Row] = [
+        durationRow("average time for a whole answer", \.totalMilliseconds), countRow("new connections", \.connections),
+        durationRow("  average time to connect", \.connectMilliseconds),
+        countRow("failed to connect", \.failedConnections),
+        countRow("health checks", \.checks), countRow("  failed", \.failedChecks),
+        durationRow("  average time", \.checkMilliseconds),
+        countRow("times it went down", \.outages), ("  down in all", { HumanFormat.duration(seconds: $0.downSeconds) }),
     ]
     /// What happens before any copy has a request.
-    private static let entrance: [Line] = [
-        count("waited in the queue", \.queued), ("  most at once", { $0.mostWaiting?.description }),
-        time("  average wait", \.queueMilliseconds), count("turned away: all down or busy", \.turnedAway),
-        count("turned away: no valid password", \.denied),
+    private static let admissionRows: [Row] = [
+        countRow("waited in the queue", \.queued), ("  most at once", { $0.mostWaiting?.description }),
+        durationRow("  average wait", \.queueMilliseconds), countRow("turned away: all down or busy", \.turnedAway),
+        countRow("turned away: no valid password", \.denied),
     ]
 
     /// The text, with a line end after each line.
     public var text: String {
         let limit = app.limit.map { ", at most \($0) at once from each node to a copy" } ?? ""
-        let title = VisibleText.of("\(app.name) at \(app.places.joined(separator: ", ")), port \(app.port)\(limit)")
-        let tables = [states, numbers].flatMap { [""] + $0.lines(width: shape.width, inColour: shape.hasColour) }
+        let title = TerminalText.escape(
+            "\(app.name) at \(app.places.joined(separator: ", ")), port \(app.port)\(limit)")
+        let tables = [stateTable, statisticsTable].flatMap {
+            [""] + $0.lines(width: terminal.width, useColour: terminal.hasColour)
+        }
         return ([title] + tables).map { $0 + "\n" }.joined()
     }
 
-    private var states: TextTable {
+    private var stateTable: TextTable {
         var table = TextTable(header: ["copy", "for", "state"])
-        for copy in app.copies {
-            let since = copy.node.isEmpty ? "-" : PlainNumbers.duration(seconds: copy.sinceSeconds)
-            table.add([VisibleText.of(copy.name), since, AppTable.state(copy, of: app)].map { StyledText($0) })
+        for upstream in app.copies {
+            let since = upstream.node.isEmpty ? "-" : HumanFormat.duration(seconds: upstream.sinceSeconds)
+            table.add(
+                [TerminalText.escape(upstream.name), since, AppStatusTable.stateText(upstream, of: app)].map {
+                    StyledText($0)
+                })
         }
         return table
     }
 
-    private var numbers: TextTable {
-        let names = ["all"] + app.copies.map { $0.node.isEmpty ? "backup" : VisibleText.of($0.name) }
+    private var statisticsTable: TextTable {
+        let names = ["all"] + app.copies.map { $0.node.isEmpty ? "backup" : TerminalText.escape($0.name) }
         var table = TextTable(header: ["now (last 10 seconds)"] + names)
         func add(_ cells: [String], _ style: StyledText.Style = .plain) {
             table.add(cells.map { StyledText($0, style) })
         }
-        func add(_ lines: [Line], of columns: [AppNumbers?]) {
-            for line in lines { add([line.name] + columns.map { $0.flatMap(line.value) ?? "-" }) }
+        func add(_ rows: [Row], of columns: [AppTrafficStats?]) {
+            for row in rows { add([row.name] + columns.map { $0.flatMap(row.value) ?? "-" }) }
         }
         let running = app.copies.map(\.underWay)
         add(["requests running", "\(running.reduce(0, +))"] + running.map(\.description))
         add(["requests in the queue", "\(app.waiting ?? 0)"])
-        let rate: Line = ("requests a second", { $0.perSecond?.description })
-        add([rate] + Self.summary, of: [app.now] + app.copies.map(\.now))
+        let rate: Row = ("requests a second", { $0.perSecond?.description })
+        add([rate] + Self.summaryRows, of: [app.now] + app.copies.map(\.now))
         add([])
         add(["last hour"] + names, .faint)
-        add(Self.requests + Self.summary + Self.health, of: [app.hour] + app.copies.map(\.hour))
-        add(Self.entrance, of: [app.hour])
+        add(Self.requestRows + Self.summaryRows + Self.healthRows, of: [app.hour] + app.copies.map(\.hour))
+        add(Self.admissionRows, of: [app.hour])
         return table
     }
 
-    private static func count(_ name: String, _ value: @escaping @Sendable (AppNumbers) -> UInt64) -> Line {
+    private static func countRow(_ name: String, _ value: @escaping @Sendable (AppTrafficStats) -> UInt64) -> Row {
         (name, { "\(value($0))" })
     }
 
-    private static func time(_ name: String, _ value: @escaping @Sendable (AppNumbers) -> Double?) -> Line {
-        (name, { value($0).map(AppTable.time) })
+    private static func durationRow(_ name: String, _ value: @escaping @Sendable (AppTrafficStats) -> Double?) -> Row {
+        (name, { value($0).map(AppStatusTable.formatDuration) })
     }
 }

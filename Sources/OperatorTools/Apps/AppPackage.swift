@@ -13,42 +13,43 @@ public struct AppPackage: Sendable {
         public let description: String
     }
 
-    private let place: PassingFolder
+    private let scratch: ScratchDirectory
 
     /// A folder with the archive in it, to be published.
-    public var folder: String { place.file("package") }
+    public var folder: String { scratch.filePath("package") }
 
     /// An empty one, in a temporary folder.
     public init() throws(Failure) {
-        do throws(SystemError) { place = try PassingFolder() } catch { throw Failure(description: "\(error)") }
-        for path in [folder, place.file("unpacked")] { mkdir(path, 0o755) }
+        do throws(SystemError) { scratch = try ScratchDirectory() } catch { throw Failure(description: "\(error)") }
+        for path in [folder, scratch.filePath("unpacked")] { mkdir(path, 0o755) }
     }
 
     /// Packs a folder, an archive, or with `-` an archive from the standard input. The same files become the same package.
     public func pack(_ source: String) throws(Failure) {
-        let name = source == "-" ? "the archive" : VisibleText.of(source)
+        let name = source == "-" ? "the archive" : TerminalText.escape(source)
         // Child processes start in /.
-        let program = source != "-" && Self.isFolder(source) ? RealPath.of(source) : try unpack(source, called: name)
-        try Self.checkProgram(in: program, called: name)
+        let program =
+            source != "-" && Self.isDirectory(source) ? RealPath.resolve(source) : try unpack(source, displayName: name)
+        try Self.validateProgram(in: program, displayName: name)
         do throws(SystemError) {
             try ChildProcess.run(
                 [
                     "/usr/bin/tar", "--create", "--gzip", "--sort=name", "--mtime=@0", "--owner=0", "--group=0",
                     "--numeric-owner", "--mode=u+rwX,go+rX,a-s", "--format=gnu", "--exclude-vcs", "--no-unquote",
-                    "--file", "\(folder)/\(AppSite.file)", "--directory", program, ".",
-                ], endingWithParent: true)
+                    "--file", "\(folder)/\(AppSite.archiveName)", "--directory", program, ".",
+                ], killOnParentExit: true)
         } catch {
             throw Failure(description: "\(name) can't be packed: \(error)")
         }
     }
 
-    private static func isFolder(_ path: String) -> Bool {
+    private static func isDirectory(_ path: String) -> Bool {
         var status = stat()
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
     }
 
     /// Returns the folder with the program.
-    private func unpack(_ source: String, called name: String) throws(Failure) -> String {
+    private func unpack(_ source: String, displayName name: String) throws(Failure) -> String {
         guard source != "-" || isatty(STDIN_FILENO) == 0 else {
             throw Failure(
                 description: "`-` reads an archive from another command, but there is none. Use it like this: "
@@ -57,42 +58,42 @@ public struct AppPackage: Sendable {
         let descriptor = source == "-" ? dup(STDIN_FILENO) : open(source, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
             let code = errno
-            let error = SystemError(call: "read \(name)", code: code)
+            let error = SystemError(operation: "read \(name)", code: code)
             throw Failure(description: "\(error). Write the folder or the archive that has your program in it.")
         }
         defer { close(descriptor) }
-        var top = place.file("unpacked")
-        do throws(ArchiveExtraction.Failure) {
-            try ArchiveExtraction.extract(descriptor, into: top, spool: place.file("zip"))
+        var root = scratch.filePath("unpacked")
+        do throws(ArchiveExtractor.Failure) {
+            try ArchiveExtractor.extract(descriptor, into: root, spool: scratch.filePath("zip"))
         } catch {
-            throw Failure(description: Self.text(error))
+            throw Failure(description: Self.message(error))
         }
-        let names = Directory.names(in: top).filter { $0 != "__MACOSX" && $0 != ".DS_Store" && !$0.hasPrefix("._") }
+        let names = Directory.names(in: root).filter { $0 != "__MACOSX" && $0 != ".DS_Store" && !$0.hasPrefix("._") }
         var status = stat()
-        if names.count == 1, lstat("\(top)/\(names[0])", &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
-            top += "/\(names[0])"
+        if names.count == 1, lstat("\(root)/\(names[0])", &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
+            root += "/\(names[0])"
         }
         // Archives from Windows have no executable bit.
-        if lstat("\(top)/run", &status) == 0, status.st_mode & S_IFMT == S_IFREG { chmod("\(top)/run", 0o755) }
-        return top
+        if lstat("\(root)/run", &status) == 0, status.st_mode & S_IFMT == S_IFREG { chmod("\(root)/run", 0o755) }
+        return root
     }
 
-    private static func text(_ failure: ArchiveExtraction.Failure) -> String {
+    private static func message(_ failure: ArchiveExtractor.Failure) -> String {
         switch failure {
-        case .archive(let error): PublishRefusal.text(error).replacing("the site", with: "the program")
-        case .outside(let path):
-            "\(VisibleText.of(path)) in the archive leads out of it. Pack what is in your program's folder: "
+        case .archive(let error): PublishErrorMessage.text(error).replacing("the site", with: "the program")
+        case .pathOutsideFolder(let path):
+            "\(TerminalText.escape(path)) in the archive leads out of it. Pack what is in your program's folder: "
                 + "tar czf program.tar.gz -C FOLDER ."
         case .tooLarge:
-            "the archive has more than \(ArchiveExtraction.maxBytes >> 30) GB of files. Pack only the program."
+            "the archive has more than \(ArchiveExtractor.maxBytes >> 30) GB of files. Pack only the program."
         case .unwritable(let path, let code):
-            "\(SystemError(call: "unpack \(VisibleText.of(path))", code: code)). "
+            "\(SystemError(operation: "unpack \(TerminalText.escape(path))", code: code)). "
                 + "If there isn't enough room, name another folder for temporary files in TMPDIR."
         }
     }
 
-    private static func checkProgram(in folder: String, called name: String) throws(Failure) {
-        guard access("\(folder)/run", F_OK) == 0, !isFolder("\(folder)/run") else {
+    private static func validateProgram(in folder: String, displayName name: String) throws(Failure) {
+        guard access("\(folder)/run", F_OK) == 0, !isDirectory("\(folder)/run") else {
             throw Failure(
                 description: "\(name) has no program called run. Add one, such as a script that starts yours.")
         }
@@ -108,14 +109,14 @@ public struct AppPackage: Sendable {
     }
 
     /// Removes what was packed.
-    public func remove() { place.remove() }
+    public func remove() { scratch.remove() }
 
     /// What people are told who name an app that the settings don't have.
-    public static func unknown(_ name: String, among apps: [AppStatus]) -> String {
+    public static func unknownAppMessage(_ name: String, among apps: [AppStatus]) -> String {
         let names = apps.map(\.name)
-        let others = names.isEmpty ? "" : " They have \(PlainNumbers.list(names))."
+        let others = names.isEmpty ? "" : " They have \(HumanFormat.list(names))."
         return
-            "the settings have no app called \(VisibleText.of(name)).\(others) Add one under [[app]], with the port at which your "
+            "the settings have no app called \(TerminalText.escape(name)).\(others) Add one under [[app]], with the port at which your "
             + "program is to listen, on every node."
     }
 }

@@ -2,7 +2,7 @@ public import ControlAPI
 internal import Settings
 
 /// How far the nodes are with a new program of an app.
-public struct ProgramProgress: Codable, Hashable, Sendable {
+public struct RolloutProgress: Codable, Hashable, Sendable {
     /// How it stands.
     public enum State: String, Codable, Sendable {
         /// The nodes change to it.
@@ -32,44 +32,44 @@ public struct ProgramProgress: Codable, Hashable, Sendable {
     private let isFirst: Bool
 
     /// What the report says of it. `before`: the release that the nodes had, if any.
-    public init(of app: String, _ release: String, after before: String?, in report: StatusReport) {
+    public init(of app: String, _ release: String, after previous: String?, in report: StatusReport) {
         let status = report.apps?.first { $0.name == app }
-        let copies = (status?.copies ?? []).filter { !$0.node.isEmpty && $0.absent == nil }
+        let upstreams = (status?.copies ?? []).filter { !$0.node.isEmpty && $0.absent == nil }
         // One that is out of service runs it, too.
-        let isDone = { (copy: AppStatus.Copy) in copy.release == release && copy.state != .down }
-        (self.app, self.release, isFirst) = (app, release, before == nil)
-        done = copies.filter(isDone).map(\.name)
-        waiting = copies.filter { !isDone($0) && $0.refusedRelease != release }.map(\.name)
-        refusing = copies.filter { $0.refusedRelease == release }.map(\.name)
+        let isDone = { (upstream: AppStatus.Instance) in upstream.release == release && upstream.state != .down }
+        (self.app, self.release, isFirst) = (app, release, previous == nil)
+        done = upstreams.filter(isDone).map(\.name)
+        waiting = upstreams.filter { !isDone($0) && $0.refusedRelease != release }.map(\.name)
+        refusing = upstreams.filter { $0.refusedRelease == release }.map(\.name)
         missing = status?.missing ?? []
         if status?.release == release {
             state = waiting.isEmpty ? done.isEmpty ? .refused : .live : .changing
         } else {
-            state = !refusing.isEmpty || status?.release == before ? .refused : .overtaken
+            state = !refusing.isEmpty || status?.release == previous ? .refused : .overtaken
         }
     }
 
     /// What people are told.
     public var text: String {
-        let name = VisibleText.of(app)
-        let there = refusing.isEmpty ? "" : " on \(Self.list(refusing))"
-        let log = "`journalctl -u bramble -u bramble-app@\(name)`\(there) shows why"
+        let name = TerminalText.escape(app)
+        let onNodes = refusing.isEmpty ? "" : " on \(Self.list(refusing))"
+        let log = "`journalctl -u bramble -u bramble-app@\(name)`\(onNodes) shows why"
         switch state {
         case .changing:
-            return "\(name): \(done.count) of \(PlainNumbers.count(done.count + waiting.count, "node")) run it"
+            return "\(name): \(done.count) of \(HumanFormat.count(done.count + waiting.count, "node")) run it"
         case .refused:
-            let rest = isFirst ? "no node runs \(name)" : "\(name) stays as it was"
-            return "release \(release) doesn't answer\(there), so \(rest). \(log)"
+            let consequence = isFirst ? "no node runs \(name)" : "\(name) stays as it was"
+            return "release \(release) doesn't answer\(onNodes), so \(consequence). \(log)"
         case .overtaken: return "\(name) has a newer release than \(release) by now, so the nodes run that one"
         case .live:
-            var text = "\(name) is release \(release) on \(PlainNumbers.count(done.count, "node"))"
-            if !refusing.isEmpty { text += ". It doesn't answer\(there): \(log)" }
+            var text = "\(name) is release \(release) on \(HumanFormat.count(done.count, "node"))"
+            if !refusing.isEmpty { text += ". It doesn't answer\(onNodes): \(log)" }
             if !missing.isEmpty { text += ". The settings of \(Self.list(missing)) have no app called \(name)" }
             return text
         }
     }
 
-    private static func list(_ nodes: [String]) -> String { PlainNumbers.list(nodes.map { VisibleText.of($0) }) }
+    private static func list(_ nodes: [String]) -> String { HumanFormat.list(nodes.map { TerminalText.escape($0) }) }
 
     enum CodingKeys: String, CodingKey {
         case app, release, state, done, waiting, refusing, missing

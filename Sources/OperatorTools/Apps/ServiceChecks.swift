@@ -8,25 +8,26 @@ internal import Wire
 enum ServiceChecks {
     static func findings(_ configuration: Configuration) -> [Finding] {
         guard !configuration.services.isEmpty else { return [] }
-        let interfaces = InterfaceChoice(configuration).forGossip((try? InterfaceList.current()) ?? [])
+        let interfaces = InterfaceSelector(configuration).gossipInterfaces((try? InterfaceList.current()) ?? [])
         let floating = Set(configuration.floating.addresses)
-        let address = interfaces.lazy.compactMap { $0.ownAddress(ipv4: true, except: floating)?.ip }.first
+        let address = interfaces.lazy.compactMap { $0.sourceAddress(ipv4: true, except: floating)?.ip }.first
         return configuration.services.map { service in
             let subject = "service at port \(service.port)"
-            let isOpen = { PortProbe.wait(SocketAddress(ip: $0, port: service.target)) == .open }
+            let isOpen = { PortProbe.runBlocking(SocketAddress(ip: $0, port: service.targetPort)) == .open }
             if let address, !isOpen(address), isOpen(.v4(0x7F00_0001)) || isOpen(.v6(0, 1)) {
                 return .warning(
-                    subject, "its program listens on port \(service.target) of localhost, but not of \(address)",
+                    subject, "its program listens on port \(service.targetPort) of localhost, but not of \(address)",
                     unaffected: "the site and your apps",
                     advice: "Let it listen on all addresses. For PostgreSQL, set listen_addresses = '*'.")
             }
             let hasCheck = service.checkPort != 0
-            let port = hasCheck ? service.checkPort : service.target
-            var check = AppCheck(port: port, path: service.checkPath)
+            let port = hasCheck ? service.checkPort : service.targetPort
+            var check = UpstreamHealthCheck(port: port, path: service.checkPath)
             (check.address, check.maxStatus) = (address, 200)
-            let problem = hasCheck ? check.wait() : isOpen(address ?? .v4(0x7F00_0001)) ? nil : .refused
-            let place = problem.map { "not on this node: \($0.text(at: port))" } ?? "on this node"
-            return .good(subject, place)
+            let problem =
+                hasCheck ? check.runBlocking() : isOpen(address ?? .v4(0x7F00_0001)) ? nil : .connectionRefused
+            let availability = problem.map { "not on this node: \($0.text(at: port))" } ?? "on this node"
+            return .good(subject, availability)
         }
     }
 }

@@ -2,12 +2,12 @@ internal import FoundationEssentials
 internal import Settings
 
 /// The public SSH keys of people who may log in, as they stand in `authorized_keys` (sshd(8)).
-struct PublicKeys: Hashable, Sendable {
+struct AuthorizedKeys: Hashable, Sendable {
     /// A line for each key, each once.
     private(set) var lines: [String] = []
 
     /// What sshd takes today; DSA is not among it any more.
-    private static let kinds = [
+    private static let keyTypes = [
         "ssh-ed25519", "ssh-rsa", "ecdsa-sha2-nistp256", "ecdsa-sha2-nistp384", "ecdsa-sha2-nistp521",
         "sk-ssh-ed25519@openssh.com", "sk-ecdsa-sha2-nistp256@openssh.com",
     ]
@@ -16,9 +16,9 @@ struct PublicKeys: Hashable, Sendable {
     var text: String { lines.map { $0 + "\n" }.joined() }
 
     /// Takes the keys of a file: a public key's own, or an `authorized_keys`.
-    mutating func add(_ text: String, file: String) throws(FileRefusal) {
+    mutating func add(_ text: String, file: String) throws(FileEditError) {
         if text.contains("PRIVATE KEY-----") || text.hasPrefix("PuTTY-User-Key-File") {
-            throw FileRefusal(
+            throw FileEditError(
                 "\(file) is a private key, which should never leave your computer. Use the public key instead, "
                     + "which is usually in \(file).pub.")
         }
@@ -26,29 +26,29 @@ struct PublicKeys: Hashable, Sendable {
         for (number, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
             let line = line.trimmed
             guard !line.isEmpty, !line.hasPrefix("#") else { continue }
-            guard Self.isKey(line) else {
-                throw FileRefusal(
+            guard Self.isValidKey(line) else {
+                throw FileEditError(
                     "\(file):\(number + 1): this isn't a complete public SSH key. A public key is one line that "
                         + "starts like ssh-ed25519 AAAA…; `ssh-keygen -t ed25519` makes a new key pair.")
             }
             hasKey = true
             if !lines.contains(line) { lines.append(line) }
         }
-        guard hasKey else { throw FileRefusal("\(file) has no public SSH key in it.") }
+        guard hasKey else { throw FileEditError("\(file) has no public SSH key in it.") }
     }
 
     /// How many keys a text has that are not among these, whatever their options and comments are.
-    func count(ofOthersIn text: String) -> Int {
-        let own = lines.map(Self.key)
+    func countKeys(onlyIn text: String) -> Int {
+        let own = lines.map(Self.keyIdentity)
         let lines = text.split(whereSeparator: \.isNewline).map(\.trimmed).filter { !$0.isEmpty && !$0.hasPrefix("#") }
-        return Set(lines.map(Self.key)).subtracting(own).count
+        return Set(lines.map(Self.keyIdentity)).subtracting(own).count
     }
 
     /// What tells a line's key from others; of a line without one, all of it.
-    private static func key(_ line: String) -> String { encodedKey(line)?.text ?? line }
+    private static func keyIdentity(_ line: String) -> String { encodedKey(line)?.text ?? line }
 
     /// Whether a line has a kind of key and then the whole of one (RFC 4253 §6.6).
-    private static func isKey(_ line: String) -> Bool {
+    private static func isValidKey(_ line: String) -> Bool {
         guard let key = encodedKey(line), let blob = Data(base64Encoded: key.text) else { return false }
         return fields(of: Array(blob)).map { $0.count > 1 && $0[0] == Array(key.kind.utf8) } ?? false
     }
@@ -56,7 +56,7 @@ struct PublicKeys: Hashable, Sendable {
     /// The kind of key that a line has, and the word behind it: options may stand before them.
     private static func encodedKey(_ line: String) -> (kind: String, text: String)? {
         let words = words(of: line)
-        guard let kind = words.firstIndex(where: { kinds.contains($0) }), kind <= 1, kind + 1 < words.count else {
+        guard let kind = words.firstIndex(where: { keyTypes.contains($0) }), kind <= 1, kind + 1 < words.count else {
             return nil
         }
         return (words[kind], words[kind + 1])

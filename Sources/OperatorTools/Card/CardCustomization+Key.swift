@@ -4,19 +4,19 @@ internal import Wire
 /// The cluster's key on a card.
 extension CardCustomization {
     /// Puts the key in, or takes it off; `before` is what a node would read now.
-    func setKey(
-        _ editor: inout SettingEditor, _ before: Configuration.Reading, _ report: inout CardReport
-    ) throws(FileRefusal) {
-        let former = before.readable?.cluster.sealingKeys?.newest
-        if key == .new, !removed.contains(.key) {
-            if let former { return (report.key, report.keepsKey) = (former.fingerprint, true) }
+    func updateKey(
+        _ editor: inout SettingEditor, _ before: Configuration.LoadResult, _ report: inout CardReport
+    ) throws(FileEditError) {
+        let previous = before.partial?.cluster.sealingKeys?.newest
+        if key == .new, !partsToRemove.contains(.key) {
+            if let previous { return (report.key, report.keepsKey) = (previous.fingerprint, true) }
             if let problem = before.keyProblem {
-                throw FileRefusal("\(problem)\nFix that, or add --remove key to replace it with a new one.")
+                throw FileEditError("\(problem)\nFix that, or add --remove key to replace it with a new one.")
             }
         }
-        let keys = try keys()
+        let keys = try keysToWrite()
         guard let newest = keys.first else {
-            guard removed.contains(.key) else { return }
+            guard partsToRemove.contains(.key) else { return }
             for name in ["key", "keys"] where try editor.has("cluster", name) {
                 try editor.remove("cluster", name)
                 report.removed = [.key]
@@ -27,57 +27,57 @@ extension CardCustomization {
         if keys.count == 1 {
             try editor.set("cluster", "key", to: "\"\(newest.text)\"")
         } else {
-            try editor.set("cluster", "keys", to: Self.list(keys.map(\.text)))
+            try editor.set("cluster", "keys", to: Self.tomlArray(keys.map(\.text)))
         }
         report.key = newest.fingerprint
         report.olderKeys = keys.count - 1
         // Cards with an older one are let in.
-        if let former, !keys.contains(former) { report.formerKey = former.fingerprint }
+        if let previous, !keys.contains(previous) { report.formerKey = previous.fingerprint }
     }
 
     /// The keys to be written, the newest first.
-    private func keys() throws(FileRefusal) -> [ClusterKey] {
+    private func keysToWrite() throws(FileEditError) -> [ClusterKey] {
         switch key {
         case nil: []
         case .new: [.generate()]
-        case .text(let text): try Self.keys(in: text)
+        case .text(let text): try Self.parseKeys(in: text)
         }
     }
 
     /// The keys in a text: a `bramble.toml`, or its lines about them, with words before them or not; or a key on each line.
-    private static func keys(in text: String) throws(FileRefusal) -> [ClusterKey] {
+    private static func parseKeys(in text: String) throws(FileEditError) -> [ClusterKey] {
         let lines = text.split(whereSeparator: \.isNewline).map { $0.prefix { $0 != "#" }.drop(while: \.isWhitespace) }
             .filter { !$0.isEmpty }
         if lines.isEmpty || lines.contains(where: { $0.hasPrefix("[") || $0.hasPrefix("key") }) {
-            return try keys(inSettings: text)
+            return try parseKeys(inSettings: text)
         }
         do throws(KeyError) {
             var keys: [ClusterKey] = []
             for line in lines { keys.append(try ClusterKey(String(line))) }
             return try SealingKeys(newestFirst: keys).keys
         } catch {
-            throw FileRefusal("\(error).")
+            throw FileEditError("\(error).")
         }
     }
 
     /// As a node reads them, so that it is given those that another has.
-    private static func keys(inSettings text: String) throws(FileRefusal) -> [ClusterKey] {
+    private static func parseKeys(inSettings text: String) throws(FileEditError) -> [ClusterKey] {
         let table = "[cluster]\n"
         // The last is for what `bramble key new` says.
         let readings = [text, table + text, text.firstRange(of: table).map { String(text[$0.lowerBound...]) }]
-            .compactMap { $0 }.map { Configuration.read($0, file: "the file with the key", hostName: "") }
+            .compactMap { $0 }.map { Configuration.parse($0, file: "the file with the key", hostName: "") }
         if let problem = readings.compactMap(\.keyProblem).first {
-            throw FileRefusal("\(problem.placed(as: readings[0].problems))")
+            throw FileEditError("\(problem.relocated(matching: readings[0].problems))")
         }
-        if let keys = readings.compactMap(\.readable?.cluster.sealingKeys?.keys).first { return keys }
-        if readings[0].readable == nil, let problem = readings[0].problems.first { throw FileRefusal("\(problem)") }
-        throw FileRefusal(
+        if let keys = readings.compactMap(\.partial?.cluster.sealingKeys?.keys).first { return keys }
+        if readings[0].partial == nil, let problem = readings[0].problems.first { throw FileEditError("\(problem)") }
+        throw FileEditError(
             "there is no cluster key in that file. Nodes that have paired keep their key elsewhere: run `sudo bramble key show` "
                 + "on one of them.")
     }
 }
 
-extension Configuration.Reading {
+extension Configuration.LoadResult {
     /// Why a key that is there can't be used; nil if it can, or if there is none.
     fileprivate var keyProblem: ConfigurationProblem? {
         problems.first { $0.severity == .error && $0.path?.hasPrefix("cluster.key") == true }

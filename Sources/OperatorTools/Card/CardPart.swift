@@ -20,7 +20,7 @@ public enum CardPart: String, Hashable, Sendable, Codable, CaseIterable {
     }
 
     /// What was taken off, and what comes of it.
-    var farewell: String {
+    var removalMessage: String {
         switch self {
         case .key:
             "bramble.toml: removed the cluster key. New cards pair, if pairing is on; a card that was in use keeps the key"

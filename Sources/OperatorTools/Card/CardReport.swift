@@ -53,7 +53,7 @@ public struct CardReport: Hashable, Sendable, Codable {
 
     init(_ target: String, _ kind: Kind) { (self.target, self.kind) = (target, kind) }
 
-    private var advice: String {
+    private var nextStep: String {
         switch kind {
         case .image:
             "Flash this file, with Raspberry Pi Imager or `sudo bmaptool copy --nobmap \(ShellWord.quoted(target)) /dev/sdX`. Cards that "
@@ -67,7 +67,7 @@ public struct CardReport: Hashable, Sendable, Codable {
     public var text: String {
         var lines: [String] = []
         if let key {
-            let older = olderKeys == 0 ? "" : ", and \(PlainNumbers.count(olderKeys, "older key")) still accepted"
+            let older = olderKeys == 0 ? "" : ", and \(HumanFormat.count(olderKeys, "older key")) still accepted"
             lines.append("bramble.toml: cluster key with the fingerprint \(key)\(older)")
         }
         if keepsKey {
@@ -93,7 +93,7 @@ public struct CardReport: Hashable, Sendable, Codable {
             lines.append("authorized_keys: \(keys) removed. To keep a key, name it with --ssh-key, too")
         }
         if let timeZone { lines.append("time-zone.env: time zone \(timeZone), for the lights' quiet hours") }
-        lines += removed.map(\.farewell)
+        lines += removed.map(\.removalMessage)
         if removesInterval { lines.append("bramble.toml: removed interval, which was only for Wi-Fi") }
         if kind != .folder, removed.contains(.key) || removed.contains(.wifi) {
             lines.append(
@@ -102,12 +102,12 @@ public struct CardReport: Hashable, Sendable, Codable {
         }
         lines += warnings
         let isChanged = !files.isEmpty || !removed.isEmpty
-        lines.append(isChanged ? "\(target) is changed. \(advice)" : "\(target) needed no change.")
+        lines.append(isChanged ? "\(target) is changed. \(nextStep)" : "\(target) needed no change.")
         if key != nil || network != nil {
             lines.append("It contains a secret now: anyone who has it can join. Don't give it to anybody.")
         }
         if isHidden { lines.append("Other users of this computer could read it. Now only its owner can.") }
         if hasPackedCopy, isChanged { lines.append("\(target).xz doesn't have these changes: don't flash that one.") }
-        return lines.map { VisibleText.of($0) + "\n" }.joined()
+        return lines.map { TerminalText.escape($0) + "\n" }.joined()
     }
 }

@@ -3,30 +3,30 @@ internal import LinuxPlatform
 public import Settings
 
 /// A small text file that a person has named on the command line; `-` is the standard input.
-public enum PersonsFile {
+public enum InputFile {
     /// Its text; throws if it is not there, is no text, or is far too large for what it is named for.
-    public static func text(_ path: String) throws(FileRefusal) -> String {
+    public static func readText(_ path: String) throws(FileEditError) -> String {
         let bytes: [UInt8]
         do throws(SystemError) {
             bytes = try WholeFile.read(
-                try open(path), as: path == "-" ? "standard input" : path, limit: largest + 1)
+                try open(path), as: path == "-" ? "standard input" : path, limit: maxBytes + 1)
         } catch {
-            throw FileRefusal("\(error).")
+            throw FileEditError("\(error).")
         }
-        guard bytes.count <= largest, let text = SavedText(bytes)?.text, !text.utf8.contains(0) else {
-            throw FileRefusal("\(path) isn't a small text file. Is it the right one?")
+        guard bytes.count <= maxBytes, let text = EncodedText(bytes)?.text, !text.utf8.contains(0) else {
+            throw FileEditError("\(path) isn't a small text file. Is it the right one?")
         }
         if bytes.isEmpty, path == "-" {
-            throw FileRefusal("standard input is empty. Did the command before this one fail?")
+            throw FileEditError("standard input is empty. Did the command before this one fail?")
         }
         return text
     }
 
     /// Its only line, without the end.
-    public static func line(_ path: String) throws(FileRefusal) -> String {
-        let lines = try text(path).split(whereSeparator: \.isNewline)
+    public static func readSingleLine(_ path: String) throws(FileEditError) -> String {
+        let lines = try readText(path).split(whereSeparator: \.isNewline)
         guard lines.count == 1, let line = lines.first else {
-            throw FileRefusal(
+            throw FileEditError(
                 "\(path) \(lines.isEmpty ? "is empty" : "has \(lines.count) lines"). It must have one line.")
         }
         return String(line)
@@ -38,5 +38,5 @@ public enum PersonsFile {
         return try Descriptor(Glibc.open(path, O_RDONLY | O_CLOEXEC), "read \(path)")
     }
 
-    private static let largest = 1 << 16
+    private static let maxBytes = 1 << 16
 }

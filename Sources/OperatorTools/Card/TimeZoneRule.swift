@@ -8,12 +8,12 @@ struct TimeZoneRule: Hashable, Sendable {
     let rule: String
 
     /// Where the zones of this computer are.
-    static let usualDirectory = "/usr/share/zoneinfo"
+    static let defaultDirectory = "/usr/share/zoneinfo"
 
     /// The zone of this name, by what this computer knows of it.
-    init(name: String, directory: String = usualDirectory) throws(FileRefusal) {
+    init(name: String, directory: String = defaultDirectory) throws(FileEditError) {
         let parts = name.split(separator: "/", omittingEmptySubsequences: false)
-        let isName = parts.allSatisfy { part in
+        let isValidName = parts.allSatisfy { part in
             !part.isEmpty
                 && part.utf8.allSatisfy { byte in
                     byte < 0x80
@@ -22,9 +22,9 @@ struct TimeZoneRule: Hashable, Sendable {
                 }
         }
         // A part of the world, such as Europe, is a folder, and no zone either.
-        let bytes = isName ? try? CardPlaces.bytes(of: "\(directory)/\(name)") : nil
-        guard let bytes, let rule = Self.rule(in: bytes) else {
-            throw FileRefusal(
+        let bytes = isValidName ? try? CardAccess.contents(of: "\(directory)/\(name)") : nil
+        guard let bytes, let rule = Self.parseRule(in: bytes) else {
+            throw FileEditError(
                 "this computer doesn't know the time zone \(TOMLNode.quoted(name)). Use a name such as Europe/Berlin; "
                     + "`timedatectl list-timezones` lists them (from the package tzdata).")
         }
@@ -36,7 +36,7 @@ struct TimeZoneRule: Hashable, Sendable {
     var text: String { "# \(name), as `bramble image customize` wrote it.\nTZ=\(rule)\n" }
 
     /// The last line of the zone's file, between two ends of lines (RFC 9636 §3.3); nil if there is none.
-    private static func rule(in bytes: [UInt8]) -> String? {
+    private static func parseRule(in bytes: [UInt8]) -> String? {
         let newline = UInt8(ascii: "\n")
         guard bytes.starts(with: "TZif".utf8), bytes.last == newline,
             let start = bytes.dropLast().lastIndex(of: newline)

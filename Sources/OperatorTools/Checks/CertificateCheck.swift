@@ -12,30 +12,31 @@ enum CertificateCheck {
 
     /// Nothing where the cluster makes all certificates itself. `now` is in seconds since 1970, nil on a machine that doesn't know the time.
     /// - Parameter kept: what the node has on its disk of all that the nodes share.
-    static func findings(_ https: Configuration.HTTPS, kept: [UInt8]? = nil, now: Int64?) -> [Finding] {
-        guard https.isOn else { return [] }
-        if !https.certificate.isEmpty { return [finding(https, now)] }
-        let wish = CertificateWish(issuer: https.issuer, names: https.names)
-        return wish.names.isEmpty ? [] : [finding(wish, Issuance(kept: kept), now)]
+    static func findings(_ https: Configuration.HTTPS, storedState: [UInt8]? = nil, now: Int64?) -> [Finding] {
+        guard https.isEnabled else { return [] }
+        if !https.certificateFile.isEmpty { return [checkFiles(https, now)] }
+        let spec = CertificateSpec(directoryURL: https.acmeDirectoryURL, names: https.names)
+        return spec.names.isEmpty ? [] : [checkACME(spec, Issuance(persisted: storedState), now)]
     }
 
     /// Whether the nodes have a certificate for their public names.
-    private static func finding(_ wish: CertificateWish, _ issuance: Issuance, _ now: Int64?) -> Finding {
-        if let notice = issuance.notice(for: wish, at: now) {
+    private static func checkACME(_ spec: CertificateSpec, _ issuance: Issuance, _ now: Int64?) -> Finding {
+        if let notice = issuance.warning(for: spec, at: now) {
             return .warning(subject, notice.problem, unaffected: unaffected, advice: notice.advice)
         }
-        let names = PlainNumbers.list(wish.names)
-        guard let issued = issuance.issued, issued.wish == wish else {
+        let names = HumanFormat.list(spec.names)
+        guard let issued = issuance.issued, issued.spec == spec else {
             return .good(subject, "none yet for \(names): the nodes request it while they run")
         }
-        return .good(subject, "\(names), until \(PlainDate.minute(UInt64(clamping: issued.period.upperBound)))")
+        return .good(subject, "\(names), until \(DateText.format(UInt64(clamping: issued.validity.upperBound)))")
     }
 
-    private static func finding(_ https: Configuration.HTTPS, _ now: Int64?) -> Finding {
+    private static func checkFiles(_ https: Configuration.HTTPS, _ now: Int64?) -> Finding {
         let files: (chain: [UInt8], key: [UInt8])
         do throws(SystemError) {
             files = (
-                try WholeFile.read(https.certificate, limit: 1 << 20), try WholeFile.read(https.key, limit: 1 << 20)
+                try WholeFile.read(https.certificateFile, limit: 1 << 20),
+                try WholeFile.read(https.keyFile, limit: 1 << 20)
             )
         } catch {
             let advice =
@@ -43,19 +44,20 @@ enum CertificateCheck {
                 ? "Put the file there, or correct the path under [https]." : "Make it readable for the service's user."
             return .problem(subject, "\(error)", unaffected: unaffected, advice: advice)
         }
-        return switch ServerCertificate(chain: files.chain, key: files.key).trouble(at: now) {
-        case nil: .good(subject, https.certificate)
+        return switch ServerCertificate(chain: files.chain, key: files.key).warning(at: now) {
+        case nil: .good(subject, https.certificateFile)
         case .unusable(let reason):
             .problem(
-                subject, "\(https.certificate) and \(https.key) can't be used: \(reason)", unaffected: unaffected,
+                subject, "\(https.certificateFile) and \(https.keyFile) can't be used: \(reason)",
+                unaffected: unaffected,
                 advice: "Put the right files there. A running node reads them again by itself.")
         case .expired:
             .problem(
-                subject, "\(https.certificate) has expired, so browsers refuse it", unaffected: unaffected,
+                subject, "\(https.certificateFile) has expired, so browsers refuse it", unaffected: unaffected,
                 advice: "Renew it. A running node reads the new file by itself.")
         case .expires(let days):
             .warning(
-                subject, "\(https.certificate) expires in \(PlainNumbers.count(Int(days), "day"))",
+                subject, "\(https.certificateFile) expires in \(HumanFormat.count(Int(days), "day"))",
                 advice: "Renew it. A running node reads the new file by itself.")
         }
     }

@@ -8,29 +8,30 @@ internal import Settings
 enum DirectoryChecks {
     /// The site's directory: there, readable, with a first page; and what a release of it would lack. `data` is the node's data
     /// directory: what the release there has is not left out.
-    static func site(_ path: String, data: String? = nil) -> Finding {
-        let survey: SiteSurvey
+    static func checkSite(_ path: String, data: String? = nil) -> Finding {
+        let scan: SiteScan
         do throws(ImportError) {
-            survey = try SiteSurvey(of: path, servedFrom: data.map { $0 + "/store" })
+            scan = try SiteScan(of: path, servedFrom: data.map { $0 + "/store" })
         } catch {
-            return refused(error, path)
+            return importErrorFinding(error, path)
         }
-        let leftOut = LeftOutStatus(survey.leftOut)
-        if survey.files == 0 {
+        let leftOut = SkippedFilesStatus(scan.skippedFiles)
+        if scan.fileCount == 0 {
             guard leftOut.faults.count == 0 else {
                 return .problem(
-                    "site", "nothing in \(path) can be served: \(leftOut.faults.text)", unaffected: withoutSite,
-                    advice: readable(path))
+                    "site", "nothing in \(path) can be served: \(leftOut.faults.text)",
+                    unaffected: unaffectedWithoutSite,
+                    advice: permissionAdvice(path))
             }
             let found = leftOut.text.map { "nothing in \(path) is served: \($0)" } ?? "\(path) is empty"
-            return .problem("site", found, unaffected: withoutSite, advice: "Put the site's files there.")
+            return .problem("site", found, unaffected: unaffectedWithoutSite, advice: "Put the site's files there.")
         }
         if leftOut.faults.count > 0 {
             return .problem(
                 "site", "left out of \(path): \(leftOut.faults.text)", unaffected: "every other page",
-                advice: readable(path))
+                advice: permissionAdvice(path))
         }
-        guard survey.hasIndexPage else {
+        guard scan.hasIndexPage else {
             return .warning(
                 "site", "\(path) has no index.html" + (leftOut.text.map { "; not part of the site: \($0)" } ?? ""),
                 unaffected: "every other page",
@@ -39,32 +40,34 @@ enum DirectoryChecks {
         return .good("site", path + (leftOut.text.map { "; not part of it: \($0)" } ?? ""))
     }
 
-    private static func refused(_ error: ImportError, _ site: String) -> Finding {
+    private static func importErrorFinding(_ error: ImportError, _ site: String) -> Finding {
         switch error {
         case .missing, .notADirectory:
             .problem(
-                "site", "\(site): \(reason(error == .missing(directory: site) ? ENOENT : ENOTDIR))",
-                unaffected: withoutSite, advice: "Put the site's files there, or set [site] directory.")
+                "site", "\(site): \(errorText(error == .missing(directory: site) ? ENOENT : ENOTDIR))",
+                unaffected: unaffectedWithoutSite, advice: "Put the site's files there, or set [site] directory.")
         case .unreadable(site, let code):
-            .problem("site", "\(site): \(reason(code))", unaffected: withoutSite, advice: readable(site))
+            .problem(
+                "site", "\(site): \(errorText(code))", unaffected: unaffectedWithoutSite, advice: permissionAdvice(site)
+            )
         case .unreadable(let file, let code):
             .problem(
                 "site",
-                "\(file): \(reason(code)). It's on the site now, so new releases wait until it's readable",
+                "\(file): \(errorText(code)). It's on the site now, so new releases wait until it's readable",
                 unaffected: "the site as it is now",
-                advice: readable(site) + " Or remove the file.")
+                advice: permissionAdvice(site) + " Or remove the file.")
         default:
             .problem("site", "\(error)", unaffected: "the site as it is now", advice: "See above.")
         }
     }
 
-    private static func readable(_ site: String) -> String {
+    private static func permissionAdvice(_ site: String) -> String {
         "Make it readable for the service: chmod -R a+rX \(site). Then run: sudo systemctl reload bramble."
     }
 
     /// The first file or directory below a directory that cannot be read. Links are not followed.
     private static func firstUnreadable(
-        in directory: String, _ readingError: (String) -> Int32
+        in directory: String, _ openError: (String) -> Int32
     ) -> (file: String, code: Int32)? {
         for name in Directory.names(in: directory).sorted() {
             let path = "\(directory)/\(name)"
@@ -72,29 +75,30 @@ enum DirectoryChecks {
             guard lstat(path, &status) == 0 else { continue }
             let kind = status.st_mode & S_IFMT
             guard kind == S_IFREG || kind == S_IFDIR else { continue }
-            let code = readingError(path)
+            let code = openError(path)
             // A running daemon has just replaced it.
             if code == ENOENT { continue }
             if code != 0 { return (path, code) }
-            if kind == S_IFDIR, let found = firstUnreadable(in: path, readingError) { return found }
+            if kind == S_IFDIR, let found = firstUnreadable(in: path, openError) { return found }
         }
         return nil
     }
 
-    private static let withoutSite = "the node joins the cluster, but can't serve the site or become leader"
+    private static let unaffectedWithoutSite = "the node joins the cluster, but can't serve the site or become leader"
 
     /// What opening a file or directory for reading comes to: 0, or the error number.
-    static func readingError(_ path: String) -> Int32 {
-        let number = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-        guard number >= 0 else { return errno }
-        close(number)
+    static func openError(_ path: String) -> Int32 {
+        let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+        guard descriptor >= 0 else { return errno }
+        close(descriptor)
         return 0
     }
 
     /// The data directory: there or to be made, writable, with room for a few releases.
     ///
     /// `owner` is who is to have what is in it.
-    static func data(_ path: String, owner: String = "root", free: (String) -> UInt64? = Directory.freeBytes) -> Finding
+    static func checkData(_ path: String, owner: String = "root", freeBytes: (String) -> UInt64? = Directory.freeBytes)
+        -> Finding
     {
         var existing = path
         while access(existing, F_OK) != 0, errno == ENOENT, existing != "/" { existing = parent(of: existing) }
@@ -106,7 +110,7 @@ enum DirectoryChecks {
                 advice: "Move it away, or set another directory in [node] data.")
         }
         guard faccessat(AT_FDCWD, existing, W_OK | X_OK, AT_EACCESS) == 0 else {
-            let reason = SystemError.current("").reason
+            let reason = SystemError.fromErrno("").reason
             return .problem(
                 "data", "can't write to \(existing): \(reason)",
                 unaffected: "nothing: the daemon must save its identity there",
@@ -114,17 +118,18 @@ enum DirectoryChecks {
                     "Run this check with sudo or as the service's user. If that doesn't help, check who owns "
                     + "\(existing) and how it's mounted.")
         }
-        if existing == path, let (file, code) = firstUnreadable(in: path, readingError) {
+        if existing == path, let (file, code) = firstUnreadable(in: path, openError) {
             return .problem(
-                "data", "\(file): \(reason(code))", unaffected: "maybe nothing: the daemon might not start",
+                "data", "\(file): \(errorText(code))", unaffected: "maybe nothing: the daemon might not start",
                 advice: "sudo chown -R \(owner) \(path)")
         }
-        return space(in: existing, for: path, free: free)
+        return checkFreeSpace(in: existing, for: path, freeBytes: freeBytes)
     }
 
-    private static func space(in existing: String, for path: String, free: (String) -> UInt64?) -> Finding {
-        guard let bytes = free(existing) else { return .good("data", path) }
-        let size = PlainNumbers.size(bytes)
+    private static func checkFreeSpace(in existing: String, for path: String, freeBytes: (String) -> UInt64?) -> Finding
+    {
+        guard let bytes = freeBytes(existing) else { return .good("data", path) }
+        let size = HumanFormat.size(bytes)
         if bytes < 10_000_000 {
             return .problem(
                 "data", "\(path) has only \(size) free", unaffected: "the site as it is now",
@@ -143,5 +148,5 @@ enum DirectoryChecks {
         return String(path[..<slash])
     }
 
-    private static func reason(_ code: Int32) -> String { SystemError(call: "", code: code).reason }
+    private static func errorText(_ code: Int32) -> String { SystemError(operation: "", code: code).reason }
 }

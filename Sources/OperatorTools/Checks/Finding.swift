@@ -3,7 +3,7 @@ internal import Settings
 /// One thing that `bramble check` looked at: how it is, and what to do about it.
 public struct Finding: Hashable, Sendable, Codable {
     /// How it is.
-    public enum Mark: String, Hashable, Sendable, Codable {
+    public enum Severity: String, Hashable, Sendable, Codable {
         /// As it should be.
         case good
         /// It works, but not as well as it could, or not for everybody.
@@ -22,7 +22,7 @@ public struct Finding: Hashable, Sendable, Codable {
     }
 
     /// How it is.
-    public var mark: Mark
+    public var mark: Severity
     /// What was looked at, in a word or two, such as `site`.
     public var subject: String
     /// What was found.
@@ -60,35 +60,35 @@ public struct CheckReport: Hashable, Sendable, Codable {
     public var findings: [Finding]
 
     /// Whether everything will work: `bramble check` then exits with 0.
-    public var isGood: Bool { findings.allSatisfy { $0.mark != .problem } }
+    public var hasPassed: Bool { findings.allSatisfy { $0.mark != .problem } }
 
     /// The report as people read it.
-    public func text(shape: TerminalShape) -> String {
-        var lines = findings.flatMap { Self.lines($0, shape: shape) }
+    public func text(terminal: TerminalInfo) -> String {
+        var lines = findings.flatMap { Self.lines($0, terminal: terminal) }
         let problems = findings.count { $0.mark == .problem }
         let warnings = findings.count { $0.mark == .warning }
         let summary =
             problems == 0 && warnings == 0
             ? "everything is fine"
-            : "\(PlainNumbers.count(problems, "problem")), \(PlainNumbers.count(warnings, "warning"))"
-        lines += ["", StyledText(summary, problems > 0 ? .bad : .strong).rendered(inColour: shape.hasColour)]
+            : "\(HumanFormat.count(problems, "problem")), \(HumanFormat.count(warnings, "warning"))"
+        lines += ["", StyledText(summary, problems > 0 ? .error : .bold).rendered(useColour: terminal.hasColour)]
         return lines.map { $0 + "\n" }.joined()
     }
 
-    private static func lines(_ finding: Finding, shape: TerminalShape) -> [String] {
+    private static func lines(_ finding: Finding, terminal: TerminalInfo) -> [String] {
         let style: StyledText.Style =
             switch finding.mark {
-            case .good: .good
-            case .warning: .caution
-            case .problem: .bad
+            case .good: .success
+            case .warning: .warning
+            case .problem: .error
             }
-        let mark = StyledText(finding.mark.symbol, style).rendered(inColour: shape.hasColour)
+        let symbol = StyledText(finding.mark.symbol, style).rendered(useColour: terminal.hasColour)
         var paragraphs = ["\(finding.subject): \(finding.found)"]
         if let unaffected = finding.unaffected { paragraphs.append("  Still works: \(unaffected)") }
         if let advice = finding.advice { paragraphs.append("  To do: \(advice)") }
         let wrapped = paragraphs.flatMap {
-            LineWrap.lines(of: VisibleText.of($0), width: shape.width - 2, indent: 4)
+            LineWrap.lines(of: TerminalText.escape($0), width: terminal.width - 2, indent: 4)
         }
-        return wrapped.enumerated().map { ($0 == 0 ? mark : " ") + " " + $1 }
+        return wrapped.enumerated().map { ($0 == 0 ? symbol : " ") + " " + $1 }
     }
 }

@@ -5,19 +5,19 @@ internal import Settings
 /// Whether the user's hooks could be run.
 enum HookChecks {
     /// A finding for each hook that is configured.
-    static func hooks(_ hooks: Configuration.Hooks) -> [Finding] {
+    static func findings(_ hooks: Configuration.Hooks) -> [Finding] {
         HookKind.allCases.compactMap { kind in
-            kind.command(in: hooks).first.map { program($0, subject: "hook \(kind.key)") }
+            kind.command(in: hooks).first.map { checkProgram($0, subject: "hook \(kind.key)") }
         }
     }
 
     private static let unaffected = "the floating address still moves"
 
     /// Whether a program is there, can be executed, and cannot be changed by everyone.
-    static func program(_ path: String, subject: String) -> Finding {
+    static func checkProgram(_ path: String, subject: String) -> Finding {
         var status = stat()
         guard stat(path, &status) == 0 else {
-            let reason = SystemError.current("").reason
+            let reason = SystemError.fromErrno("").reason
             return .problem(
                 subject, "\(path): \(reason)", unaffected: unaffected,
                 advice: "Put the program there, or correct the path in [hooks].")
@@ -31,25 +31,25 @@ enum HookChecks {
             return .problem(
                 subject, "\(path) isn't executable", unaffected: unaffected, advice: "chmod a+x \(path).")
         }
-        if let place = changeableByEveryone(path, status.st_mode) {
+        if let writablePath = worldWritablePath(path, status.st_mode) {
             return .problem(
-                subject, "everyone on this machine can change \(place), and bramble runs it",
-                unaffected: unaffected, advice: "chmod o-w \(place).")
+                subject, "everyone on this machine can change \(writablePath), and bramble runs it",
+                unaffected: unaffected, advice: "chmod o-w \(writablePath).")
         }
         return .good(subject, path)
     }
 
     /// The file, or the directory above it, that everyone may write to; a sticky directory keeps a file from others.
-    private static func changeableByEveryone(_ path: String, _ mode: mode_t) -> String? {
+    private static func worldWritablePath(_ path: String, _ mode: mode_t) -> String? {
         if mode & S_IWOTH != 0 { return path }
-        var place = path
-        while let slash = place.lastIndex(of: "/") {
-            place = slash == place.startIndex ? "/" : String(place[..<slash])
+        var ancestor = path
+        while let slash = ancestor.lastIndex(of: "/") {
+            ancestor = slash == ancestor.startIndex ? "/" : String(ancestor[..<slash])
             var status = stat()
-            if stat(place, &status) == 0, status.st_mode & S_IWOTH != 0, status.st_mode & S_ISVTX == 0 {
-                return place
+            if stat(ancestor, &status) == 0, status.st_mode & S_IWOTH != 0, status.st_mode & S_ISVTX == 0 {
+                return ancestor
             }
-            if place == "/" { return nil }
+            if ancestor == "/" { return nil }
         }
         return nil
     }

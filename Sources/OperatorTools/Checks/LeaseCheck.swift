@@ -13,96 +13,99 @@ enum LeaseCheck {
         /// A server offers this address.
         case offered(UInt32, by: UInt32)
         /// An offer came that cannot be taken.
-        case unusable(DHCPLease.Flaw)
+        case unusableOffer(DHCPLease.OfferError)
         /// Nobody answered.
-        case unanswered(on: String)
+        case noResponse(on: String)
         /// There is no interface to ask on.
         case noInterface
         /// The interface that is to be used is not there; what is.
-        case missing(String, present: String)
+        case interfaceNotFound(String, present: String)
         /// The system refuses what is needed.
-        case refused(String)
+        case systemError(String)
     }
 
     /// How long an answer is waited for: servers first ask the network whether an address is free, for up to 3 s.
-    static let patience = Duration.seconds(4)
+    static let timeout = Duration.seconds(4)
 
     /// The finding that an outcome is; beside configured addresses or in place of them.
-    static func finding(_ outcome: Outcome, beside configured: [IPAddress] = []) -> Finding {
+    static func finding(_ outcome: Outcome, staticAddresses configured: [IPAddress] = []) -> Finding {
         let subject = "floating address"
-        let wish = configured.isEmpty ? "none is set" : "one more should come from a DHCP server"
+        let context = configured.isEmpty ? "none is set" : "one more should come from a DHCP server"
         let unaffected = "each node serves the site at its own address"
         switch outcome {
         case .leased(let address):
             let why = configured.isEmpty ? "because none is set" : "besides the ones that you set"
             return .good(subject, "\(address) from a DHCP server, \(why)")
         case .offered(let address, let server):
-            return .good(subject, "\(wish); the DHCP server \(IPAddress.v4(server)) offers \(IPAddress.v4(address))")
-        case .unusable(let flaw):
+            return .good(subject, "\(context); the DHCP server \(IPAddress.v4(server)) offers \(IPAddress.v4(address))")
+        case .unusableOffer(let offerError):
             return .problem(
-                subject, "\(wish); \(flaw)", unaffected: unaffected,
+                subject, "\(context); \(offerError)", unaffected: unaffected,
                 advice: "Set a free address of your network in [floating] addresses, on every node.")
-        case .unanswered(let name):
+        case .noResponse(let name):
             return .warning(
-                subject, "\(wish); no DHCP server answers on \(name)", unaffected: unaffected,
-                advice: "\(LeaseAdvice.server), \(LeaseAdvice.remedy)")
+                subject, "\(context); no DHCP server answers on \(name)", unaffected: unaffected,
+                advice: "\(LeaseAdvice.checkServer), \(LeaseAdvice.useStaticAddress)")
         case .noInterface:
             return .warning(
-                subject, "\(wish); no interface has both a link and an IPv4 address to ask a DHCP server from",
+                subject, "\(context); no interface has both a link and an IPv4 address to ask a DHCP server from",
                 unaffected: "the node asks as soon as one has both",
                 advice: "Plug in the network cable, or join a Wi-Fi network.")
-        case .missing(let name, let present):
+        case .interfaceNotFound(let name, let present):
             return .problem(
-                subject, "\(wish); there is no interface named \(name) to ask on; \(present)",
+                subject, "\(context); there is no interface named \(name) to ask on; \(present)",
                 unaffected: unaffected,
                 advice: "Correct the name in [floating] interface. `ip -brief link` lists the interfaces.")
-        case .refused(let error):
+        case .systemError(let error):
             return .warning(
-                subject, "\(wish); this check can't ask a DHCP server: \(error)",
+                subject, "\(context); this check can't ask a DHCP server: \(error)",
                 unaffected: "the daemon, if it has the permission", advice: "Run this check with sudo.")
         }
     }
 
     /// Asks in the cluster's name who would give it an address, and takes none.
-    static func ask(_ configuration: Configuration, _ key: ClusterKey, among interfaces: [Interface]) -> Outcome {
+    static func probe(_ configuration: Configuration, _ key: ClusterKey, among interfaces: [Interface]) -> Outcome {
         if let name = configuration.floating.interface, !interfaces.contains(where: { $0.name == name }) {
-            return .missing(name, present: InterfaceChoice.present(interfaces))
+            return .interfaceNotFound(name, present: InterfaceSelector.describeAvailable(interfaces))
         }
-        guard let interface = LeaseInterface.choose(named: configuration.floating.interface, among: interfaces),
-            let own = interface.mac
+        guard let interface = DHCPInterfaceSelector.choose(named: configuration.floating.interface, among: interfaces),
+            let interfaceMAC = interface.mac
         else { return .noInterface }
         let identity =
-            NodeFiles(directory: configuration.node.data).lease()?.identity ?? LANIdentity(of: key)
+            NodeFiles(directory: configuration.node.dataDirectory).loadLease()?.identity ?? LANIdentity(of: key)
         let isWireless = interface.medium == .wireless
-        let hardware = isWireless ? own.bytes : identity.hardwareAddress
-        let place = DHCPClient.Place(
-            networks: LeaseInterface.networks(of: interface).map { .init(address: $0.number, prefix: $0.prefix) },
-            taken: Set(interfaces.flatMap(LeaseInterface.networks).map(\.number)))
+        let hardware = isWireless ? interfaceMAC.bytes : identity.hardwareAddress
+        let constraints = DHCPClient.AddressConstraints(
+            networks: DHCPInterfaceSelector.networks(of: interface).map {
+                .init(address: $0.number, prefix: $0.prefix)
+            },
+            nodeAddresses: Set(interfaces.flatMap(DHCPInterfaceSelector.networks).map(\.number)))
         var system = SystemRandomNumberGenerator()
         let client = DHCPClient(
             .init(
                 clientIdentifier: identity.clientIdentifier, hardwareAddress: hardware, wantsBroadcast: isWireless,
-                hostName: "bramble"), place: place, random: SeededGenerator(seed: system.next()))
+                hostName: "bramble"), constraints: constraints, random: SeededGenerator(seed: system.next()))
         do throws(SystemError) {
-            return try wait(client, DHCPSocket(on: interface, hardwareAddress: MACAddress(bytes: hardware) ?? own))
-                ?? .unanswered(on: interface.name)
+            return try waitForOffer(
+                client, DHCPSocket(on: interface, hardwareAddress: MACAddress(bytes: hardware) ?? interfaceMAC))
+                ?? .noResponse(on: interface.name)
         } catch {
-            return .refused("\(error)")
+            return .systemError("\(error)")
         }
     }
 
     /// Searches until an offer has come: the request that would follow is not sent.
-    private static func wait(_ client: DHCPClient, _ socket: DHCPSocket) throws(SystemError) -> Outcome? {
+    private static func waitForOffer(_ client: DHCPClient, _ socket: DHCPSocket) throws(SystemError) -> Outcome? {
         var client = client
-        let begin = MonotonicClock.now()
+        let startTime = MonotonicClock.now()
         let poller = try Poller()
         try poller.add(socket.descriptor, token: .init(0))
-        for case .send(let message, _) in client.start(remembered: nil, at: begin) { _ = socket.broadcast(message) }
-        while begin.duration(to: MonotonicClock.now()) < patience {
-            _ = try poller.wait(until: begin.advanced(by: patience))
+        for case .send(let message, _) in client.start(remembered: nil, at: startTime) { _ = socket.broadcast(message) }
+        while startTime.duration(to: MonotonicClock.now()) < timeout {
+            _ = try poller.wait(until: startTime.advanced(by: timeout))
             for frame in socket.drain() {
                 for action in client.receive(frame.message, from: frame.source.bytes, at: MonotonicClock.now()) {
-                    if case .unusable(let flaw) = action { return .unusable(flaw) }
+                    if case .unusable(let offerError) = action { return .unusableOffer(offerError) }
                 }
                 if let offer = client.offer { return .offered(offer.address, by: offer.server) }
             }

@@ -3,7 +3,7 @@ internal import Settings
 /// Whether there is something to show signals with.
 enum LightChecks {
     /// What there is: names in /dev, and names in /sys/class/leds.
-    static func lights(
+    static func finding(
         _ output: Configuration.Lights.Output, devices: [String], leds: [String]
     ) -> Finding {
         let chips = devices.filter { $0.hasPrefix("gpiochip") }.sorted()
@@ -13,25 +13,25 @@ enum LightChecks {
         case .terminal: return .good("lights", "in the terminal where you start `bramble run`")
         case .gpio:
             return chips.isEmpty
-                ? missing(
+                ? missingHardware(
                     "there is no GPIO chip in /dev", "Set [lights] output = \"auto\", or load the board's GPIO driver.")
                 : .good("lights", "GPIO: \(chips.joined(separator: ", "))")
         case .act:
             return activity.map { .good("lights", "the board's own light, \($0)") }
-                ?? missing("there is no ACT light in /sys/class/leds", "Set [lights] output = \"auto\".")
+                ?? missingHardware("there is no ACT light in /sys/class/leds", "Set [lights] output = \"auto\".")
         case .auto:
             if let activity {
                 return .good(
                     "lights", "the board's own light, \(activity), and wired lights if an overlay names their lines")
             }
             if !chips.isEmpty { return .good("lights", "wired lights, if an overlay names their lines") }
-            return missing(
+            return missingHardware(
                 "there is no GPIO chip and no ACT light",
                 "If this machine has no lights, set [lights] output = \"off\".")
         }
     }
 
-    private static func missing(_ found: String, _ advice: String) -> Finding {
+    private static func missingHardware(_ found: String, _ advice: String) -> Finding {
         .warning("lights", found, unaffected: "everything except the lights", advice: advice)
     }
 }

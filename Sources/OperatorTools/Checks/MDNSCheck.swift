@@ -3,39 +3,39 @@ internal import LinuxPlatform
 internal import Settings
 
 /// Whether the cluster's name can be published on the LAN.
-enum NameCheck {
+enum MDNSCheck {
     /// Nil where none is to be. A running daemon knows; otherwise avahi-daemon is looked for.
     static func finding(_ configuration: Configuration) -> Finding? {
         guard let label = configuration.floating.publishedName else { return nil }
-        let daemon = try? ControlClient(path: configuration.node.control).status()
+        let daemon = try? ControlClient(path: configuration.node.controlSocket).status()
         if let report = daemon?.mdns { return finding(report) }
-        return finding("\(label).local", trouble: trouble())
+        return finding("\(label).local", problem: avahiProblem())
     }
 
     /// What a daemon's word means.
-    static func finding(_ report: NameReport) -> Finding {
+    static func finding(_ report: MDNSReport) -> Finding {
         switch report.state {
-        case .taken, .unavailable: finding(report.name, trouble: report.problem ?? report.text)
+        case .taken, .unavailable: finding(report.name, problem: report.problem ?? report.text)
         case .starting, .published, .watching: .good("name", report.text)
         }
     }
 
     /// What avahi-daemon's presence means.
-    static func finding(_ name: String, trouble: String?) -> Finding {
-        guard let trouble else {
+    static func finding(_ name: String, problem: String?) -> Finding {
+        guard let problem else {
             return .good("name", "\(name), published by avahi-daemon once this node has a floating address")
         }
         return .warning(
-            "name", "this node can't publish \(name): \(trouble)", unaffected: "the site, at the floating address",
+            "name", "this node can't publish \(name): \(problem)", unaffected: "the site, at the floating address",
             advice:
                 "Run `sudo apt install avahi-daemon` if it isn't installed, or set [floating] mdns to another name or "
                 + "to \"off\".")
     }
 
-    private static func trouble() -> String? {
+    private static func avahiProblem() -> String? {
         do throws(SystemError) {
             let client = try AvahiClient()
-            do throws(AvahiFailure) { try client.find() } catch { return "\(error)" }
+            do throws(AvahiError) { try client.findDaemon() } catch { return "\(error)" }
             return nil
         } catch {
             return "\(error)"

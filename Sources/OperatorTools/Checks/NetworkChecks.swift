@@ -5,23 +5,23 @@ internal import Wire
 /// Whether the network is what the configuration takes it to be.
 enum NetworkChecks {
     /// The interfaces that gossip would use.
-    static func interfaces(_ names: [String], in interfaces: [Interface]) -> [Finding] {
+    static func checkGossipInterfaces(_ names: [String], in interfaces: [Interface]) -> [Finding] {
         guard !names.isEmpty else {
-            let fit = interfaces.filter(\.isForGossip).map(\.name)
-            if !fit.isEmpty { return [.good("interfaces", fit.joined(separator: ", "))] }
+            let usable = interfaces.filter(\.isForGossip).map(\.name)
+            if !usable.isEmpty { return [.good("interfaces", usable.joined(separator: ", "))] }
             return [
                 .problem(
                     "interfaces", "none is up", unaffected: "the node finds the others as soon as one is up",
                     advice: "Plug in the network cable, or join a Wi-Fi network.")
             ]
         }
-        return names.map { named($0, in: interfaces) }
+        return names.map { checkGossipInterface($0, in: interfaces) }
     }
 
-    private static func named(_ name: String, in interfaces: [Interface]) -> Finding {
+    private static func checkGossipInterface(_ name: String, in interfaces: [Interface]) -> Finding {
         let subject = "interface \(name)"
         guard let interface = interfaces.first(where: { $0.name == name }) else {
-            return missing(
+            return missingInterface(
                 name, subject, in: interfaces, unaffected: "the other interfaces in [cluster] interfaces",
                 setting: "[cluster] interfaces")
         }
@@ -40,45 +40,47 @@ enum NetworkChecks {
     }
 
     /// An interface that is named and not there.
-    private static func missing(
+    private static func missingInterface(
         _ name: String, _ subject: String, in interfaces: [Interface], unaffected: String, setting: String
     ) -> Finding {
         .problem(
-            subject, "there is no interface named \(name); \(InterfaceChoice.present(interfaces))",
+            subject, "there is no interface named \(name); \(InterfaceSelector.describeAvailable(interfaces))",
             unaffected: unaffected, advice: "Correct the name in \(setting). `ip -brief link` lists the interfaces.")
     }
 
     /// The interfaces whose links the node must have.
-    static func tracked(_ floating: Configuration.Floating, in interfaces: [Interface]) -> [Finding] {
-        let without =
+    static func checkTrackedInterfaces(_ floating: Configuration.Floating, in interfaces: [Interface]) -> [Finding] {
+        let effect =
             floating.trackWeight == 0
             ? "the node serves the site, but can't become leader"
             : "the node can become leader, but its priority is \(floating.trackWeight) lower"
         return floating.trackInterfaces.map { name in
             let subject = "tracked interface \(name)"
             guard let interface = interfaces.first(where: { $0.name == name }) else {
-                return missing(
-                    name, subject, in: interfaces, unaffected: without, setting: "[floating] track_interfaces")
+                return missingInterface(
+                    name, subject, in: interfaces, unaffected: effect, setting: "[floating] track_interfaces")
             }
             guard interface.isRunning else {
-                return .warning(subject, "it has no link", unaffected: without, advice: "Plug in its network cable.")
+                return .warning(subject, "it has no link", unaffected: effect, advice: "Plug in its network cable.")
             }
             return .good(subject, "has a link")
         }
     }
 
     /// A floating address on the interface that the configuration names, whatever that one's networks.
-    private static func onNamed(
+    private static func checkAddressOnInterface(
         _ address: IPAddress, _ subject: String, _ name: String, in interfaces: [Interface]
     ) -> Finding {
-        guard let home = interfaces.first(where: { $0.name == name }) else {
-            return missing(
+        guard let target = interfaces.first(where: { $0.name == name }) else {
+            return missingInterface(
                 name, subject, in: interfaces, unaffected: "the cluster and the site on this node",
                 setting: "[floating] interface")
         }
-        if let owner = interfaces.first(where: { $0.isOwn(address) }) { return own(subject, owner) }
-        if home.isReserved(address) { return reserved(subject, home) }
-        guard let prefix = home.prefix(containing: address) else {
+        if let owner = interfaces.first(where: { $0.hasOwnAddress(address) }) {
+            return ownAddressProblem(subject, owner)
+        }
+        if target.isNetworkOrBroadcast(address) { return reservedAddressProblem(subject, target) }
+        guard let prefix = target.prefixLength(containing: address) else {
             return .warning(
                 subject, "it goes on \(name), but isn't in any network there",
                 unaffected: "devices that have a route to it can reach it",
@@ -87,50 +89,51 @@ enum NetworkChecks {
         return .good(subject, "on \(name), in its network (/\(prefix))")
     }
 
-    private static func own(_ subject: String, _ home: Interface) -> Finding {
+    private static func ownAddressProblem(_ subject: String, _ interface: Interface) -> Finding {
         .problem(
-            subject, "it's this machine's own permanent address on \(home.name)",
+            subject, "it's this machine's own permanent address on \(interface.name)",
             unaffected: "the cluster and the site on this node",
-            advice: unusedAddress)
+            advice: unusedAddressAdvice)
     }
 
-    private static let unusedAddress = "Choose an address that no other device has, outside the router's DHCP range."
+    private static let unusedAddressAdvice =
+        "Choose an address that no other device has, outside the router's DHCP range."
 
-    private static func reserved(_ subject: String, _ home: Interface) -> Finding {
+    private static func reservedAddressProblem(_ subject: String, _ interface: Interface) -> Finding {
         .problem(
-            subject, "it's the network address or the broadcast address on \(home.name)",
+            subject, "it's the network address or the broadcast address on \(interface.name)",
             unaffected: "the other addresses and the cluster", advice: "Choose an address that a device can have.")
     }
 
     /// A floating address: inside the network of an interface, and neither the machine's own nor its router's, nor that of
     /// another node, whose names `others` has. They may be gone for long, if they are only `remembered`.
-    static func floating(
+    static func checkFloatingAddress(
         _ address: IPAddress, on name: String? = nil, in interfaces: [Interface], gateways: [IPAddress] = [],
-        others: [IPAddress: String] = [:], remembered: Bool = false
+        peerNames: [IPAddress: String] = [:], peersAreCached: Bool = false
     ) -> Finding {
         let subject = "floating address \(address)"
         if gateways.contains(address) {
             return .problem(
                 subject, "it's the router's address", unaffected: "the cluster and the site on this node",
-                advice: unusedAddress)
+                advice: unusedAddressAdvice)
         }
-        if let other = others[address], remembered {
+        if let peer = peerNames[address], peersAreCached {
             return .warning(
-                subject, "another node, \(VisibleText.of(other)), had this address when it was last seen",
+                subject, "another node, \(TerminalText.escape(peer)), had this address when it was last seen",
                 unaffected: "everything, if that node has another address now",
                 advice: "To be sure, start bramble and run this check again.")
         }
-        if let other = others[address] {
+        if let peer = peerNames[address] {
             return .problem(
-                subject, "it's the address of \(VisibleText.of(other)), another node of this cluster",
+                subject, "it's the address of \(TerminalText.escape(peer)), another node of this cluster",
                 unaffected: "the cluster, and the site at each node's own address",
-                advice: unusedAddress)
+                advice: unusedAddressAdvice)
         }
-        if let name { return onNamed(address, subject, name, in: interfaces) }
-        let home = interfaces.first { !$0.isLoopback && $0.prefix(containing: address) != nil }
-        guard let home, let prefix = home.prefix(containing: address) else {
+        if let name { return checkAddressOnInterface(address, subject, name, in: interfaces) }
+        let match = interfaces.first { !$0.isLoopback && $0.prefixLength(containing: address) != nil }
+        guard let match, let prefix = match.prefixLength(containing: address) else {
             let networks = interfaces.filter { !$0.isLoopback }.flatMap { interface in
-                interface.addresses.filter { $0.ip.isIPv4 == address.isIPv4 && !$0.ip.isLinkLocal && !$0.isHost }
+                interface.addresses.filter { $0.ip.isIPv4 == address.isIPv4 && !$0.ip.isLinkLocal && !$0.isHostAddress }
                     .map { "\($0.ip)/\($0.prefix) on \(interface.name)" }
             }
             return .problem(
@@ -140,9 +143,9 @@ enum NetworkChecks {
                         + "and DHCP."
                     : "Choose a free address in one of this machine's networks: \(networks.joined(separator: ", ")).")
         }
-        let isPermanent = home.addresses.contains { $0.ip == address && $0.validSeconds == nil }
-        if isPermanent { return own(subject, home) }
-        if home.isReserved(address) { return reserved(subject, home) }
-        return .good(subject, "in the network of \(home.name) (/\(prefix))")
+        let isPermanent = match.addresses.contains { $0.ip == address && $0.validSeconds == nil }
+        if isPermanent { return ownAddressProblem(subject, match) }
+        if match.isNetworkOrBroadcast(address) { return reservedAddressProblem(subject, match) }
+        return .good(subject, "in the network of \(match.name) (/\(prefix))")
     }
 }

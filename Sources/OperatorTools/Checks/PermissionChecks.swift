@@ -17,35 +17,35 @@ enum PermissionChecks {
     }
 
     /// Adding and removing addresses.
-    static func addresses(capabilities: UInt64?, isDaemonRunning: Bool) -> Finding {
+    static func checkNetAdmin(capabilities: UInt64?, isDaemonRunning: Bool) -> Finding {
         if has(.netAdmin, capabilities) { return .good("addresses", "this user can add and remove them") }
-        return refusal(
+        return missingCapability(
             "addresses", "this user isn't allowed to add addresses (CAP_NET_ADMIN)", isDaemonRunning: isDaemonRunning,
             unaffected: "the node is a member and serves the site, but can't become leader", capability: "CAP_NET_ADMIN"
         )
     }
 
     /// Announcing an address: `errorNumber` is what opening a packet socket came to, 0 for success.
-    static func packets(errorNumber: Int32, isDaemonRunning: Bool) -> Finding {
+    static func checkPacketSocket(errorNumber: Int32, isDaemonRunning: Bool) -> Finding {
         if errorNumber == 0 { return .good("announcements", "this user can send them") }
         guard errorNumber == EPERM || errorNumber == EACCES else {
             return .problem(
-                "announcements", "packet sockets don't work: \(SystemError(call: "", code: errorNumber).reason)",
-                unaffected: slowTakeover,
+                "announcements", "packet sockets don't work: \(SystemError(operation: "", code: errorNumber).reason)",
+                unaffected: slowTakeoverText,
                 advice:
                     "Check that the kernel has them (CONFIG_PACKET), and that RestrictAddressFamilies in the service's "
                     + "unit includes AF_PACKET.")
         }
-        return refusal(
+        return missingCapability(
             "announcements", "this user isn't allowed to open packet sockets (CAP_NET_RAW)",
             isDaemonRunning: isDaemonRunning,
-            unaffected: slowTakeover, capability: "CAP_NET_RAW")
+            unaffected: slowTakeoverText, capability: "CAP_NET_RAW")
     }
 
-    private static let slowTakeover = "the node is a member and serves the site, but takes over slowly"
+    private static let slowTakeoverText = "the node is a member and serves the site, but takes over slowly"
 
     /// Real-time scheduling: by capability, or by a limit of the user's.
-    static func realTime(capabilities: UInt64?, priorityLimit: UInt64) -> Finding {
+    static func checkRealTime(capabilities: UInt64?, priorityLimit: UInt64) -> Finding {
         if has(.sysNice, capabilities) || priorityLimit > 0 {
             return .good("real time", "the node thread can run at real-time priority")
         }
@@ -57,7 +57,7 @@ enum PermissionChecks {
                 + "more, so that the other nodes don't take a busy moment for a failure.")
     }
 
-    private static func refusal(
+    private static func missingCapability(
         _ subject: String, _ found: String, isDaemonRunning: Bool, unaffected: String, capability: String
     ) -> Finding {
         if isDaemonRunning {
@@ -76,9 +76,9 @@ enum PermissionChecks {
 
     /// Opens a packet socket for a moment: 0, or the error number.
     static func tryPacketSocket() -> Int32 {
-        let number = socket(AF_PACKET, Int32(SOCK_RAW.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-        guard number >= 0 else { return errno }
-        close(number)
+        let descriptor = socket(AF_PACKET, Int32(SOCK_RAW.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
+        guard descriptor >= 0 else { return errno }
+        close(descriptor)
         return 0
     }
 

@@ -5,81 +5,81 @@ internal import Wire
 /// Whether the ports are free.
 enum PortChecks {
     /// What binding a port came to.
-    enum Outcome: Hashable {
+    enum BindResult: Hashable {
         case free
         case failed(Int32)
     }
 
     /// The UDP port of gossip.
-    static func gossip(_ port: UInt16, isDaemonRunning: Bool, outcome: Outcome) -> Finding {
+    static func checkGossip(_ port: UInt16, isDaemonRunning: Bool, outcome: BindResult) -> Finding {
         finding(
             "udp port \(port)", isDaemonRunning, outcome, unaffected: "the other nodes, and the site there",
-            whenTaken:
+            inUseAdvice:
                 "`ss -ulpn sport = :\(port)` shows the program. Stop it, or change [cluster] port on every node.",
-            whenRefused: "Set [cluster] port to 1024 or more on every node, or use sudo.")
+            bindErrorAdvice: "Set [cluster] port to 1024 or more on every node, or use sudo.")
     }
 
     /// The TCP port of lifelines. A node does without it, only not as well: a warning at most.
-    static func lifeline(_ port: UInt16, isDaemonRunning: Bool, outcome: Outcome) -> Finding {
+    static func checkLifeline(_ port: UInt16, isDaemonRunning: Bool, outcome: BindResult) -> Finding {
         var finding = finding(
             "tcp port \(port)", isDaemonRunning, outcome,
             unaffected: "everything else, but the other nodes notice a little later if this node fails",
-            whenTaken:
+            inUseAdvice:
                 "`ss -ltnp 'sport = :\(port)'` shows the program. Stop it, or change [cluster] port on every node.",
-            whenRefused: "Set [cluster] port to 1024 or more on every node, or use sudo.")
+            bindErrorAdvice: "Set [cluster] port to 1024 or more on every node, or use sudo.")
         if finding.mark == .problem { finding.mark = .warning }
         return finding
     }
 
     /// The TCP port at which the other nodes get releases.
-    static func releases(_ port: UInt16, isDaemonRunning: Bool, outcome: Outcome) -> Finding {
+    static func checkReleases(_ port: UInt16, isDaemonRunning: Bool, outcome: BindResult) -> Finding {
         finding(
             "tcp port \(port)", isDaemonRunning, outcome,
             unaffected: "the site, but the other nodes can't get it from this one",
-            whenTaken:
+            inUseAdvice:
                 "`ss -ltnp 'sport = :\(port)'` shows the program. Stop it, or change [cluster] port on every node.",
-            whenRefused: "Set [cluster] port to 1024 or more on every node, or use sudo.")
+            bindErrorAdvice: "Set [cluster] port to 1024 or more on every node, or use sudo.")
     }
 
     /// The TCP port of the web server.
-    static func http(_ port: UInt16, isDaemonRunning: Bool, outcome: Outcome) -> Finding {
+    static func checkHTTP(_ port: UInt16, isDaemonRunning: Bool, outcome: BindResult) -> Finding {
         finding(
             "http port \(port)", isDaemonRunning, outcome, unaffected: "the node is a member, but can't become leader",
-            whenTaken: "`ss -tlpn sport = :\(port)` shows the program (often nginx or apache2). Stop it, or "
+            inUseAdvice: "`ss -tlpn sport = :\(port)` shows the program (often nginx or apache2). Stop it, or "
                 + "change [http] port.",
-            whenRefused: "Use sudo, give the service CAP_NET_BIND_SERVICE, or set [http] port to 1024 or more.")
+            bindErrorAdvice: "Use sudo, give the service CAP_NET_BIND_SERVICE, or set [http] port to 1024 or more.")
     }
 
     /// The TCP port for HTTPS. Without it, the site is still there over HTTP: a warning at most.
-    static func https(_ port: UInt16, isDaemonRunning: Bool, outcome: Outcome) -> Finding {
+    static func checkHTTPS(_ port: UInt16, isDaemonRunning: Bool, outcome: BindResult) -> Finding {
         var finding = finding(
             "https port \(port)", isDaemonRunning, outcome, unaffected: "the site over HTTP",
-            whenTaken: "`ss -tlpn sport = :\(port)` shows the program. Stop it, or change [https] port.",
-            whenRefused: "Use sudo, give the service CAP_NET_BIND_SERVICE, or set [https] port to 1024 or more.")
+            inUseAdvice: "`ss -tlpn sport = :\(port)` shows the program. Stop it, or change [https] port.",
+            bindErrorAdvice: "Use sudo, give the service CAP_NET_BIND_SERVICE, or set [https] port to 1024 or more.")
         if finding.mark == .problem { finding.mark = .warning }
         return finding
     }
 
     private static func finding(
-        _ subject: String, _ isDaemonRunning: Bool, _ outcome: Outcome, unaffected: String, whenTaken: String,
-        whenRefused: String
+        _ subject: String, _ isDaemonRunning: Bool, _ outcome: BindResult, unaffected: String, inUseAdvice: String,
+        bindErrorAdvice: String
     ) -> Finding {
         switch outcome {
         case .free: .good(subject, "free")
         case .failed(EADDRINUSE) where isDaemonRunning: .good(subject, "in use by the running daemon")
         case .failed(EADDRINUSE):
-            .problem(subject, "another program uses it", unaffected: unaffected, advice: whenTaken)
-        case .failed(let code): refused(subject, code, advice: whenRefused)
+            .problem(subject, "another program uses it", unaffected: unaffected, advice: inUseAdvice)
+        case .failed(let code): bindFailure(subject, code, advice: bindErrorAdvice)
         }
     }
 
-    private static func refused(_ subject: String, _ code: Int32, advice: String) -> Finding {
-        .problem(subject, "can't be opened: \(SystemError(call: "", code: code).reason)", advice: advice)
+    private static func bindFailure(_ subject: String, _ code: Int32, advice: String) -> Finding {
+        .problem(subject, "can't be opened: \(SystemError(operation: "", code: code).reason)", advice: advice)
     }
 
     /// Binds the port for a moment, and gives it back. Only addresses that this machine has can be tried; a floating
     /// one that is elsewhere now counts as free.
-    static func tryBind(_ port: UInt16, isUDP: Bool, addresses: [IPAddress] = []) -> Outcome {
+    static func tryBind(_ port: UInt16, isUDP: Bool, addresses: [IPAddress] = []) -> BindResult {
         let tried = addresses.isEmpty ? [.v4(0)] : addresses
         for address in tried {
             let outcome = tryBind(address, port, isUDP: isUDP)
@@ -88,39 +88,39 @@ enum PortChecks {
         return .free
     }
 
-    private static func tryBind(_ ip: IPAddress, _ port: UInt16, isUDP: Bool) -> Outcome {
+    private static func tryBind(_ ip: IPAddress, _ port: UInt16, isUDP: Bool) -> BindResult {
         let kind = Int32(isUDP ? SOCK_DGRAM.rawValue : SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
-        let number = socket(ip.isIPv4 ? AF_INET : AF_INET6, kind, 0)
-        guard number >= 0 else { return .failed(errno) }
-        defer { close(number) }
-        var yes: Int32 = 1
+        let descriptor = socket(ip.isIPv4 ? AF_INET : AF_INET6, kind, 0)
+        guard descriptor >= 0 else { return .failed(errno) }
+        defer { close(descriptor) }
+        var enabled: Int32 = 1
         // Connections of a server that has just stopped do not count as a use of its port.
-        if !isUDP { setsockopt(number, SOL_SOCKET, SO_REUSEADDR, &yes, socklen_t(MemoryLayout<Int32>.size)) }
-        guard bindSocket(number, ip, port) == 0 else { return .failed(errno) }
-        guard isUDP || listen(number, 1) == 0 else { return .failed(errno) }
+        if !isUDP { setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &enabled, socklen_t(MemoryLayout<Int32>.size)) }
+        guard bindSocket(descriptor, ip, port) == 0 else { return .failed(errno) }
+        guard isUDP || listen(descriptor, 1) == 0 else { return .failed(errno) }
         return .free
     }
 
-    private static func bindSocket(_ number: Int32, _ ip: IPAddress, _ port: UInt16) -> Int32 {
+    private static func bindSocket(_ descriptor: Int32, _ ip: IPAddress, _ port: UInt16) -> Int32 {
         switch ip {
         case .v4(let address):
-            var name = sockaddr_in()
-            name.sin_family = sa_family_t(AF_INET)
-            name.sin_port = port.bigEndian
-            name.sin_addr.s_addr = address.bigEndian
-            return withUnsafePointer(to: &name) { pointer in
+            var socketAddress = sockaddr_in()
+            socketAddress.sin_family = sa_family_t(AF_INET)
+            socketAddress.sin_port = port.bigEndian
+            socketAddress.sin_addr.s_addr = address.bigEndian
+            return withUnsafePointer(to: &socketAddress) { pointer in
                 pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                    bind(number, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
+                    bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
                 }
             }
         case .v6:
-            var name = sockaddr_in6()
-            name.sin6_family = sa_family_t(AF_INET6)
-            name.sin6_port = port.bigEndian
-            withUnsafeMutableBytes(of: &name.sin6_addr) { $0.copyBytes(from: ip.bytes) }
-            return withUnsafePointer(to: &name) { pointer in
+            var socketAddress = sockaddr_in6()
+            socketAddress.sin6_family = sa_family_t(AF_INET6)
+            socketAddress.sin6_port = port.bigEndian
+            withUnsafeMutableBytes(of: &socketAddress.sin6_addr) { $0.copyBytes(from: ip.bytes) }
+            return withUnsafePointer(to: &socketAddress) { pointer in
                 pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                    bind(number, $0, socklen_t(MemoryLayout<sockaddr_in6>.size))
+                    bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in6>.size))
                 }
             }
         }

@@ -7,59 +7,63 @@ public import Settings
 internal import Wire
 
 /// `bramble check`: reads the configuration, then looks at the machine that it is for.
-public enum SurroundingsCheck {
+public enum PreflightCheck {
     /// Looks at everything. Changes nothing; takes a second at most if the daemon does not answer, and
     /// some seconds more if no DHCP server does: `tell` is told what is waited for.
-    public static func run(_ file: ConfigurationFile, tell: (String) -> Void = { _ in }) -> CheckReport {
-        run(file, as: ServiceUser(), tell: tell)
+    public static func run(_ file: ConfigurationFile, onProgress: (String) -> Void = { _ in }) -> CheckReport {
+        run(file, as: ServiceUser(), onProgress: onProgress)
     }
 
     static func run(
-        _ file: ConfigurationFile, as service: ServiceUser, tell: (String) -> Void = { _ in }
+        _ file: ConfigurationFile, as service: ServiceUser, onProgress: (String) -> Void = { _ in }
     ) -> CheckReport {
         let reading = file.read()
-        let daemon = daemon(at: reading.control)
-        var findings = configuration(reading, path: file.path, isDaemonRunning: daemon.isRunning)
+        let daemon = checkDaemon(at: reading.controlSocket)
+        var findings = checkConfiguration(reading, path: file.path, isDaemonRunning: daemon.isRunning)
         guard let configuration = reading.configuration else {
             return CheckReport(file: file.path, findings: findings + [daemon.finding])
         }
-        findings += service.looking { KeyFileCheck.unreadable(file.path, owner: service.owner) }
+        findings += service.withFilePermissions { KeyFileCheck.checkReadable(file.path, owner: service.owner) }
         findings.append(service.finding)
         findings.append(daemon.finding)
-        findings += ClusterChecks.troubles(daemon.report)
-        findings.append(service.looking { key(configuration) })
-        if configuration.cluster.sealingKeys != nil, let finding = KeyFileCheck.finding(file.path) {
+        findings += ClusterChecks.findings(daemon.report)
+        findings.append(service.withFilePermissions { checkKey(configuration) })
+        if configuration.cluster.sealingKeys != nil, let finding = KeyFileCheck.checkNotWorldReadable(file.path) {
             findings.append(finding)
         }
-        findings += service.looking { disk(configuration, owner: service.owner) }
-        findings += ports(configuration, isDaemonRunning: daemon.isRunning)
-        findings += service.looking {
+        findings += service.withFilePermissions { checkDirectories(configuration, owner: service.owner) }
+        findings += checkPorts(configuration, isDaemonRunning: daemon.isRunning)
+        findings += service.withFilePermissions {
             CertificateCheck.findings(
-                configuration.https, kept: NodeFiles(directory: configuration.node.data).site(),
-                now: WallClock.isSet ? Int64(time(nil)) : nil)
+                configuration.https,
+                storedState: NodeFiles(directory: configuration.node.dataDirectory).loadSharedState(),
+                now: WallClock.isSynchronized ? Int64(time(nil)) : nil)
         }
-        findings += releases(daemon.report, configuration)
-        findings += service.looking { HookChecks.hooks(configuration.hooks) }
+        findings += checkPeerReleasePorts(daemon.report, configuration)
+        findings += service.withFilePermissions { HookChecks.findings(configuration.hooks) }
         findings += AppChecks.findings(configuration)
         findings += ServiceChecks.findings(configuration)
-        findings += permissions(isDaemonRunning: daemon.isRunning)
-        findings += network(
-            configuration, others: service.looking { ClusterChecks.others(daemon.report, configuration) },
-            remembered: daemon.report == nil)
-        findings += lease(configuration, tell: tell)
-        if let sharing = ShareCheck.finding(daemon.report, configuration) { findings.append(sharing) }
-        if let name = NameCheck.finding(configuration) { findings.append(name) }
+        findings += checkPermissions(isDaemonRunning: daemon.isRunning)
+        findings += checkNetwork(
+            configuration,
+            peerNames: service.withFilePermissions { ClusterChecks.peerNamesByAddress(daemon.report, configuration) },
+            peersAreCached: daemon.report == nil)
+        findings += checkLease(configuration, onProgress: onProgress)
+        if let sharing = LoadSharingCheck.finding(daemon.report, configuration) { findings.append(sharing) }
+        if let name = MDNSCheck.finding(configuration) { findings.append(name) }
         findings.append(
-            LightChecks.lights(
+            LightChecks.finding(
                 configuration.lights.output, devices: Directory.names(in: "/dev"),
                 leds: Directory.names(in: "/sys/class/leds")))
         return CheckReport(file: file.path, findings: findings)
     }
 
     /// A finding for each problem of the file, or one that says that there is none.
-    static func configuration(_ reading: Configuration.Reading, path: String?, isDaemonRunning: Bool) -> [Finding] {
+    static func checkConfiguration(_ reading: Configuration.LoadResult, path: String?, isDaemonRunning: Bool)
+        -> [Finding]
+    {
         // A missing key gets a finding of its own.
-        let problems = reading.problems.filter { $0.path != Configuration.keyPath || $0.severity == .error }
+        let problems = reading.problems.filter { $0.path != Configuration.clusterKeySetting || $0.severity == .error }
         let findings = problems.map { problem in
             Finding(
                 mark: problem.severity == .error ? .problem : .warning, subject: "configuration",
@@ -75,26 +79,26 @@ public enum SurroundingsCheck {
     }
 
     /// Whether there is a key.
-    static func key(_ configuration: Configuration) -> Finding {
+    static func checkKey(_ configuration: Configuration) -> Finding {
         guard let sealingKeys = configuration.cluster.sealingKeys else {
-            if configuration.cluster.pairing { return pairing(configuration) }
+            if configuration.cluster.allowsPairing { return checkPairing(configuration) }
             return .problem(
                 "cluster key", "there is none", unaffected: "a running daemon: it keeps the key that it has",
                 advice: "Run `bramble key new --write FILE` on one node, and put the same key on every other node. Or "
                     + "remove `pairing = false`.")
         }
-        if let finding = storedKeys(configuration, sealingKeys) { return finding }
+        if let finding = checkStoredKeys(configuration, sealingKeys) { return finding }
         let older = sealingKeys.keys.count - 1
-        let text = older == 0 ? "" : ", and \(PlainNumbers.count(older, "older key")) still accepted"
+        let text = older == 0 ? "" : ", and \(HumanFormat.count(older, "older key")) still accepted"
         return .good("cluster key", "\(sealingKeys.newest.fingerprint)\(text)")
     }
 
     /// A node without a key in its file pairs.
-    private static func pairing(_ configuration: Configuration) -> Finding {
+    private static func checkPairing(_ configuration: Configuration) -> Finding {
         do throws(NodeFilesError) {
-            let files = NodeFiles(directory: configuration.node.data)
-            let record = try files.storedPairing()?.record
-            guard let key = try files.keys(besides: nil)?.newest.key else {
+            let files = NodeFiles(directory: configuration.node.dataDirectory)
+            let record = try files.loadPairing()?.record
+            guard let key = try files.effectiveKeys(configured: nil)?.newest.key else {
                 return .good("cluster key", "none in the settings: this node pairs with other nodes that have none")
             }
             if record?.isConfigured == true {
@@ -104,32 +108,34 @@ public enum SurroundingsCheck {
                     advice: "Put the line that `sudo bramble key show` prints into [cluster].")
             }
             return .good(
-                "cluster key", "\(key.fingerprint), from pairing (\(record?.standing.rawValue ?? "closed"))")
+                "cluster key", "\(key.fingerprint), from pairing (\(record?.state.rawValue ?? "closed"))")
         } catch {
             return unreadableKeys(error)
         }
     }
 
     private static func unreadableKeys(_ error: NodeFilesError) -> Finding {
-        let forbidden = ForbiddenFile(error)
+        let forbidden = NodeFilePermissionError(error)
         return .warning(
             "cluster key", forbidden?.description ?? error.description, unaffected: "a running daemon",
-            advice: forbidden == nil ? "See above." : ForbiddenFile.remedy)
+            advice: forbidden == nil ? "See above." : NodeFilePermissionError.advice)
     }
 
     /// What there is to say of the keys that the node keeps since they were rotated.
-    private static func storedKeys(_ configuration: Configuration, _ file: SealingKeys) -> Finding? {
+    private static func checkStoredKeys(_ configuration: Configuration, _ configuredKeys: SealingKeys) -> Finding? {
         do throws(NodeFilesError) {
-            guard let stored = try NodeFiles(directory: configuration.node.data).keyRing() else { return nil }
-            let (ring, standing) = stored.with(file: file)
+            guard let stored = try NodeFiles(directory: configuration.node.dataDirectory).loadKeyRing() else {
+                return nil
+            }
+            let (ring, fileStatus) = stored.applying(file: configuredKeys)
             let fingerprint = ring.newest.key.fingerprint
-            switch standing {
+            switch fileStatus {
             case .current: return .good("cluster key", fingerprint)
             case .behind:
-                let isDropped = KeyStatus.standing(of: file, in: ring) == "dropped"
+                let isDropped = KeyStatus.fileStatus(of: configuredKeys, in: ring) == "dropped"
                 return .warning(
                     "cluster key",
-                    "the settings have \(file.newest.fingerprint), but \(fingerprint) has replaced it"
+                    "the settings have \(configuredKeys.newest.fingerprint), but \(fingerprint) has replaced it"
                         + (isDropped ? ", and the old key was dropped" : ""),
                     unaffected: "this node: it has the new key on its disk",
                     advice: "Put the line that `sudo bramble key show` prints into [cluster], on every node. A card "
@@ -139,7 +145,7 @@ public enum SurroundingsCheck {
             case .foreign:
                 return .warning(
                     "cluster key",
-                    "the settings have \(file.newest.fingerprint), which this node's cluster has never used",
+                    "the settings have \(configuredKeys.newest.fingerprint), which this node's cluster has never used",
                     unaffected: "a running daemon, until it reloads the settings",
                     advice:
                         "Put the old key back (its fingerprint is \(fingerprint)), unless you want to move this node "
@@ -151,7 +157,7 @@ public enum SurroundingsCheck {
     }
 
     /// Whether a daemon runs here.
-    static func daemon(at path: String) -> (isRunning: Bool, finding: Finding, report: StatusReport?) {
+    static func checkDaemon(at path: String) -> (isRunning: Bool, finding: Finding, report: StatusReport?) {
         do throws(ControlClient.Failure) {
             let status = try ControlClient(path: path).status()
             return (true, .good("daemon", "\(status.node.name) is running (\(path))"), status)
@@ -175,30 +181,31 @@ public enum SurroundingsCheck {
         }
     }
 
-    private static func disk(_ configuration: Configuration, owner: String) -> [Finding] {
+    private static func checkDirectories(_ configuration: Configuration, owner: String) -> [Finding] {
         [
-            DirectoryChecks.site(configuration.site.directory, data: configuration.node.data),
-            DirectoryChecks.data(configuration.node.data, owner: owner),
+            DirectoryChecks.checkSite(configuration.site.directory, data: configuration.node.dataDirectory),
+            DirectoryChecks.checkData(configuration.node.dataDirectory, owner: owner),
         ]
     }
 
     /// Whether this node could get a release from each of the others. Only a daemon knows who is there.
-    private static func releases(_ report: StatusReport?, _ configuration: Configuration) -> [Finding] {
+    private static func checkPeerReleasePorts(_ report: StatusReport?, _ configuration: Configuration) -> [Finding] {
         let members = (report?.cluster.members ?? []).filter {
             !$0.isSelf && $0.state == .alive && $0.sharesSite == true
         }
         var names: [SocketAddress: String] = [:]
         for member in members {
             guard let address = SocketAddress(member.address, defaultPort: configuration.cluster.port) else { continue }
-            names[ReleasePort.of(address)] = member.name
+            names[ReleasePort.address(address)] = member.name
         }
-        let answers = PortKnocks.answers(at: Array(names.keys)) ?? [:]
-        let named = Dictionary(
-            answers.map { (names[$0.key] ?? "", $0.value) }, uniquingKeysWith: { $0 == .accepted ? $1 : $0 })
-        return [ReleasePortCheck.finding(named, port: ReleasePort.after(configuration.cluster.port))].compactMap { $0 }
+        let results = PortProbeBatch.run(addresses: Array(names.keys)) ?? [:]
+        let resultsByName = Dictionary(
+            results.map { (names[$0.key] ?? "", $0.value) }, uniquingKeysWith: { $0 == .accepted ? $1 : $0 })
+        return [ReleasePortCheck.finding(resultsByName, port: ReleasePort.after(configuration.cluster.port))].compactMap
+        { $0 }
     }
 
-    private static func ports(_ configuration: Configuration, isDaemonRunning: Bool) -> [Finding] {
+    private static func checkPorts(_ configuration: Configuration, isDaemonRunning: Bool) -> [Finding] {
         let gossip = PortChecks.tryBind(configuration.cluster.port, isUDP: true)
         let lifeline = PortChecks.tryBind(configuration.cluster.port, isUDP: false)
         let http = PortChecks.tryBind(
@@ -208,40 +215,43 @@ public enum SurroundingsCheck {
         let releasePort = ReleasePort.after(configuration.cluster.port)
         let releases = PortChecks.tryBind(releasePort, isUDP: false)
         return [
-            PortChecks.gossip(configuration.cluster.port, isDaemonRunning: isDaemonRunning, outcome: gossip),
-            PortChecks.lifeline(configuration.cluster.port, isDaemonRunning: isDaemonRunning, outcome: lifeline),
-            PortChecks.releases(releasePort, isDaemonRunning: isDaemonRunning, outcome: releases),
-            PortChecks.http(configuration.http.port, isDaemonRunning: isDaemonRunning, outcome: http),
-        ] + (https.isOn ? [PortChecks.https(https.port, isDaemonRunning: isDaemonRunning, outcome: httpsOutcome)] : [])
+            PortChecks.checkGossip(configuration.cluster.port, isDaemonRunning: isDaemonRunning, outcome: gossip),
+            PortChecks.checkLifeline(configuration.cluster.port, isDaemonRunning: isDaemonRunning, outcome: lifeline),
+            PortChecks.checkReleases(releasePort, isDaemonRunning: isDaemonRunning, outcome: releases),
+            PortChecks.checkHTTP(configuration.http.port, isDaemonRunning: isDaemonRunning, outcome: http),
+        ]
+            + (https.isEnabled
+                ? [PortChecks.checkHTTPS(https.port, isDaemonRunning: isDaemonRunning, outcome: httpsOutcome)] : [])
     }
 
-    private static func permissions(isDaemonRunning: Bool) -> [Finding] {
+    private static func checkPermissions(isDaemonRunning: Bool) -> [Finding] {
         let status = (try? WholeFile.read("/proc/self/status", limit: 1 << 16)) ?? []
         let capabilities = PermissionChecks.effectiveCapabilities(in: String(decoding: status, as: UTF8.self))
         return [
-            PermissionChecks.addresses(capabilities: capabilities, isDaemonRunning: isDaemonRunning),
-            PermissionChecks.packets(
+            PermissionChecks.checkNetAdmin(capabilities: capabilities, isDaemonRunning: isDaemonRunning),
+            PermissionChecks.checkPacketSocket(
                 errorNumber: PermissionChecks.tryPacketSocket(), isDaemonRunning: isDaemonRunning),
-            PermissionChecks.realTime(capabilities: capabilities, priorityLimit: PermissionChecks.priorityLimit()),
+            PermissionChecks.checkRealTime(capabilities: capabilities, priorityLimit: PermissionChecks.priorityLimit()),
         ]
     }
 
     /// A running daemon knows; otherwise a server is asked.
-    private static func lease(_ configuration: Configuration, tell: (String) -> Void) -> [Finding] {
-        guard configuration.floating.isAutomatic,
-            configuration.cluster.sealingKeys != nil || configuration.cluster.pairing
+    private static func checkLease(_ configuration: Configuration, onProgress: (String) -> Void) -> [Finding] {
+        guard configuration.floating.usesDHCP,
+            configuration.cluster.sealingKeys != nil || configuration.cluster.allowsPairing
         else { return [] }
-        let report = try? ControlClient(path: configuration.node.control).status()
+        let report = try? ControlClient(path: configuration.node.controlSocket).status()
         if let lease = report?.lease, lease.state == .leased, let address = lease.address {
-            return [LeaseCheck.finding(.leased(address), beside: configuration.floating.addresses)]
+            return [LeaseCheck.finding(.leased(address), staticAddresses: configuration.floating.addresses)]
         }
         guard let interfaces = try? InterfaceList.current() else { return [] }
-        let fit =
-            configuration.floating.interface == nil ? InterfaceChoice(configuration).forGossip(interfaces) : interfaces
+        let candidates =
+            configuration.floating.interface == nil
+            ? InterfaceSelector(configuration).gossipInterfaces(interfaces) : interfaces
         let (key, isOwn) = leaseKey(configuration)
-        tell("looking for a DHCP server, for up to \(LeaseCheck.patience.components.seconds) s …")
+        onProgress("looking for a DHCP server, for up to \(LeaseCheck.timeout.components.seconds) s …")
         var finding = LeaseCheck.finding(
-            LeaseCheck.ask(configuration, key, among: fit), beside: configuration.floating.addresses)
+            LeaseCheck.probe(configuration, key, among: candidates), staticAddresses: configuration.floating.addresses)
         if !isOwn, finding.mark == .good {
             finding.found += ". Once the nodes have agreed on a key, it may be another address"
         }
@@ -251,22 +261,23 @@ public enum SurroundingsCheck {
     /// In whose name a server is asked: the cluster's, or where it has no key that can be read, nobody's.
     private static func leaseKey(_ configuration: Configuration) -> (key: ClusterKey, isOwn: Bool) {
         if let key = configuration.cluster.sealingKeys?.newest { return (key, true) }
-        let paired = try? NodeFiles(directory: configuration.node.data).storedPairing()?.record.key
+        let paired = try? NodeFiles(directory: configuration.node.dataDirectory).loadPairing()?.record.key
         return paired.map { ($0, true) } ?? (.generate(), false)
     }
 
-    private static func network(
-        _ configuration: Configuration, others: [IPAddress: String], remembered: Bool
+    private static func checkNetwork(
+        _ configuration: Configuration, peerNames: [IPAddress: String], peersAreCached: Bool
     ) -> [Finding] {
         do throws(SystemError) {
             let interfaces = try InterfaceList.current()
             let gateways = DefaultGateway.all()
-            return NetworkChecks.interfaces(configuration.cluster.interfaces, in: interfaces)
+            return NetworkChecks.checkGossipInterfaces(configuration.cluster.interfaces, in: interfaces)
                 + configuration.floating.addresses.map {
-                    NetworkChecks.floating(
-                        $0, on: configuration.floating.interface, in: interfaces, gateways: gateways, others: others,
-                        remembered: remembered)
-                } + NetworkChecks.tracked(configuration.floating, in: interfaces)
+                    NetworkChecks.checkFloatingAddress(
+                        $0, on: configuration.floating.interface, in: interfaces, gateways: gateways,
+                        peerNames: peerNames,
+                        peersAreCached: peersAreCached)
+                } + NetworkChecks.checkTrackedInterfaces(configuration.floating, in: interfaces)
         } catch {
             return [
                 .problem(

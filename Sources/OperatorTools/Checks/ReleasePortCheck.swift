@@ -6,17 +6,17 @@ internal import Wire
 /// Whether this node can get releases from the others.
 enum ReleasePortCheck {
     /// What is wrong with the ways to these nodes, as `bramble check` says it. `answers` are by the nodes' names.
-    static func finding(_ answers: [String: DoorKnocker.Answer], port: UInt16) -> Finding? {
-        let closed = answers.filter { $0.value != .accepted }
-        guard !answers.isEmpty else { return nil }
+    static func finding(_ results: [String: RemotePortProber.Outcome], port: UInt16) -> Finding? {
+        let closed = results.filter { $0.value != .accepted }
+        guard !results.isEmpty else { return nil }
         let subject = "tcp port \(port) of the others"
         guard !closed.isEmpty else { return .good(subject, "this node can connect to it") }
         let names = closed.keys.sorted(by: NameOrder.isBefore)
-        let found = names.map { "\(VisibleText.of($0)) \(reason(closed[$0]))" }
+        let found = names.map { "\(TerminalText.escape($0)) \(reason(closed[$0]))" }
         let advice =
-            "Open TCP port \(port) in the firewall of \(PlainNumbers.list(names.map { VisibleText.of($0) })), and for outgoing "
+            "Open TCP port \(port) in the firewall of \(HumanFormat.list(names.map { TerminalText.escape($0) })), and for outgoing "
             + "connections on this node."
-        let isCutOff = closed.count == answers.count
+        let isCutOff = closed.count == results.count
         return Finding(
             mark: isCutOff ? .problem : .warning, subject: subject, found: found.joined(separator: ", "),
             unaffected: isCutOff
@@ -24,8 +24,8 @@ enum ReleasePortCheck {
                 : "the site, and new versions of it, which this node gets from the other nodes", advice: advice)
     }
 
-    private static func reason(_ answer: DoorKnocker.Answer?) -> String {
-        switch answer {
+    private static func reason(_ result: RemotePortProber.Outcome?) -> String {
+        switch result {
         case .refused: "refuses connections"
         case .unreachable: "can't be reached"
         default: "doesn't answer"

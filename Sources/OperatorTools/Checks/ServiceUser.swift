@@ -8,23 +8,23 @@ struct ServiceUser {
     static let unitDirectories = [
         "/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system",
     ]
-    private static let unit = "bramble.service"
+    private static let unitName = "bramble.service"
 
     /// Whose rights over files count; nil where this process judges by its own.
-    private let user: FileRights.User?
+    private let user: FileCredentials.User?
     /// The user that the unit names.
-    private let named: String?
+    private let configuredName: String?
 
-    init(unitDirectories: [String] = Self.unitDirectories, canChange: Bool = FileRights.canChange) {
-        let named = Self.named(in: unitDirectories)
-        self.named = named
-        user = canChange ? named.flatMap { FileRights.User($0) } ?? FileRights.User("0") : nil
+    init(unitDirectories: [String] = Self.unitDirectories, canSwitchUser: Bool = FileCredentials.canImpersonate) {
+        let configuredName = Self.readUserName(in: unitDirectories)
+        self.configuredName = configuredName
+        user = canSwitchUser ? configuredName.flatMap { FileCredentials.User($0) } ?? FileCredentials.User("0") : nil
     }
 
     /// Looks at files as the service does.
-    func looking<Result>(_ work: () -> Result) -> Result {
+    func withFilePermissions<Result>(_ work: () -> Result) -> Result {
         guard let user else { return work() }
-        return FileRights.borrowed(from: user, work)
+        return FileCredentials.withCredentials(of: user, work)
     }
 
     /// As whom files are looked at.
@@ -32,12 +32,15 @@ struct ServiceUser {
         guard let user else {
             return .good("files", "checked with this user's permissions; `sudo bramble check` uses the service's")
         }
-        let whom =
+        let userDescription =
             user.name == "root"
-            ? "root, without root's right to ignore file permissions" : "\(user.name), the user in \(Self.unit)"
-        guard let named, FileRights.User(named) == nil else { return .good("files", "checked as \(whom)") }
+            ? "root, without root's right to ignore file permissions" : "\(user.name), the user in \(Self.unitName)"
+        guard let configuredName, FileCredentials.User(configuredName) == nil else {
+            return .good("files", "checked as \(userDescription)")
+        }
         return .problem(
-            "files", "the user \(VisibleText.of(named)) in \(Self.unit) doesn't exist; checked as \(whom)",
+            "files",
+            "the user \(TerminalText.escape(configuredName)) in \(Self.unitName) doesn't exist; checked as \(userDescription)",
             unaffected: "nothing: the daemon can't start", advice: "Create that user, or correct User= in the unit.")
     }
 
@@ -45,20 +48,20 @@ struct ServiceUser {
     var owner: String { user?.name ?? "root" }
 
     /// What the unit and its drop-ins say last.
-    private static func named(in directories: [String]) -> String? {
-        let main: String? = directories.map { $0 + "/" + unit }.first { (path: String) in access(path, F_OK) == 0 }
+    private static func readUserName(in directories: [String]) -> String? {
+        let main: String? = directories.map { $0 + "/" + unitName }.first { (path: String) in access(path, F_OK) == 0 }
         let dropIns = directories.reversed().reduce(into: [String: String]()) { found, directory in
-            for name in Directory.names(in: "\(directory)/\(unit).d") where name.hasSuffix(".conf") {
-                found[name] = "\(directory)/\(unit).d/\(name)"
+            for name in Directory.names(in: "\(directory)/\(unitName).d") where name.hasSuffix(".conf") {
+                found[name] = "\(directory)/\(unitName).d/\(name)"
             }
         }
         let files = [main].compactMap { $0 } + dropIns.sorted { $0.key < $1.key }.map(\.value)
-        let settings = files.flatMap(settings)
-        return settings.last.flatMap { $0.isEmpty ? nil : $0 }
+        let values = files.flatMap(userValues)
+        return values.last.flatMap { $0.isEmpty ? nil : $0 }
     }
 
     /// The values of `User=` in a file of systemd's.
-    private static func settings(in path: String) -> [String] {
+    private static func userValues(in path: String) -> [String] {
         let bytes = (try? WholeFile.read(path, limit: 1 << 16)) ?? []
         return String(decoding: bytes, as: UTF8.self).split(separator: "\n").compactMap { line in
             let sides = line.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)

@@ -14,12 +14,12 @@ public struct PublishClient: Sendable {
         /// The daemon can't be reached, or went away.
         case unreachable(String)
         /// There is nothing to publish.
-        case unusable(String)
+        case failed(String)
 
         /// What happened and what to do, for people.
         public var description: String {
             switch self {
-            case .unreachable(let reason), .unusable(let reason): VisibleText.of(reason)
+            case .unreachable(let reason), .failed(let reason): TerminalText.escape(reason)
             }
         }
     }
@@ -27,63 +27,63 @@ public struct PublishClient: Sendable {
     private let path: String
 
     /// A client of the daemon whose control socket is at `control`.
-    public init(beside control: String) { path = PublishSocket.path(beside: control) }
+    public init(controlPath: String) { path = PublishSocket.path(forControlSocket: controlPath) }
 
     /// Publishes a folder, an archive, or what comes in by the standard input (`-`), and waits until that is done. `tell` learns
     /// how far it is.
     public func publish(
-        _ site: String, _ wish: PublishWish, tell: @escaping (PublishProgress) -> Void
+        _ site: String, _ request: PublishOptions, onProgress: @escaping (PublishProgress) -> Void
     ) throws(Failure) -> PublishReport {
         var status = stat()
         if site == "-" {
-            guard isatty(STDIN_FILENO) == 0 else { throw .unusable(Self.noInput) }
-            return try publish(archive: STDIN_FILENO, name: "the standard input", wish, tell)
+            guard isatty(STDIN_FILENO) == 0 else { throw .failed(Self.noInputMessage) }
+            return try publish(archive: STDIN_FILENO, name: "the standard input", request, onProgress)
         }
         guard stat(site, &status) == 0, status.st_mode & S_IFMT != S_IFDIR else {
-            return try publish(folder: site, wish, tell)
+            return try publish(folder: site, request, onProgress)
         }
         let file: Descriptor
         do throws(SystemError) {
             file = try Descriptor(open(site, O_RDONLY | O_CLOEXEC), "read \(site)")
         } catch {
-            throw .unusable("\(error). \(PublishRefusal.unaffected)")
+            throw .failed("\(error). \(PublishErrorMessage.nothingPublished)")
         }
-        return try publish(archive: file.number, name: site, wish, tell)
+        return try publish(archive: file.rawValue, name: site, request, onProgress)
     }
 
-    private static let noInput =
+    private static let noInputMessage =
         "`-` reads an archive from another command, but there is none. Use it like this: "
         + "`tar c -C public . | bramble publish -`."
 
     private func publish(
-        archive: Int32, name: String, _ wish: PublishWish, _ tell: @escaping (PublishProgress) -> Void
+        archive: Int32, name: String, _ request: PublishOptions, _ onProgress: @escaping (PublishProgress) -> Void
     ) throws(Failure) -> PublishReport {
-        let handover = Handover(try Self.connect(to: path), tell)
-        handover.open(PublishOpening(source: .archive, name: name, wish: wish), with: archive)
-        return try handover.report()
+        let connection = PublishConnection(try Self.connect(to: path), onProgress)
+        connection.sendOpening(PublishRequest(source: .archive, name: name, options: request), with: archive)
+        return try connection.receiveReport()
     }
 
     private func publish(
-        folder: String, _ wish: PublishWish, _ tell: @escaping (PublishProgress) -> Void
+        folder: String, _ request: PublishOptions, _ onProgress: @escaping (PublishProgress) -> Void
     ) throws(Failure) -> PublishReport {
         let site: SiteFolder
         do throws(ImportError) {
             site = try SiteFolder(at: folder)
         } catch {
-            throw .unusable(PublishRefusal.text(error))
+            throw .failed(PublishErrorMessage.text(error))
         }
-        let handover = Handover(try Self.connect(to: path), tell)
-        let opening = PublishOpening(
-            source: .folder, name: folder, wish: wish, lacksFirstPage: site.hasFirstPage ? nil : true)
-        handover.open(opening, with: site.descriptor)
+        let connection = PublishConnection(try Self.connect(to: path), onProgress)
+        let opening = PublishRequest(
+            source: .folder, name: folder, options: request, lacksFirstPage: site.hasIndexPage ? nil : true)
+        connection.sendOpening(opening, with: site.descriptor)
         do throws(ImportError) {
-            try site.handOver { handover.take($0) }
-            handover.send(.end)
+            try site.enumerateItems { connection.forward($0) }
+            connection.send(.end)
         } catch {
             // Where the daemon takes no more, it says why.
-            if error != .stopped { throw .unusable(PublishRefusal.text(error)) }
+            if error != .cancelled { throw .failed(PublishErrorMessage.text(error)) }
         }
-        return try handover.report()
+        return try connection.receiveReport()
     }
 
     /// A connection to the desk at `path`.
@@ -93,51 +93,51 @@ public struct PublishClient: Sendable {
 }
 
 /// The conversation with the daemon.
-private final class Handover {
+private final class PublishConnection {
     private let channel: UnixChannel
-    private let tell: (PublishProgress) -> Void
-    private var files = 0
-    private var isListening = true
+    private let onProgress: (PublishProgress) -> Void
+    private var fileCount = 0
+    private var isWritable = true
 
-    init(_ channel: UnixChannel, _ tell: @escaping (PublishProgress) -> Void) {
+    init(_ channel: UnixChannel, _ onProgress: @escaping (PublishProgress) -> Void) {
         self.channel = channel
-        self.tell = tell
+        self.onProgress = onProgress
     }
 
-    func open(_ opening: PublishOpening, with source: Int32) {
-        send(try? JSONText.text(opening), with: source)
+    func sendOpening(_ opening: PublishRequest, with source: Int32) {
+        send(try? JSONCoding.string(opening), with: source)
     }
 
     /// Sends what the walk through a folder finds; says whether the daemon takes more.
-    func take(_ item: SiteFolder.Item) -> Bool {
+    func forward(_ item: SiteFolder.Item) -> Bool {
         switch item {
         case .file(let descriptor, let path):
             send(.file(path: path), with: descriptor)
-            files += 1
-            tell(.reading(files: files))
-        case .leftOut(let file): send(.leftOut(file))
-        case .startAgain:
-            files = 0
-            send(.startAgain)
+            fileCount += 1
+            onProgress(.reading(files: fileCount))
+        case .skipped(let file): send(.skipped(file))
+        case .restart:
+            fileCount = 0
+            send(.restart)
         }
-        return isListening
+        return isWritable
     }
 
-    func send(_ line: FolderLine, with file: Int32? = nil) { send(try? line.text, with: file) }
+    func send(_ line: FolderUploadLine, with file: Int32? = nil) { send(try? line.text, with: file) }
 
     private func send(_ line: String?, with file: Int32?) {
-        guard isListening, let line else { return }
-        do throws(SystemError) { try channel.send(line: line, with: file) } catch { isListening = false }
+        guard isWritable, let line else { return }
+        do throws(SystemError) { try channel.send(line: line, with: file) } catch { isWritable = false }
     }
 
     /// Waits for the daemon's last word.
-    func report() throws(PublishClient.Failure) -> PublishReport {
+    func receiveReport() throws(PublishClient.Failure) -> PublishReport {
         do {
             while let line = try channel.receiveLine() {
-                let reply = try JSONText.decode(PublishReply.self, from: line.utf8)
-                if let progress = reply.progress { tell(progress) }
+                let reply = try JSONCoding.decode(PublishReply.self, from: line.utf8)
+                if let progress = reply.progress { onProgress(progress) }
                 if var report = reply.report {
-                    report.outcome.refusal = report.outcome.refusal.map(VisibleText.of)
+                    report.outcome.refusal = report.outcome.refusal.map(TerminalText.escape)
                     return report
                 }
             }

@@ -8,7 +8,7 @@ public struct ReleaseClient: Sendable {
     private let path: String
 
     /// A client of the daemon whose control socket is at `control`.
-    public init(beside control: String) { path = PublishSocket.path(beside: control) }
+    public init(controlPath: String) { path = PublishSocket.path(forControlSocket: controlPath) }
 
     /// How two releases differ: by their numbers or the first digits of their IDs. Without the newer one it is the current, and without
     /// the older one that before it.
@@ -16,9 +16,9 @@ public struct ReleaseClient: Sendable {
     public func compare(
         _ before: String?, _ new: String?, of host: HostName? = nil
     ) throws(PublishClient.Failure) -> ReleaseDifference {
-        let conversation = try Conversation(path, ComparisonWish(before: before, new: new, site: host))
-        var difference = ReleaseDifference(before: conversation.head.before ?? "", new: conversation.head.new ?? "")
-        while let file = try conversation.next() {
+        let stream = try ComparisonStream(path, ComparisonRequest(before: before, new: new, site: host))
+        var difference = ReleaseDifference(before: stream.head.before ?? "", new: stream.head.new ?? "")
+        while let file = try stream.next() {
             switch (file.before, file.new) {
             case (nil, _): difference.added.append(file.path)
             case (_, nil): difference.removed.append(file.path)
@@ -30,74 +30,78 @@ public struct ReleaseClient: Sendable {
 
     /// Brings a folder up to date with the current release. `tell` learns how many files have come.
     public func checkOut(
-        to folder: String, of host: HostName? = nil, isForced: Bool, tell: (Int) -> Void
+        to folder: String, of host: HostName? = nil, isForced: Bool, onProgress: (Int) -> Void
     ) throws(PublishClient.Failure) -> CheckoutReport {
-        let conversation = try Conversation(path, ComparisonWish(folder: RealPath.of(folder), site: host))
-        let packaged = FolderCheckout.Packaged(firstPages: PackagedSite.firstPages, files: PackagedSite.files)
+        let stream = try ComparisonStream(path, ComparisonRequest(folder: RealPath.resolve(folder), site: host))
+        let packaged = FolderCheckout.Placeholder(
+            indexPageHashes: PackagedSite.indexPageHashes, files: PackagedSite.files)
         var failure: PublishClient.Failure?
         do throws(CheckoutError) {
             var checkout = try FolderCheckout(folder, isForced: isForced, packaged: packaged)
             var count = 0
-            while let file = conversation.next(orFailure: &failure) {
+            while let file = stream.next(storingErrorIn: &failure) {
                 // Only a file that is in the release comes open with its line.
-                if file.new != nil, let content = conversation.channel.takeFile() {
-                    try checkout.take(file.path, base: file.before, new: file.new, file: content.number)
+                if file.new != nil, let content = stream.channel.takeFile() {
+                    try checkout.updateFile(file.path, base: file.before, new: file.new, file: content.rawValue)
                 } else {
-                    try checkout.take(file.path, base: file.before, new: file.new, file: nil)
+                    try checkout.updateFile(file.path, base: file.before, new: file.new, file: nil)
                 }
                 count += 1
-                tell(count)
+                onProgress(count)
             }
             if failure == nil {
                 let outcome = try checkout.finish()
-                conversation.end()
-                return CheckoutReport(release: conversation.head.new ?? "", folder: folder, files: outcome)
+                stream.sendEnd()
+                return CheckoutReport(release: stream.head.new ?? "", folder: folder, files: outcome)
             }
         } catch {
-            failure = .unusable("\(error). \(Self.unfinished)")
+            failure = .failed("\(error). \(Self.partialCheckoutAdvice)")
         }
-        throw failure ?? .unusable(Self.unfinished)
+        throw failure ?? .failed(Self.partialCheckoutAdvice)
     }
 
-    private static let unfinished = "The files before it are up to date. To go on, run the command again."
+    private static let partialCheckoutAdvice = "The files before it are up to date. To go on, run the command again."
 }
 
 /// What is said on one connection.
-private struct Conversation {
-    struct File {
+private struct ComparisonStream {
+    struct Entry {
         let path: String
         let before: ObjectID?
         let new: ObjectID?
     }
 
     let channel: UnixChannel
-    let head: ComparisonHead
+    let head: ComparisonHeader
 
-    private static let garbled = PublishClient.Failure.unreachable(
+    private static let malformedResponse = PublishClient.Failure.unreachable(
         "can't understand the daemon's answer. If you have just updated bramble, restart it: `sudo systemctl restart bramble`."
     )
 
-    init(_ path: String, _ wish: ComparisonWish) throws(PublishClient.Failure) {
+    init(_ path: String, _ request: ComparisonRequest) throws(PublishClient.Failure) {
         channel = try PublishClient.connect(to: path)
-        guard let opening = try? JSONText.text(wish), (try? channel.send(line: opening)) != nil,
-            let line = try? channel.receiveLine(), let head = try? JSONText.decode(ComparisonHead.self, from: line.utf8)
-        else { throw Self.garbled }
-        if let refusal = head.refusal { throw .unusable(refusal) }
-        guard head.new != nil else { throw Self.garbled }
+        guard let opening = try? JSONCoding.string(request), (try? channel.send(line: opening)) != nil,
+            let line = try? channel.receiveLine(),
+            let head = try? JSONCoding.decode(ComparisonHeader.self, from: line.utf8)
+        else { throw Self.malformedResponse }
+        if let refusal = head.refusal { throw .failed(refusal) }
+        guard head.new != nil else { throw Self.malformedResponse }
         self.head = head
     }
 
     /// The next file; nil after the last.
-    func next() throws(PublishClient.Failure) -> File? {
-        guard let text = try? channel.receiveLine(), let line = ComparisonLine(text) else { throw Self.garbled }
+    func next() throws(PublishClient.Failure) -> Entry? {
+        guard let text = try? channel.receiveLine(), let line = ComparisonLine(text) else {
+            throw Self.malformedResponse
+        }
         switch line {
-        case .file(let path, let before, let new): return File(path: path, before: before, new: new)
-        case .failed(let reason): throw .unusable(reason)
+        case .file(let path, let before, let new): return Entry(path: path, before: before, new: new)
+        case .failed(let reason): throw .failed(reason)
         case .end: return nil
         }
     }
 
-    func next(orFailure failure: inout PublishClient.Failure?) -> File? {
+    func next(storingErrorIn failure: inout PublishClient.Failure?) -> Entry? {
         do throws(PublishClient.Failure) { return try next() } catch {
             failure = error
             return nil
@@ -105,5 +109,5 @@ private struct Conversation {
     }
 
     /// Says that all is where it belongs.
-    func end() { try? channel.send(line: ComparisonLine.end.text) }
+    func sendEnd() { try? channel.send(line: ComparisonLine.end.text) }
 }

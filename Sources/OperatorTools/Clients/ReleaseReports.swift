@@ -15,12 +15,12 @@ public struct ReleaseDifference: Codable, Hashable, Sendable {
     public var removed: [String] = []
 
     /// For people, a line each.
-    public var text: [String] {
+    public var lines: [String] {
         let files = added.map { ("+", $0) } + changed.map { ("~", $0) } + removed.map { ("-", $0) }
         let head = "From release \(before) to \(new): "
         guard !files.isEmpty else { return [head + "no difference."] }
         let counts = "\(added.count) added (+), \(changed.count) changed (~), \(removed.count) removed (-)"
-        return [head + counts] + files.sorted { $0.1 < $1.1 }.map { "\($0) \(VisibleText.of($1))" }
+        return [head + counts] + files.sorted { $0.1 < $1.1 }.map { "\($0) \(TerminalText.escape($1))" }
     }
 }
 
@@ -34,8 +34,8 @@ public struct CheckoutReport: Codable, Hashable, Sendable {
     public var files: FolderCheckout.Outcome
 
     /// For people, a sentence or two a line.
-    public var text: [String] {
-        let done = "\(PlainNumbers.count(files.written, "file")) written, \(files.removed) removed"
+    public var lines: [String] {
+        let done = "\(HumanFormat.count(files.written, "file")) written, \(files.removed) removed"
         var lines = ["\(folder) is up to date with release \(release): \(done)."]
         if files.kept > 0 {
             let more = files.kept - files.keptFiles.count
@@ -43,6 +43,6 @@ public struct CheckoutReport: Codable, Hashable, Sendable {
                 "Not replaced, because they were changed in the folder too: \(files.keptFiles.joined(separator: ", "))"
                     + "\(more > 0 ? " and \(more) more" : ""). To replace them, use --force.")
         }
-        return lines.map(VisibleText.of)
+        return lines.map(TerminalText.escape)
     }
 }

@@ -2,7 +2,7 @@ public import ControlAPI
 internal import Settings
 
 /// What `bramble certificate` prints.
-public struct CertificateText {
+public struct CertificateRenderer {
     private let report: CertificateReport
 
     /// The text for this report.
@@ -18,11 +18,11 @@ public struct CertificateText {
             ("Issuer", report.issuer ?? source),
             (
                 "Expires",
-                report.expires.map(Self.date) ?? (report.source == .cluster ? "it's renewed automatically" : "-")
+                report.expires.map(Self.formatDate) ?? (report.source == .cluster ? "it's renewed automatically" : "-")
             ),
         ]
         if report.source == .acme {
-            let next = report.nextAttempt.map(Self.date) ?? "when this node knows the time"
+            let next = report.nextAttempt.map(Self.formatDate) ?? "when this node knows the time"
             rows.append(("Next attempt", report.isRenewing ? "under way" : next))
         }
         rows.append(("Last error", report.lastError ?? "none"))
@@ -30,9 +30,9 @@ public struct CertificateText {
             ("Failed name", $0.error.hasPrefix($0.name) ? $0.error : "\($0.name): \($0.error)")
         }
         return rows.map { label, value in
-            label + ":" + String(repeating: " ", count: 14 - label.count) + VisibleText.of(value) + "\n"
+            label + ":" + String(repeating: " ", count: 14 - label.count) + TerminalText.escape(value) + "\n"
         }.joined()
     }
 
-    private static func date(_ seconds: Int64) -> String { PlainDate.minute(UInt64(clamping: seconds)) }
+    private static func formatDate(_ seconds: Int64) -> String { DateText.format(UInt64(clamping: seconds)) }
 }

@@ -35,11 +35,13 @@ public struct DrainProgress: Codable, Hashable, Sendable {
     }
 
     /// Whether it can be switched off without anybody's noticing.
-    public var isOut: Bool { isDraining && addresses.isEmpty && (requestsInFlight ?? 0) == 0 && isFinishing != true }
+    public var isDrained: Bool {
+        isDraining && addresses.isEmpty && (requestsInFlight ?? 0) == 0 && isFinishing != true
+    }
 
     /// What it is doing, for people.
     public var text: String {
-        let name = VisibleText.of(name)
+        let name = TerminalText.escape(name)
         guard isHeard else {
             // The order may have arrived all the same: a node that hangs reads it when it goes on.
             return isDraining
@@ -47,13 +49,13 @@ public struct DrainProgress: Codable, Hashable, Sendable {
                 : "\(name) stopped answering. It may still do what you asked when it comes back."
         }
         guard isDraining else { return "\(name) is in service" }
-        var rest: [String] = []
-        if !addresses.isEmpty { rest.append("still has \(PlainNumbers.list(addresses))") }
+        var pending: [String] = []
+        if !addresses.isEmpty { pending.append("still has \(HumanFormat.list(addresses))") }
         if let requestsInFlight, requestsInFlight > 0 {
-            rest.append("is still answering \(PlainNumbers.count(requestsInFlight, "request"))")
+            pending.append("is still answering \(HumanFormat.count(requestsInFlight, "request"))")
         }
-        if isFinishing == true { rest.append("is still answering visitors") }
-        if !rest.isEmpty { return "\(name) is going out of service: it \(rest.joined(separator: " and "))" }
+        if isFinishing == true { pending.append("is still answering visitors") }
+        if !pending.isEmpty { return "\(name) is going out of service: it \(pending.joined(separator: " and "))" }
         let requests = requestsInFlight == nil ? "" : " and no unfinished requests"
         return "\(name) is out of service: it has no floating address\(requests)"
     }

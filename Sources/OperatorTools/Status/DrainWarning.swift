@@ -3,7 +3,7 @@ internal import NodeCore
 internal import Settings
 
 /// What becomes of the site when the last node that serves it goes out of service, as a node's report shows it before.
-public struct DrainForecast: Hashable, Sendable {
+public struct DrainWarning: Hashable, Sendable {
     /// What will happen, for people: whole sentences.
     public let text: String
 
@@ -14,22 +14,22 @@ public struct DrainForecast: Hashable, Sendable {
         let candidates = members.map(NodeLookup.Candidate.init)
         var id: String? = report.node.id
         if let name { id = try? NodeLookup.find(name, among: candidates) }
-        guard let member = members.first(where: { $0.id == id }), Self.serves(member),
-            !members.contains(where: { $0.id != member.id && Self.serves($0) })
+        guard let member = members.first(where: { $0.id == id }), Self.isServing(member),
+            !members.contains(where: { $0.id != member.id && Self.isServing($0) })
         else { return nil }
         let candidate = NodeLookup.Candidate(member)
-        let title = VisibleText.of(candidate.title(among: candidates))
+        let title = TerminalText.escape(candidate.displayName(among: candidates))
         let addresses = report.floating.map(\.address)
         let loss =
             addresses.isEmpty
             ? "Without it, load balancers can't send visitors to any node"
-            : "Without it, visitors can't reach the site at \(PlainNumbers.list(addresses, "or"))"
+            : "Without it, visitors can't reach the site at \(HumanFormat.list(addresses, "or"))"
         let command = member.isSelf ? "bramble resume" : "bramble resume \(candidate.argument(among: candidates))"
         var text = "\(title) is the last node that serves the site. \(loss) until you run `\(command)`."
         let drained = members.filter { $0.id != member.id && $0.state == .alive && $0.isDraining }
             .map(NodeLookup.Candidate.init).sorted { NameOrder.isBefore($0.name, $1.name) }
         if let first = drained.first {
-            let names = PlainNumbers.list(drained.map { VisibleText.of($0.title(among: candidates)) })
+            let names = HumanFormat.list(drained.map { TerminalText.escape($0.displayName(among: candidates)) })
             text +=
                 " \(names) \(drained.count == 1 ? "is" : "are") already out of service. To keep the site up, first run "
                 + "`bramble resume \(first.argument(among: candidates))`."
@@ -38,7 +38,7 @@ public struct DrainForecast: Hashable, Sendable {
     }
 
     /// Whether the site is served there, as far as the node's word goes.
-    private static func serves(_ member: MemberStatus) -> Bool {
+    private static func isServing(_ member: MemberStatus) -> Bool {
         (member.state == .alive || member.isSelf) && member.isServing && !member.isDraining
     }
 }

@@ -3,11 +3,11 @@ internal import Settings
 
 /// The hosts with a site of their own, as people read them.
 public struct HostTable: Sendable {
-    private let hosts: [HostStatus]
-    private let shape: TerminalShape
+    private let hosts: [HostSiteStatus]
+    private let terminal: TerminalInfo
 
     /// A table for an output of this shape.
-    public init(_ hosts: [HostStatus], shape: TerminalShape) { (self.hosts, self.shape) = (hosts, shape) }
+    public init(_ hosts: [HostSiteStatus], terminal: TerminalInfo) { (self.hosts, self.terminal) = (hosts, terminal) }
 
     /// The text, with a line end after each line.
     public var text: String {
@@ -18,17 +18,17 @@ public struct HostTable: Sendable {
         for host in hosts {
             let current = host.releases.first(where: \.isCurrent)
             table.add([
-                StyledText(VisibleText.of(host.name)),
+                StyledText(TerminalText.escape(host.name)),
                 StyledText(
                     current?.number.map { "\($0)" }
                         ?? (host.releases.allSatisfy { $0.isDraft == true } ? "draft" : "on its way")),
-                StyledText(current?.time.map(PlainDate.minute) ?? "-"),
+                StyledText(current?.time.map(DateText.format) ?? "-"),
                 StyledText(
-                    current.map { "\(PlainNumbers.count($0.files, "file")), \(PlainNumbers.size($0.bytes))" } ?? "-"),
-                StyledText(current.map { VisibleText.of($0.origin.isEmpty ? "-" : $0.origin) } ?? "-"),
-                StyledText(current.map { VisibleText.of($0.nodes.joined(separator: ", ")) } ?? "-"),
+                    current.map { "\(HumanFormat.count($0.files, "file")), \(HumanFormat.size($0.bytes))" } ?? "-"),
+                StyledText(current.map { TerminalText.escape($0.origin.isEmpty ? "-" : $0.origin) } ?? "-"),
+                StyledText(current.map { TerminalText.escape($0.nodes.joined(separator: ", ")) } ?? "-"),
             ])
         }
-        return table.lines(width: shape.width, inColour: shape.hasColour).map { $0 + "\n" }.joined()
+        return table.lines(width: terminal.width, useColour: terminal.hasColour).map { $0 + "\n" }.joined()
     }
 }

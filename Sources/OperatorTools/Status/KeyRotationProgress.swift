@@ -2,7 +2,7 @@ public import ControlAPI
 internal import Settings
 
 /// How far a change of the cluster's key has come, as one node's report shows it.
-public struct KeyProgress: Codable, Hashable, Sendable {
+public struct KeyRotationProgress: Codable, Hashable, Sendable {
     /// The fingerprint of the key that is to be used by all.
     public var key: String
     /// That of the newest key: another, if another person began a rotation in the same moment, and that one's won.
@@ -28,8 +28,8 @@ public struct KeyProgress: Codable, Hashable, Sendable {
         self.key = key
         newest = keys.newest.fingerprint
         nodes = report.cluster.members.count { $0.state == .alive || $0.state == .suspect }
-        awaited = (keys.lacking + (isDrop ? keys.notDropped : [])).filter(\.isUp).map { VisibleText.of($0.name) }
-        away = keys.lacking.filter { !$0.isUp }.map { VisibleText.of($0.name) }
+        awaited = (keys.lacking + (isDrop ? keys.notDropped : [])).filter(\.isUp).map { TerminalText.escape($0.name) }
+        away = keys.lacking.filter { !$0.isUp }.map { TerminalText.escape($0.name) }
         // A rotation that another person began in the same moment may have made the newest key.
         isStored = keys.newest.fingerprint == key || keys.older.contains { $0.fingerprint == key }
         isStoring = keys.isStoring
@@ -38,23 +38,23 @@ public struct KeyProgress: Codable, Hashable, Sendable {
     }
 
     /// Whether every node that is up has the key and seals with it.
-    public var isSpread: Bool { isStored && !isStoring && isSealing && awaited.isEmpty }
+    public var isRotationComplete: Bool { isStored && !isStoring && isSealing && awaited.isEmpty }
 
     /// Whether no older key opens anything on a node that is up.
-    public var isAlone: Bool { isStored && !isStoring && older.isEmpty && awaited.isEmpty }
+    public var isDropComplete: Bool { isStored && !isStoring && older.isEmpty && awaited.isEmpty }
 
     /// Whether it came to nothing: the node that was asked could not keep it.
     public var hasFailed: Bool { !isStored && !isStoring }
 
     /// How it stands, for people.
     public func text(isDrop: Bool) -> String {
-        let names = PlainNumbers.list(awaited)
-        if isDrop ? isAlone : isSpread {
+        let names = HumanFormat.list(awaited)
+        if isDrop ? isDropComplete : isRotationComplete {
             let all = nodes == 1 ? "the only running node" : "all \(nodes) running nodes"
-            let one = nodes == 1
-            if isDrop { return "\(all) \(one ? "has" : "have") dropped the older keys" }
-            let seal = "\(all) \(one ? "uses" : "use") the key \(newest)"
-            return newest == key ? seal : "someone else changed the key at the same time, and that key won: \(seal)"
+            let isSingleNode = nodes == 1
+            if isDrop { return "\(all) \(isSingleNode ? "has" : "have") dropped the older keys" }
+            let usage = "\(all) \(isSingleNode ? "uses" : "use") the key \(newest)"
+            return newest == key ? usage : "someone else changed the key at the same time, and that key won: \(usage)"
         }
         guard isStored else { return "this node is saving the key" }
         let count = nodes - awaited.count

@@ -4,12 +4,12 @@ internal import Settings
 /// The list of releases as people read it.
 public struct ReleaseTable: Sendable {
     private let releases: [ReleaseStatus]
-    private let shape: TerminalShape
+    private let terminal: TerminalInfo
 
     /// A table for an output of this shape.
-    public init(_ releases: [ReleaseStatus], shape: TerminalShape) {
+    public init(_ releases: [ReleaseStatus], terminal: TerminalInfo) {
         self.releases = releases
-        self.shape = shape
+        self.terminal = terminal
     }
 
     /// The text, with a line end after each line.
@@ -22,18 +22,18 @@ public struct ReleaseTable: Sendable {
             let id = release.release.prefix(8)
             let name = release.number.map { "\($0) (\(id))" } ?? (release.isDraft == true ? "\(id) (draft)" : "\(id)")
             table.add([
-                StyledText((release.isCurrent ? "● " : "  ") + name, release.isCurrent ? .good : .plain),
-                StyledText(release.time.map(PlainDate.minute) ?? "-"),
-                StyledText("\(PlainNumbers.count(release.files, "file")), \(PlainNumbers.size(release.bytes))"),
-                StyledText(VisibleText.of(release.origin.isEmpty ? "-" : release.origin)),
-                StyledText(VisibleText.of(Self.nodes(release))),
+                StyledText((release.isCurrent ? "● " : "  ") + name, release.isCurrent ? .success : .plain),
+                StyledText(release.time.map(DateText.format) ?? "-"),
+                StyledText("\(HumanFormat.count(release.files, "file")), \(HumanFormat.size(release.bytes))"),
+                StyledText(TerminalText.escape(release.origin.isEmpty ? "-" : release.origin)),
+                StyledText(TerminalText.escape(Self.nodesText(release))),
             ])
         }
-        return table.lines(width: shape.width, inColour: shape.hasColour).map { $0 + "\n" }.joined()
+        return table.lines(width: terminal.width, useColour: terminal.hasColour).map { $0 + "\n" }.joined()
     }
 
-    private static func nodes(_ release: ReleaseStatus) -> String {
-        let full = release.full.map { ["no space on " + PlainNumbers.list($0)] } ?? []
+    private static func nodesText(_ release: ReleaseStatus) -> String {
+        let full = release.full.map { ["no space on " + HumanFormat.list($0)] } ?? []
         let nodes = release.nodes.isEmpty ? [] : [release.nodes.joined(separator: ", ")]
         return (nodes + full).isEmpty ? "-" : (nodes + full).joined(separator: "; ")
     }
@@ -49,7 +49,7 @@ extension StatusReport {
     }
 
     /// The names of the members that are off or can't be reached.
-    public var absentNodes: [String] {
-        cluster.members.filter { $0.state != .alive && $0.state != .suspect }.map { VisibleText.of($0.name) }
+    public var offlineNodeNames: [String] {
+        cluster.members.filter { $0.state != .alive && $0.state != .suspect }.map { TerminalText.escape($0.name) }
     }
 }

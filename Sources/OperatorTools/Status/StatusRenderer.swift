@@ -5,12 +5,12 @@ internal import Settings
 /// A report as people read it: the most important line first.
 public struct StatusRenderer: Sendable {
     private let report: StatusReport
-    private let shape: TerminalShape
+    private let terminal: TerminalInfo
 
     /// Renders for an output of this shape.
-    public init(_ report: StatusReport, shape: TerminalShape) {
+    public init(_ report: StatusReport, terminal: TerminalInfo) {
         self.report = report
-        self.shape = shape
+        self.terminal = terminal
     }
 
     /// The text, with a line end after each line.
@@ -18,137 +18,140 @@ public struct StatusRenderer: Sendable {
 
     /// The lines, none wider than the output.
     public var lines: [String] {
-        var blocks = [headline + troubles]
-        if !report.cluster.members.isEmpty { blocks.append(members) }
-        if !report.floating.isEmpty { blocks.append(floating) }
-        if let apps = report.apps { blocks.append(AppTable(apps: apps, shape: shape).lines) }
-        blocks.append(details)
+        var blocks = [headline + problemLines]
+        if !report.cluster.members.isEmpty { blocks.append(memberTable) }
+        if !report.floating.isEmpty { blocks.append(floatingAddressTable) }
+        if let apps = report.apps { blocks.append(AppStatusTable(apps: apps, terminal: terminal).lines) }
+        blocks.append(detailLines)
         return Array(blocks.joined(separator: [""]))
     }
 
     /// Whether the daemon waits until it can start: it has read no identity yet.
-    private var isWaiting: Bool { report.node.id.isEmpty }
+    private var isStartupBlocked: Bool { report.node.id.isEmpty }
 
     private var headline: [String] {
-        if isWaiting { return wrapped("this node can't start, so it isn't in a cluster", .bad) }
+        if isStartupBlocked { return wrapped("this node can't start, so it isn't in a cluster", .error) }
         let alive = report.cluster.members.count { $0.state == .alive }
-        let count = "\(PlainNumbers.count(alive, "node")) alive"
+        let count = "\(HumanFormat.count(alive, "node")) alive"
         guard !report.floating.isEmpty else {
-            return wrapped("no floating address \(report.lease == nil ? "set" : "yet"), \(count)", .strong)
+            return wrapped("no floating address \(report.lease == nil ? "set" : "yet"), \(count)", .bold)
         }
         let holders = report.floating.compactMap(\.holderID)
         var parts: [String] = []
         for (index, holder) in holders.enumerated() where holders.firstIndex(of: holder) == index {
             let held = report.floating.filter { $0.holderID == holder }
-            parts.append("\(name(of: holder, held)) has \(PlainNumbers.list(held.map(\.address)))")
+            parts.append("\(holderLabel(of: holder, held)) has \(HumanFormat.list(held.map(\.address)))")
         }
-        let outsiders = report.floating.compactMap(\.holderAddress)
-        for (index, outsider) in outsiders.enumerated() where outsiders.firstIndex(of: outsider) == index {
-            let held = report.floating.filter { $0.holderAddress == outsider }.map(\.address)
-            parts.append("the device at \(outsider) has \(PlainNumbers.list(held))")
+        let foreignHolders = report.floating.compactMap(\.holderAddress)
+        for (index, foreignHolder) in foreignHolders.enumerated()
+        where foreignHolders.firstIndex(of: foreignHolder) == index {
+            let held = report.floating.filter { $0.holderAddress == foreignHolder }.map(\.address)
+            parts.append("the device at \(foreignHolder) has \(HumanFormat.list(held))")
         }
-        let free = report.floating.filter { !$0.isHeld }.map(\.address)
-        if !free.isEmpty { parts.append("no node has \(PlainNumbers.list(free, "or"))") }
+        let unheld = report.floating.filter { !$0.isHeld }.map(\.address)
+        if !unheld.isEmpty { parts.append("no node has \(HumanFormat.list(unheld, "or"))") }
         let isHeld = report.floating.contains(where: \.isHeld)
         let title = isHeld ? "leader" : "no leader"
-        return wrapped("\(title): \(parts.joined(separator: "; ")), \(count)", isHeld ? .strong : .bad)
+        return wrapped("\(title): \(parts.joined(separator: "; ")), \(count)", isHeld ? .bold : .error)
     }
 
-    private func name(of holder: String, _ held: [FloatingStatus]) -> String {
+    private func holderLabel(of holder: String, _ held: [FloatingStatus]) -> String {
         if let member = report.cluster.members.first(where: { $0.id == holder }) {
             // A node alone has nobody to tell it where it is.
-            return member.host.isEmpty ? title(of: member) : "\(title(of: member)) (\(member.host))"
+            return member.host.isEmpty ? displayName(of: member) : "\(displayName(of: member)) (\(member.host))"
         }
         return held.compactMap(\.holderName).first ?? String(holder.prefix(8))
     }
 
     /// The name, and the ID behind it if another member has the same name: by that people can name it.
-    private func title(of member: MemberStatus) -> String {
-        NodeLookup.Candidate(member).title(among: report.cluster.members.map(NodeLookup.Candidate.init))
+    private func displayName(of member: MemberStatus) -> String {
+        NodeLookup.Candidate(member).displayName(among: report.cluster.members.map(NodeLookup.Candidate.init))
     }
 
-    private var troubles: [String] {
+    private var problemLines: [String] {
         var lines: [String] = []
         if !report.health.serving {
             let why =
                 report.health.reasons.isEmpty ? "no reason given" : report.health.reasons.joined(separator: "; ")
-            lines += wrapped("✗ this node is not serving: \(why)", .bad)
+            lines += wrapped("✗ this node is not serving: \(why)", .error)
         }
-        if let problem = report.site.problem { lines += wrapped("! the site: \(problem)", .caution) }
-        for warning in report.warnings { lines += wrapped("! \(warning)", .caution) }
+        if let problem = report.site.problem { lines += wrapped("! the site: \(problem)", .warning) }
+        for warning in report.warnings { lines += wrapped("! \(warning)", .warning) }
         return lines
     }
 
-    private var members: [String] {
+    private var memberTable: [String] {
         var table = TextTable(header: ["  node", "address", "state", "for", "site", "release"])
         let members = report.cluster.members.sorted {
             $0.name == $1.name ? $0.id < $1.id : NameOrder.isBefore($0.name, $1.name)
         }
         for member in members { table.add(row(member)) }
-        return table.lines(width: shape.width, inColour: shape.hasColour)
+        return table.lines(width: terminal.width, useColour: terminal.hasColour)
     }
 
     private func row(_ member: MemberStatus) -> [StyledText] {
         let style = member.style
-        let holds = report.floating.contains { $0.holderID == member.id }
+        let holdsAddress = report.floating.contains { $0.holderID == member.id }
         return [
-            StyledText("● \(title(of: member))\(member.isSelf ? " (this node)" : "")", style),
+            StyledText("● \(displayName(of: member))\(member.isSelf ? " (this node)" : "")", style),
             StyledText(member.host),
             StyledText(member.isDraining && member.state == .alive ? "draining" : member.state.rawValue, style),
-            StyledText(PlainNumbers.duration(seconds: member.sinceSeconds)),
+            StyledText(HumanFormat.duration(seconds: member.sinceSeconds)),
             StyledText(
                 member.state == .alive
-                    ? Self.work(of: member, holds: holds) : member.isDraining ? "out of service" : "-"),
-            StyledText(Self.release(member.release, member.releaseNumber) ?? "-"),
+                    ? Self.role(of: member, holdsAddress: holdsAddress) : member.isDraining ? "out of service" : "-"),
+            StyledText(Self.releaseLabel(member.release, member.releaseNumber) ?? "-"),
         ]
     }
 
     /// The number, if it was published, and the beginning of the ID.
-    private static func release(_ id: String?, _ number: UInt64?) -> String? {
+    private static func releaseLabel(_ id: String?, _ number: UInt64?) -> String? {
         id.map { id in number.map { "\($0) (\(id.prefix(8)))" } ?? String(id.prefix(8)) }
     }
 
-    private static func work(of member: MemberStatus, holds: Bool) -> String {
-        if holds { return "leader" }
+    private static func role(of member: MemberStatus, holdsAddress: Bool) -> String {
+        if holdsAddress { return "leader" }
         return member.isDraining ? "out of service" : member.isServing ? "serving" : "not serving"
     }
 
-    private var floating: [String] {
+    private var floatingAddressTable: [String] {
         var table = TextTable(header: [
             "  floating address", "here", "leader", "priority", "interval", "last change here",
         ])
         for address in report.floating {
             let style: StyledText.Style =
-                !address.isHeld ? .bad : (address.state == .initialize ? .caution : .good)
+                !address.isHeld ? .error : (address.state == .initialize ? .warning : .success)
             table.add([
                 StyledText("● \(address.address)", style), StyledText(address.state.rawValue),
-                StyledText(holder(of: address)),
+                StyledText(holderName(of: address)),
                 StyledText("\(address.priority)"), StyledText("\(address.intervalMilliseconds) ms"),
-                StyledText(address.transitions.last.map(Self.text) ?? "-"),
+                StyledText(address.transitions.last.map(Self.describe) ?? "-"),
             ])
         }
-        return table.lines(width: shape.width, inColour: shape.hasColour)
+        return table.lines(width: terminal.width, useColour: terminal.hasColour)
     }
 
-    private func holder(of address: FloatingStatus) -> String {
-        if let member = report.cluster.members.first(where: { $0.id == address.holderID }) { return title(of: member) }
+    private func holderName(of address: FloatingStatus) -> String {
+        if let member = report.cluster.members.first(where: { $0.id == address.holderID }) {
+            return displayName(of: member)
+        }
         return address.holderName ?? address.holderID.map { String($0.prefix(8)) } ?? address.holderAddress ?? "none"
     }
 
-    private static func text(_ transition: FloatingStatus.Transition) -> String {
-        "\(PlainNumbers.duration(seconds: transition.agoSeconds)) ago: \(transition.reason)"
+    private static func describe(_ transition: FloatingStatus.Transition) -> String {
+        "\(HumanFormat.duration(seconds: transition.agoSeconds)) ago: \(transition.reason)"
     }
 
-    private var details: [String] {
+    private var detailLines: [String] {
         let node = report.node
-        let life = "\(node.short), bramble \(node.version), up \(PlainNumbers.duration(seconds: node.uptimeSeconds))"
+        let summary = "\(node.short), bramble \(node.version), up \(HumanFormat.duration(seconds: node.uptimeSeconds))"
         var rows = [
-            ("this node", "\(node.name), " + (isWaiting ? "bramble \(node.version)" : life)),
-            ("lights", lights), ("site", site),
+            ("this node", "\(node.name), " + (isStartupBlocked ? "bramble \(node.version)" : summary)),
+            ("lights", lightsText), ("site", siteText),
             (
                 "http",
-                "port \(report.http.port), \(PlainNumbers.count(report.http.requests, "request")), "
-                    + PlainNumbers.count(report.http.openConnections, "open connection")
+                "port \(report.http.port), \(HumanFormat.count(report.http.requests, "request")), "
+                    + HumanFormat.count(report.http.openConnections, "open connection")
             ),
             (
                 "cluster key",
@@ -162,21 +165,21 @@ public struct StatusRenderer: Sendable {
         if let sharing = report.sharing { rows.insert(("answering", sharing.text), at: 1) }
         if let lease = report.lease { rows.insert(("address", lease.text), at: 1) }
         if let services = report.services, let http = rows.firstIndex(where: { $0.0 == "http" }) {
-            let places = services.map { service in
-                "port \(service.port) on \(service.nodes.isEmpty ? "no node" : PlainNumbers.list(service.nodes))"
+            let descriptions = services.map { service in
+                "port \(service.port) on \(service.nodes.isEmpty ? "no node" : HumanFormat.list(service.nodes))"
             }
-            rows.insert(("services", places.joined(separator: "; ")), at: http + 1)
+            rows.insert(("services", descriptions.joined(separator: "; ")), at: http + 1)
         }
         if let leftOut = report.site.leftOut?.text, let site = rows.firstIndex(where: { $0.0 == "site" }) {
             rows.insert(("left out", leftOut), at: site + 1)
         }
-        if report.drops.total > 0 { rows.append(("dropped", drops)) }
+        if report.drops.total > 0 { rows.append(("dropped", droppedDatagramsText)) }
         return rows.flatMap { label, text in
             wrapped("\(label)\(String(repeating: " ", count: 13 - label.count))\(text)", .plain, indent: 13)
         }
     }
 
-    private var lights: String {
+    private var lightsText: String {
         let signal = report.node.signal.split(separator: "_").joined(separator: " ")
         let text = "\(signal) (\(report.lights.problem ?? report.lights.output))"
         // For one who has forgotten the time zone.
@@ -188,26 +191,26 @@ public struct StatusRenderer: Sendable {
         return report.lights.quiet.map { "\(text); quiet hours \($0)\(clock)" } ?? text
     }
 
-    private var site: String {
+    private var siteText: String {
         guard let release = report.site.release else { return "none" }
-        var text = "release \(Self.release(release, report.site.number) ?? ""), "
-        text += PlainNumbers.count(report.site.files, "file")
-        text += ", \(PlainNumbers.size(report.site.bytes))"
+        var text = "release \(Self.releaseLabel(release, report.site.number) ?? ""), "
+        text += HumanFormat.count(report.site.files, "file")
+        text += ", \(HumanFormat.size(report.site.bytes))"
         if let seconds = report.site.activatedSecondsAgo {
-            text += ", served for \(PlainNumbers.duration(seconds: seconds))"
+            text += ", served for \(HumanFormat.duration(seconds: seconds))"
         }
         return text
     }
 
-    private var drops: String {
+    private var droppedDatagramsText: String {
         let reasons = report.drops.reasons.sorted { ($1.value, $0.key) < ($0.value, $1.key) }
         let list = reasons.map { "\($0.key.split(separator: "_").joined(separator: " ")) \($0.value)" }
-        return "\(PlainNumbers.count(report.drops.total, "datagram")): \(list.joined(separator: ", "))"
+        return "\(HumanFormat.count(report.drops.total, "datagram")): \(list.joined(separator: ", "))"
     }
 
     private func wrapped(_ text: String, _ style: StyledText.Style, indent: Int = 2) -> [String] {
-        LineWrap.lines(of: VisibleText.of(text), width: shape.width, indent: indent).map {
-            StyledText($0, style).rendered(inColour: shape.hasColour)
+        LineWrap.lines(of: TerminalText.escape(text), width: terminal.width, indent: indent).map {
+            StyledText($0, style).rendered(useColour: terminal.hasColour)
         }
     }
 }
@@ -216,9 +219,9 @@ extension MemberStatus {
     /// The colour that says how it is.
     var style: StyledText.Style {
         switch state {
-        case .alive: isServing && !isDraining ? .good : .caution
-        case .suspect: .caution
-        case .dead: .bad
+        case .alive: isServing && !isDraining ? .success : .warning
+        case .suspect: .warning
+        case .dead: .error
         case .left: .faint
         }
     }

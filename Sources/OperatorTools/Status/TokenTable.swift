@@ -4,10 +4,10 @@ internal import Settings
 /// The list of tokens as people read it.
 public struct TokenTable: Sendable {
     private let tokens: [TokenStatus]
-    private let shape: TerminalShape
+    private let terminal: TerminalInfo
 
     /// A table for an output of this shape.
-    public init(_ tokens: [TokenStatus], shape: TerminalShape) { (self.tokens, self.shape) = (tokens, shape) }
+    public init(_ tokens: [TokenStatus], terminal: TerminalInfo) { (self.tokens, self.terminal) = (tokens, terminal) }
 
     /// The text, with a line end after each line.
     public var text: String {
@@ -17,9 +17,9 @@ public struct TokenTable: Sendable {
         var table = TextTable(header: ["token", "made"])
         for token in tokens {
             table.add([
-                StyledText(VisibleText.of(token.name)), StyledText(token.time.map(PlainDate.minute) ?? "-"),
+                StyledText(TerminalText.escape(token.name)), StyledText(token.time.map(DateText.format) ?? "-"),
             ])
         }
-        return table.lines(width: shape.width, inColour: shape.hasColour).map { $0 + "\n" }.joined()
+        return table.lines(width: terminal.width, useColour: terminal.hasColour).map { $0 + "\n" }.joined()
     }
 }

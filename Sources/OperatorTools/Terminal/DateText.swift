@@ -1,9 +1,9 @@
 internal import Glibc
 
 /// Dates as people write them in lists.
-enum PlainDate {
+enum DateText {
     /// `2026-12-20 18:30` in this machine's time zone, of seconds since 1970.
-    static func minute(_ seconds: UInt64) -> String {
+    static func format(_ seconds: UInt64) -> String {
         var time = time_t(clamping: seconds)
         var parts = tm()
         var text = [CChar](repeating: 0, count: 32)

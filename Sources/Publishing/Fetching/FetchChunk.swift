@@ -2,7 +2,7 @@ public import Releases
 internal import Wire
 
 /// What travels in one go: an object, or a range of a large one.
-public struct FetchPiece: Hashable, Sendable {
+public struct FetchChunk: Hashable, Sendable {
     /// The object that it is of.
     public let object: ObjectID
     /// The size of the whole object in bytes.
@@ -21,32 +21,32 @@ public struct FetchPiece: Hashable, Sendable {
     }
 
     /// Whether it is all of its object.
-    public var isWhole: Bool { UInt64(count) == size }
+    public var isWholeObject: Bool { UInt64(count) == size }
 
     /// Cuts objects into pieces of at most `limit` bytes. An empty object is one piece.
-    static func cut(_ items: [Delivery.Item], atMost limit: UInt32) -> [FetchPiece] {
-        var pieces: [FetchPiece] = []
-        pieces.reserveCapacity(items.count)
+    static func split(_ items: [ReleaseTransfer.MissingObject], atMost limit: UInt32) -> [FetchChunk] {
+        var chunks: [FetchChunk] = []
+        chunks.reserveCapacity(items.count)
         for item in items {
             var offset: UInt64 = 0
             repeat {
                 let count = UInt32(min(item.size - offset, UInt64(limit)))
-                pieces.append(FetchPiece(object: item.id, size: item.size, offset: offset, count: count))
+                chunks.append(FetchChunk(object: item.id, size: item.size, offset: offset, count: count))
                 offset += UInt64(count)
             } while offset < item.size
         }
-        return pieces
+        return chunks
     }
 
     /// Which of these nodes gets the piece from those that have the release, and passes it on to the others.
     ///
     /// All nodes that compute it agree, and when one comes or goes, only its own pieces change hands: each node has a number
     /// for each piece, and the highest one wins (rendezvous hashing).
-    func firstReceiver(among nodes: [NodeID]) -> Int {
+    func relayIndex(among nodes: [NodeID]) -> Int {
         var best = (score: 0 as UInt64, index: 0)
-        let name = Self.mix(object.prefix ^ Self.mix(offset))
+        let chunkHash = Self.mix(object.prefix ^ Self.mix(offset))
         for (index, node) in nodes.enumerated() {
-            let score = Self.mix(name ^ node.high ^ Self.mix(node.low))
+            let score = Self.mix(chunkHash ^ node.high ^ Self.mix(node.low))
             if score > best.score { best = (score, index) }
         }
         return best.index

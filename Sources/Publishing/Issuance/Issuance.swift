@@ -7,24 +7,24 @@ public struct Issuance: Hashable, Sendable {
     /// Who the cluster is for an issuer.
     public struct Account: Hashable, Sendable {
         /// The issuer's directory.
-        public var issuer: String
+        public var directoryURL: String
         /// The private key (P-256).
         public var key: [UInt8]
         /// The account's own address; empty as long as the issuer doesn't know it.
-        public var address: String
+        public var url: String
 
         /// An account.
-        public init(issuer: String, key: [UInt8], address: String) {
-            (self.issuer, self.key, self.address) = (issuer, key, address)
+        public init(directoryURL: String, key: [UInt8], url: String) {
+            (self.directoryURL, self.key, self.url) = (directoryURL, key, url)
         }
     }
 
     /// A certificate that was asked for.
     public struct Order: Hashable, Sendable {
         /// From whom, and for which names.
-        public var wish: CertificateWish
+        public var spec: CertificateSpec
         /// Where the issuer says how it stands.
-        public var address: String
+        public var url: String
         /// The private key that the certificate is for (P-256).
         public var key: [UInt8]
         /// What the issuer asks the names for, to see whose they are.
@@ -36,26 +36,26 @@ public struct Issuance: Hashable, Sendable {
 
         /// An order. Without `names`, it's for all of `wish`.
         public init(
-            wish: CertificateWish, address: String, key: [UInt8], tokens: [String], thumbprint: String,
+            spec: CertificateSpec, url: String, key: [UInt8], tokens: [String], thumbprint: String,
             names: [String]? = nil
         ) {
-            self.names = names ?? wish.names
-            (self.wish, self.address, self.key) = (wish, address, key)
+            self.names = names ?? spec.names
+            (self.spec, self.url, self.key) = (spec, url, key)
             (self.tokens, self.thumbprint) = (tokens, thumbprint)
         }
 
         /// What a node answers to whoever asks for this token; nil if it belongs to another order.
-        public func answer(to token: some StringProtocol) -> String? {
+        public func keyAuthorization(forToken token: some StringProtocol) -> String? {
             tokens.contains { $0 == token } ? "\(token).\(thumbprint)" : nil
         }
     }
 
     /// A certificate that was given, with its key.
-    public struct Issued: Hashable, Sendable {
+    public struct IssuedCertificate: Hashable, Sendable {
         /// Who gave it, and which names the settings had.
-        public var wish: CertificateWish
+        public var spec: CertificateSpec
         /// From when to when it is valid, in seconds since 1970.
-        public var period: Range<Int64>
+        public var validity: Range<Int64>
         /// The certificate and those that lead from it to one that browsers know, as PEM.
         public var chain: [UInt8]
         /// Its private key (P-256).
@@ -64,9 +64,10 @@ public struct Issuance: Hashable, Sendable {
         public var names: [String]
 
         /// A certificate. Without `names`, it's for all of `wish`.
-        public init(wish: CertificateWish, period: Range<Int64>, chain: [UInt8], key: [UInt8], names: [String]? = nil) {
-            (self.wish, self.period, self.chain, self.key) = (wish, period, chain, key)
-            self.names = names ?? wish.names
+        public init(spec: CertificateSpec, validity: Range<Int64>, chain: [UInt8], key: [UInt8], names: [String]? = nil)
+        {
+            (self.spec, self.validity, self.chain, self.key) = (spec, validity, chain, key)
+            self.names = names ?? spec.names
         }
 
         /// Tells it from other certificates.
@@ -80,35 +81,45 @@ public struct Issuance: Hashable, Sendable {
 
     init(_ records: SharedRecords) { self.records = records }
 
-    /// What a node had on its disk when it stopped, as `SiteAgreement.Action.store` has kept it.
-    public init(kept: [UInt8]?) { records = kept.flatMap { KeptSite(decoding: $0) }?.records ?? SharedRecords() }
+    /// What a node had on its disk when it stopped, as `SiteReplication.Action.store` has kept it.
+    public init(persisted: [UInt8]?) {
+        records = persisted.flatMap { PersistedSiteState(decoding: $0) }?.records ?? SharedRecords()
+    }
 
-    static let (account, order, issued, history) = ("acme account", "acme order", "acme certificate", "acme history")
-    static let former = "acme former"
+    static let (accountRecord, orderRecord, issuedRecord, historyRecord) = (
+        "acme account", "acme order", "acme certificate", "acme history"
+    )
+    static let previousRecord = "acme former"
 
     /// The account; nil if there is none yet.
-    public var account: Account? { read(Self.account) { (reader) throws(DecodeError) in try reader.account() } }
+    public var account: Account? { read(Self.accountRecord) { (reader) throws(DecodeError) in try reader.account() } }
     /// The certificate that is being got.
-    public var order: Order? { read(Self.order) { (reader) throws(DecodeError) in try reader.order() } }
+    public var order: Order? { read(Self.orderRecord) { (reader) throws(DecodeError) in try reader.order() } }
     /// The last certificate.
-    public var issued: Issued? { read(Self.issued) { (reader) throws(DecodeError) in try reader.issued() } }
+    public var issued: IssuedCertificate? {
+        read(Self.issuedRecord) { (reader) throws(DecodeError) in try reader.issued() }
+    }
     /// An earlier certificate. It's kept for names that failed at a renewal, so that they work until it expires.
-    public var former: Issued? { read(Self.former) { (reader) throws(DecodeError) in try reader.issued() } }
+    public var previous: IssuedCertificate? {
+        read(Self.previousRecord) { (reader) throws(DecodeError) in try reader.issued() }
+    }
     /// How the last tries went.
     public var history: IssuanceHistory? {
-        read(Self.history) { (reader) throws(DecodeError) in try reader.issuanceHistory() }
+        read(Self.historyRecord) { (reader) throws(DecodeError) in try reader.issuanceHistory() }
     }
 
     /// The history for these settings: a new one if the last tries were for others.
-    public func history(for wish: CertificateWish) -> IssuanceHistory {
-        history.flatMap { $0.wish == wish ? $0 : nil } ?? IssuanceHistory(wish: wish)
+    public func history(for spec: CertificateSpec) -> IssuanceHistory {
+        history.flatMap { $0.spec == spec ? $0 : nil } ?? IssuanceHistory(spec: spec)
     }
 
     /// Whether there are remains of a certificate or an order that two nodes wrote at once.
-    public var hasRemains: Bool { [Self.order, Self.issued, Self.former].contains(where: records.hasSurplusParts) }
+    public var hasOrphanedParts: Bool {
+        [Self.orderRecord, Self.issuedRecord, Self.previousRecord].contains(where: records.hasOrphanedParts)
+    }
 
     private func read<Value>(_ name: String, _ read: (inout ByteReader) throws(DecodeError) -> Value) -> Value? {
-        guard let bytes = records.whole(name) else { return nil }
+        guard let bytes = records.multipartValue(name) else { return nil }
         var reader = ByteReader(bytes)
         // Bytes behind it are a newer version's.
         return try? read(&reader)
@@ -116,15 +127,15 @@ public struct Issuance: Hashable, Sendable {
 }
 
 /// A certificate that people want.
-public struct CertificateWish: Hashable, Sendable {
+public struct CertificateSpec: Hashable, Sendable {
     /// The issuer's directory.
-    public let issuer: String
+    public let directoryURL: String
     /// The names, sorted.
     public let names: [String]
 
     /// One for these names, in whatever order the settings have them.
-    public init(issuer: String, names: [String]) {
-        self.issuer = issuer
+    public init(directoryURL: String, names: [String]) {
+        self.directoryURL = directoryURL
         self.names = Set(names).sorted()
     }
 }

@@ -1,7 +1,7 @@
 /// When certificates are ordered and renewed. Times are in seconds since 1970.
 public struct IssuanceSchedule: Sendable {
-    private let wish: CertificateWish
-    private let issued: Issuance.Issued?
+    private let spec: CertificateSpec
+    private let issued: Issuance.IssuedCertificate?
     private let history: IssuanceHistory
 
     /// The usual time between two questions about renewal, and its bounds (RFC 9773 §4.3.2).
@@ -10,58 +10,61 @@ public struct IssuanceSchedule: Sendable {
     private static let maxDetails = 20
 
     /// The schedule for these settings.
-    public init(_ issuance: Issuance, for wish: CertificateWish) {
-        (self.wish, history) = (wish, issuance.history(for: wish))
-        issued = issuance.issued.flatMap { $0.wish.issuer == wish.issuer ? $0 : nil }
+    public init(_ issuance: Issuance, for spec: CertificateSpec) {
+        (self.spec, history) = (spec, issuance.history(for: spec))
+        issued = issuance.issued.flatMap { $0.spec.directoryURL == spec.directoryURL ? $0 : nil }
     }
 
-    private var advice: IssuanceHistory.Renewal? {
-        history.renewal.flatMap { $0.certificate == issued?.checksum ? $0 : nil }
+    private var renewalInfo: IssuanceHistory.RenewalInfo? {
+        history.renewalInfo.flatMap { $0.certificateChecksum == issued?.checksum ? $0 : nil }
     }
 
     /// When the certificate is renewed: when the issuer says, or else when a third of its time is left.
-    private var renewal: Int64? {
-        guard let period = issued?.period else { return nil }
-        let lifetime = period.upperBound - period.lowerBound
-        guard let advised = advice?.time else { return period.upperBound - lifetime / 3 }
+    private var renewalTime: Int64? {
+        guard let validity = issued?.validity else { return nil }
+        let lifetime = validity.upperBound - validity.lowerBound
+        guard let advised = renewalInfo?.renewAt else { return validity.upperBound - lifetime / 3 }
         // Some time must be left for retries, whatever the issuer says.
-        return min(advised, period.upperBound - lifetime / 10)
+        return min(advised, validity.upperBound - lifetime / 10)
     }
 
     /// When the next order is placed.
     public func nextTry(at time: Int64) -> Int64 {
         guard history.nextOrder == .whenDue else { return 0 }
-        let lifetime = issued.map { $0.period.upperBound - $0.period.lowerBound }
-        let allowed = history.nextTry(at: time, lifetime: lifetime, due: renewal)
+        let lifetime = issued.map { $0.validity.upperBound - $0.validity.lowerBound }
+        let allowed = history.nextTry(at: time, lifetime: lifetime, due: renewalTime)
         // A renewal that somebody has asked for is retried like any other.
-        guard let issued, let renewal, issued.wish == wish, issued.covers(wish.names), history.failure == nil else {
+        guard let issued, let renewalTime, issued.spec == spec, issued.covers(spec.names), history.failure == nil else {
             return allowed
         }
-        return max(allowed, renewal)
+        return max(allowed, renewalTime)
     }
 
     /// When to ask the issuer about renewal; nil if there is nothing to renew.
     public func nextCheck(at time: Int64) -> Int64? {
-        guard let issued, issued.period.upperBound > time else { return nil }
+        guard let issued, issued.validity.upperBound > time else { return nil }
         // What lies further ahead was noted by a node whose clock was wrong.
-        return advice.flatMap { $0.nextCheck <= time + Self.checkInterval.max ? $0.nextCheck : nil }
-            ?? issued.period.lowerBound
+        return renewalInfo.flatMap { $0.nextCheck <= time + Self.checkInterval.max ? $0.nextCheck : nil }
+            ?? issued.validity.lowerBound
     }
 
     /// The advice after the issuer was asked. `window` is nil if it hasn't answered, or has no ARI.
-    public func advice(window: Range<Int64>?, retryAfter: Int64?, at time: Int64) -> IssuanceHistory.Renewal? {
+    public func updatedRenewalInfo(window: Range<Int64>?, retryAfter: Int64?, at time: Int64) -> IssuanceHistory
+        .RenewalInfo?
+    {
         guard let certificate = issued?.checksum else { return nil }
         // As good as random, and the same at each check.
         let chosen = window.map { $0.lowerBound + Int64(certificate % UInt64($0.upperBound - $0.lowerBound)) }
         let interval = min(max(retryAfter ?? Self.checkInterval.usual, Self.checkInterval.min), Self.checkInterval.max)
         // A window in the past means "now". Its time must not move with each check, or it would end every backoff.
-        let known = advice?.time
+        let known = renewalInfo?.renewAt
         let due = chosen.map { $0 > time ? $0 : min(known ?? time, time) }
-        return IssuanceHistory.Renewal(certificate: certificate, time: due ?? known, nextCheck: time + interval)
+        return IssuanceHistory.RenewalInfo(
+            certificateChecksum: certificate, renewAt: due ?? known, nextCheck: time + interval)
     }
 
     /// The history after these names have failed. The others get a certificate at once, unless they have one that isn't due.
-    public func history(after failed: [FailedName], pause: Int64?, at time: Int64) -> IssuanceHistory {
+    public func history(after failed: [FailedName], retryAfter: Int64?, at time: Int64) -> IssuanceHistory {
         var next = history
         let earlier = history.nextOrder == .withoutFailedNames ? history.failedNames : []
         next.failedNames = earlier + failed.filter { new in !earlier.contains { $0.name == new.name } }
@@ -70,9 +73,9 @@ public struct IssuanceSchedule: Sendable {
             next.failedNames[index].detail = next.failedNames[index].name
         }
         let working = next.workingNames
-        let areCovered = issued?.covers(working) == true && renewal.map { $0 > time } == true
+        let areCovered = issued?.covers(working) == true && renewalTime.map { $0 > time } == true
         guard !working.isEmpty, !areCovered, next.failedNames.count > earlier.count else {
-            return next.failingForNames(pause: pause, at: time)
+            return next.recordingFailedNames(retryAfter: retryAfter, at: time)
         }
         next.nextOrder = .withoutFailedNames
         return next

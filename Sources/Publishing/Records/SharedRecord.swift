@@ -32,13 +32,13 @@ public struct SharedRecord: Hashable, Sendable {
     public let value: [UInt8]?
 
     /// The longest name and value, in bytes: a record travels in one datagram.
-    public static let longestName = 80
+    public static let maxNameLength = 80
     /// The longest value, in bytes.
-    public static let longestValue = 900
+    public static let maxValueLength = 900
 
     /// A record; nil if it is too long for a datagram.
     public init?(_ name: String, _ version: Version, _ value: [UInt8]?) {
-        guard !name.isEmpty, name.utf8.count <= Self.longestName, (value?.count ?? 0) <= Self.longestValue else {
+        guard !name.isEmpty, name.utf8.count <= Self.maxNameLength, (value?.count ?? 0) <= Self.maxValueLength else {
             return nil
         }
         (self.name, self.version, self.value) = (name, version, value)
@@ -46,14 +46,14 @@ public struct SharedRecord: Hashable, Sendable {
 
     /// Whether it takes the place of `other`, which has the same name. Where two differ in nothing but their content, which
     /// no node makes, all take the same.
-    func replaces(_ other: SharedRecord) -> Bool {
+    func supersedes(_ other: SharedRecord) -> Bool {
         if version != other.version { return other.version < version }
         guard let value, let theirs = other.value else { return value == nil && other.value != nil }
         return theirs.lexicographicallyPrecedes(value)
     }
 
     /// A number that follows from all of it: equal sets of records have equal sums of these.
-    var mark: UInt64 {
+    var digest: UInt64 {
         var writer = ByteWriter(capacity: 256)
         writer.record(self)
         return Checksum64.of(writer.bytes)
@@ -62,23 +62,23 @@ public struct SharedRecord: Hashable, Sendable {
 
 extension ByteWriter {
     mutating func record(_ record: SharedRecord) {
-        string(record.name)
-        integer(record.version.count)
-        nodeID(record.version.node)
+        writeString(record.name)
+        writeInteger(record.version.count)
+        writeNodeID(record.version.node)
         optional(record.value) { writer, value in
-            writer.integer(UInt16(value.count))
-            writer.append(value)
+            writer.writeInteger(UInt16(value.count))
+            writer.writeBytes(value)
         }
     }
 }
 
 extension ByteReader {
     mutating func record() throws(DecodeError) -> SharedRecord {
-        let name = try string()
-        let version = SharedRecord.Version(count: try count(), node: try nodeID())
+        let name = try readString()
+        let version = SharedRecord.Version(count: try counter(), node: try readNodeID())
         let value = try optional { (reader) throws(DecodeError) in
-            let count = try reader.integer(UInt16.self)
-            return Array(try reader.bytes(Int(count)))
+            let count = try reader.readInteger(UInt16.self)
+            return Array(try reader.readBytes(Int(count)))
         }
         guard let record = SharedRecord(name, version, value) else { throw .badValue }
         return record

@@ -6,14 +6,14 @@ internal import Wire
 /// parts come. All parts of a value have the same version: where two nodes write at once, all nodes end up with one of the two.
 extension SharedRecords {
     /// No value has more parts.
-    static let mostParts = 40
-    private static let room = SharedRecord.longestValue - 9
+    static let maxParts = 40
+    private static let partPayloadBytes = SharedRecord.maxValueLength - 9
 
     private static func name(_ name: String, _ index: Int) -> String { "\(name) \(index)" }
 
     /// The value under this name; nil if there is none, or if some of it hasn't come yet.
-    func whole(_ name: String) -> [UInt8]? {
-        guard let first = self[Self.name(name, 0)], first.count >= 9, (1...Self.mostParts).contains(Int(first[8]))
+    func multipartValue(_ name: String) -> [UInt8]? {
+        guard let first = self[Self.name(name, 0)], first.count >= 9, (1...Self.maxParts).contains(Int(first[8]))
         else { return nil }
         var value = Array(first.dropFirst(9))
         for index in 1..<max(1, Int(first[8])) {
@@ -21,28 +21,29 @@ extension SharedRecords {
             value += part.dropFirst(9)
         }
         var sum = ByteReader(first.prefix(8))
-        return (try? sum.integer(UInt64.self)) == Checksum64.of(value) ? value : nil
+        return (try? sum.readInteger(UInt64.self)) == Checksum64.of(value) ? value : nil
     }
 
     /// Whether there are parts of which no value has any use: another node wrote a longer one at the same time. What is newer than the value
     /// belongs to the next one, whose other parts are on their way.
-    func hasSurplusParts(of name: String) -> Bool {
-        guard whole(name) != nil, let count = self[Self.name(name, 0)]?[8], let own = version(of: Self.name(name, 0))
+    func hasOrphanedParts(of name: String) -> Bool {
+        guard multipartValue(name) != nil, let count = self[Self.name(name, 0)]?[8],
+            let current = version(of: Self.name(name, 0))
         else { return false }
-        let others = (Int(count)..<Self.mostParts).map { Self.name(name, $0) }.filter { self[$0] != nil }
-        return !others.isEmpty && others.allSatisfy { version(of: $0).map { $0 < own } ?? false }
+        let others = (Int(count)..<Self.maxParts).map { Self.name(name, $0) }.filter { self[$0] != nil }
+        return !others.isEmpty && others.allSatisfy { version(of: $0).map { $0 < current } ?? false }
     }
 
     /// Puts a value under a name, or removes what is there. No part of an earlier one stays.
     /// - Returns: what to tell the others; nothing if it is there already, or too long.
-    mutating func set(_ name: String, toWhole value: [UInt8]?, by node: NodeID) -> [SharedRecord] {
-        if value == whole(name), value != nil, !hasSurplusParts(of: name) { return [] }
+    mutating func set(_ name: String, toMultipart value: [UInt8]?, by node: NodeID) -> [SharedRecord] {
+        if value == multipartValue(name), value != nil, !hasOrphanedParts(of: name) { return [] }
         let parts = value.map(Self.parts) ?? []
-        guard parts.count <= Self.mostParts else { return [] }
-        let names = (0..<Self.mostParts).map { Self.name(name, $0) }
+        guard parts.count <= Self.maxParts else { return [] }
+        let names = (0..<Self.maxParts).map { Self.name(name, $0) }
         let before = names.map { version(of: $0) }
         let new = parts.indices.count { before[$0] == nil }
-        guard count + new <= Self.most else { return [] }
+        guard count + new <= Self.maxCount else { return [] }
         let next = SharedRecord.Version(count: (before.compactMap { $0?.count }.max() ?? 0) + 1, node: node)
         return names.indices.compactMap { index in
             let part = index < parts.count ? parts[index] : nil
@@ -54,10 +55,10 @@ extension SharedRecords {
     }
 
     private static func parts(of value: [UInt8]) -> [[UInt8]] {
-        let count = max(1, (value.count + room - 1) / room)
+        let count = max(1, (value.count + partPayloadBytes - 1) / partPayloadBytes)
         var head = ByteWriter(capacity: 9)
-        head.integer(Checksum64.of(value))
-        head.integer(UInt8(clamping: count))
-        return (0..<count).map { head.bytes + value.dropFirst($0 * room).prefix(room) }
+        head.writeInteger(Checksum64.of(value))
+        head.writeInteger(UInt8(clamping: count))
+        return (0..<count).map { head.bytes + value.dropFirst($0 * partPayloadBytes).prefix(partPayloadBytes) }
     }
 }

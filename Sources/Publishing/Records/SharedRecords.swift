@@ -3,11 +3,11 @@ public import Wire
 /// All shared records that a node knows.
 public struct SharedRecords: Hashable, Sendable {
     /// More are not taken in: a cluster has some dozens.
-    public static let most = 2000
+    public static let maxCount = 2000
 
     private var byName: [String: SharedRecord] = [:]
     /// Two nodes whose marks are equal have the same records.
-    public private(set) var mark: UInt64 = 0
+    public private(set) var digest: UInt64 = 0
 
     /// None.
     public init() {}
@@ -33,12 +33,12 @@ public struct SharedRecords: Hashable, Sendable {
     }
 
     /// The names of this kind whose content was removed.
-    func removed(of kind: String) -> [String] {
+    func tombstoneNames(of kind: String) -> [String] {
         byName.values.filter { $0.value == nil && $0.name.utf8.starts(with: (kind + " ").utf8) }.map(\.name)
     }
 
     /// The removals that can be forgotten.
-    var removals: Removals { Removals(byName.values) }
+    var tombstones: Tombstones { Tombstones(byName.values) }
 
     /// Puts content under a name, or removes what is there.
     /// - Returns: what to tell the others; nil if nothing is different by it, or the record would be too large.
@@ -46,8 +46,8 @@ public struct SharedRecords: Hashable, Sendable {
         let before = byName[name]
         guard before?.value != value else { return nil }
         // A name that is new here must also win against its own removal, which only an absent node may still have.
-        let isOnClock = Removals.isRemoval(name, value) || before == nil && Removals.concern(name)
-        let count = max(before?.version.count ?? 0, isOnClock ? removals.clock : 0) + 1
+        let usesClock = Tombstones.isTombstone(name, value) || before == nil && Tombstones.isPurgeable(name)
+        let count = max(before?.version.count ?? 0, usesClock ? tombstones.clock : 0) + 1
         let version = SharedRecord.Version(count: count, node: node)
         guard let record = SharedRecord(name, version, value), merge(record) else { return nil }
         return record
@@ -57,16 +57,16 @@ public struct SharedRecords: Hashable, Sendable {
     @discardableResult
     public mutating func merge(_ record: SharedRecord) -> Bool {
         let before = byName[record.name]
-        if let before, !record.replaces(before) { return false }
-        guard before != nil || byName.count < Self.most else { return false }
-        if let before { mark ^= before.mark }
-        mark ^= record.mark
+        if let before, !record.supersedes(before) { return false }
+        guard before != nil || byName.count < Self.maxCount else { return false }
+        if let before { digest ^= before.digest }
+        digest ^= record.digest
         byName[record.name] = record
         return true
     }
 
     /// Forgets a record without a trace: the others do so, too, by themselves.
-    public mutating func forget(_ name: String) {
-        if let record = byName.removeValue(forKey: name) { mark ^= record.mark }
+    public mutating func purge(_ name: String) {
+        if let record = byName.removeValue(forKey: name) { digest ^= record.digest }
     }
 }

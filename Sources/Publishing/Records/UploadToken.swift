@@ -10,12 +10,12 @@ public struct UploadToken: Hashable, Sendable {
     public let digest: [UInt8]
 
     /// The longest name, in bytes.
-    public static let longestName = 64
+    public static let maxNameLength = 64
     static let digestBytes = 32
 
     /// A token; nil if the name or the digest has no valid length.
     public init?(name: String, time: UInt64, digest: [UInt8]) {
-        guard (1...Self.longestName).contains(name.utf8.count), digest.count == Self.digestBytes else { return nil }
+        guard (1...Self.maxNameLength).contains(name.utf8.count), digest.count == Self.digestBytes else { return nil }
         (self.name, self.time, self.digest) = (name, time, digest)
     }
 }
@@ -26,7 +26,7 @@ public struct UploadToken: Hashable, Sendable {
 /// build of a site never fill the records.
 struct TokenList {
     /// So many can be there at once.
-    static let places = 100
+    static let slotCount = 100
     static let kind = "token"
 
     /// The tokens in the order of their names, each with the name of its record.
@@ -36,8 +36,8 @@ struct TokenList {
     init(_ records: SharedRecords) {
         tokens = records.values(of: Self.kind).compactMap { record in
             var reader = ByteReader(record.value)
-            guard let name = try? reader.string(), let time = try? reader.integer(UInt64.self),
-                let digest = try? reader.bytes(UploadToken.digestBytes),
+            guard let name = try? reader.readString(), let time = try? reader.readInteger(UInt64.self),
+                let digest = try? reader.readBytes(UploadToken.digestBytes),
                 let token = UploadToken(name: name, time: time, digest: Array(digest))
             else { return nil }
             return (record.name, token)
@@ -46,31 +46,33 @@ struct TokenList {
 
     /// Where a new token goes; nil if there is no room. The digest decides where the search begins: two that are made in the two
     /// parts of a split network hardly ever get the same place.
-    func place(for token: UploadToken) -> String? {
+    func freeSlot(for token: UploadToken) -> String? {
         let taken = Set(tokens.map(\.record))
         let first = Int(token.digest[0]) << 8 | Int(token.digest[1])
-        return (0..<Self.places).lazy.map { "\(Self.kind) \((first + $0) % Self.places)" }.first { !taken.contains($0) }
+        return (0..<Self.slotCount).lazy.map { "\(Self.kind) \((first + $0) % Self.slotCount)" }.first {
+            !taken.contains($0)
+        }
     }
 
     static func value(of token: UploadToken) -> [UInt8] {
         var writer = ByteWriter(capacity: 128)
-        writer.string(token.name)
-        writer.integer(token.time)
-        writer.append(token.digest)
+        writer.writeString(token.name)
+        writer.writeInteger(token.time)
+        writer.writeBytes(token.digest)
         return writer.bytes
     }
 }
 
-extension SiteAgreement {
+extension SiteReplication {
     /// With which tokens a program may publish, in the order of their names.
     public var tokens: [UploadToken] { TokenList(records).tokens.map(\.token) }
 
     /// Lets programs publish with this token, on every node.
     /// - Returns: nil if there are too many.
     public mutating func add(_ token: UploadToken, at now: Instant) -> [Action]? {
-        guard let place = TokenList(records).place(for: token) else { return nil }
-        let actions = share(place, TokenList.value(of: token), at: now)
-        return records[place] == nil ? nil : actions
+        guard let slot = TokenList(records).freeSlot(for: token) else { return nil }
+        let actions = replicate(slot, TokenList.value(of: token), at: now)
+        return records[slot] == nil ? nil : actions
     }
 
     /// Lets nobody publish with the tokens of this name any more, on every node. A split network may have made two.
@@ -78,6 +80,6 @@ extension SiteAgreement {
     public mutating func revokeToken(_ name: String, at now: Instant) -> [Action]? {
         let found = TokenList(records).tokens.filter { $0.token.name == name }
         guard !found.isEmpty else { return nil }
-        return found.flatMap { share($0.record, nil, at: now) }
+        return found.flatMap { replicate($0.record, nil, at: now) }
     }
 }

@@ -19,5 +19,5 @@ public struct SiteDraft: Hashable, Sendable {
     /// What it is, with its key.
     public let release: PublishedRelease
     /// Whether all of it is on this node's disk.
-    public let isHere: Bool
+    public let isOnDisk: Bool
 }

@@ -43,15 +43,15 @@ public struct PublishedRelease: Hashable, Sendable {
     /// How it came here, for people: `folder public on oak`.
     public var origin: String
     /// What opens it for those who are to see it before it is published; nil if it is no draft.
-    public var draft: DraftKey?
+    public var draftKey: DraftKey?
     /// The host whose site it is; nil for the main site, which all other hosts have.
     public var site: HostName?
 
     /// Whether nobody has published it yet, and somebody may.
-    public var isDraft: Bool { draft != nil }
+    public var isDraft: Bool { draftKey != nil }
 
     /// The longest `origin`, in bytes of UTF-8; what is longer is cut.
-    public static let longestOrigin = 80
+    public static let maxOriginLength = 80
 
     /// A release as it is listed.
     public init(_ edition: Edition, time: UInt64 = 0, files: UInt32 = 0, bytes: UInt64 = 0, origin: String = "") {
@@ -59,19 +59,19 @@ public struct PublishedRelease: Hashable, Sendable {
         self.time = time
         self.files = files
         self.bytes = bytes
-        var cut = origin[...]
-        while cut.utf8.count > Self.longestOrigin { cut = cut.dropLast() }
-        self.origin = String(cut)
+        var truncated = origin[...]
+        while truncated.utf8.count > Self.maxOriginLength { truncated = truncated.dropLast() }
+        self.origin = String(truncated)
     }
 
     /// How long it may take to get it onto a slow card over a slow link.
-    public var longestTransfer: Duration { .seconds(Int64(clamping: bytes / 1_000_000)) }
+    public var maxTransferDuration: Duration { .seconds(Int64(clamping: bytes / 1_000_000)) }
 
     /// Whether the node knew the time. Drafts made without it are a second apart, to tell which is the newest.
     public var isTimeKnown: Bool { time > 1_000_000_000 }
 
     /// The same files as a node brings them along that joins: without a number, and the same whoever brings them.
-    public var brought: PublishedRelease { renumbered(0, by: NodeID(high: 0, low: 0)) }
+    public var unnumbered: PublishedRelease { renumbered(0, by: NodeID(high: 0, low: 0)) }
 
     /// The same files under another number.
     func renumbered(_ number: UInt64, by publisher: NodeID) -> PublishedRelease {

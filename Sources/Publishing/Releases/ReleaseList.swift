@@ -4,13 +4,13 @@ public import Wire
 /// The list of a site's releases, as the shared records hold it.
 public struct ReleaseList: Hashable, Sendable {
     /// So many different ones of those with a number are kept, the current one among them.
-    public static let length = 10
+    public static let maxReleases = 10
     /// Who goes back and forth gives a few releases many numbers: of those, so many are kept.
-    static let numbers = 20
+    static let maxEditions = 20
     /// So many of those are kept that nodes brought along when they joined.
-    public static let brought = 10
+    public static let maxUnnumbered = 10
     /// So many drafts are kept; they take the place of what was brought along.
-    public static let drafts = 3
+    public static let maxDrafts = 3
     private static let kind = "release"
 
     /// The host whose site it is; nil for the main site.
@@ -18,7 +18,7 @@ public struct ReleaseList: Hashable, Sendable {
     /// The releases, the current one first; those without a number last.
     public let releases: [PublishedRelease]
     /// The names of the records of what was removed under a later number.
-    let removed: [String]
+    let obsoleteRecordNames: [String]
     /// The highest number that there ever was, as far as the records tell.
     let highestNumber: UInt64
 
@@ -27,20 +27,22 @@ public struct ReleaseList: Hashable, Sendable {
     public init(_ records: SharedRecords, of site: HostName? = nil) {
         self.site = site
         let kind = Self.kind(of: site)
-        let last = Self.removals(of: kind, in: records)
-        let end = site == nil ? 0 : records[HostedSites.endName(kind)].flatMap(HostedSites.end) ?? 0
+        let removedNumbers = Self.highestRemovedNumbers(of: kind, in: records)
+        let removedUpTo =
+            site == nil
+            ? 0 : records[HostedSites.rangeTombstoneName(kind)].flatMap(HostedSites.decodeRangeTombstone) ?? 0
         // All of a host's releases up to this one were removed together.
-        let isPast = { (number: UInt64) in number > 0 && number <= end }
-        var removed = records.removed(of: kind).filter { isPast(Self.number(in: $0, kind)) }
+        let isInRemovedRange = { (number: UInt64) in number > 0 && number <= removedUpTo }
+        var removed = records.tombstoneNames(of: kind).filter { isInRemovedRange(Self.number(in: $0, kind)) }
         releases = records.values(of: kind).compactMap { record in
-            guard let release = Self.release(record.value, of: site), Self.name(of: release) == record.name else {
+            guard let release = Self.release(record.value, of: site), Self.recordName(of: release) == record.name else {
                 return nil
             }
             let number = release.edition.number
             // A host's release without a number is on its way: it may come again after it was removed.
-            let mayComeAgain = release.isDraft || site != nil && number == 0
-            let isRemoved = !mayComeAgain && last[release.edition.release.short].map { number < $0 } ?? false
-            if isRemoved || isPast(number) {
+            let canBeReadded = release.isDraft || site != nil && number == 0
+            let isRemoved = !canBeReadded && removedNumbers[release.edition.release.short].map { number < $0 } ?? false
+            if isRemoved || isInRemovedRange(number) {
                 removed.append(record.name)
                 return nil
             }
@@ -50,14 +52,14 @@ public struct ReleaseList: Hashable, Sendable {
             let (left, right) = ($0.edition.number == 0 ? $0.time : 0, $1.edition.number == 0 ? $1.time : 0)
             return ($0.edition.number, left, $0.edition) > ($1.edition.number, right, $1.edition)
         }
-        self.removed = removed
-        highestNumber = max(releases.first?.edition.number ?? 0, last.values.max() ?? 0, end)
+        self.obsoleteRecordNames = removed
+        highestNumber = max(releases.first?.edition.number ?? 0, removedNumbers.values.max() ?? 0, removedUpTo)
     }
 
     /// Under which number files were published last that somebody has removed, by the beginning of the release's ID.
-    private static func removals(of kind: String, in records: SharedRecords) -> [String: UInt64] {
+    private static func highestRemovedNumbers(of kind: String, in records: SharedRecords) -> [String: UInt64] {
         var removed: [String: UInt64] = [:]
-        for name in records.removed(of: kind) {
+        for name in records.tombstoneNames(of: kind) {
             let (number, short) = (Self.number(in: name, kind), String(name.suffix(8)))
             if number > 0 { removed[short] = max(removed[short] ?? 0, number) }
         }
@@ -84,7 +86,7 @@ public struct ReleaseList: Hashable, Sendable {
     }
 
     /// The name of the record of a release.
-    static func name(of release: PublishedRelease) -> String {
+    static func recordName(of release: PublishedRelease) -> String {
         let edition = release.edition
         return "\(kind(of: release.site)) \(edition.number) \(edition.publisher) \(edition.release.short)"
     }
@@ -92,22 +94,22 @@ public struct ReleaseList: Hashable, Sendable {
     /// The record of a release. Every node makes the same, so it does not matter who makes it first.
     static func record(of release: PublishedRelease) -> SharedRecord? {
         let version = SharedRecord.Version(count: 1, node: release.edition.publisher)
-        return SharedRecord(name(of: release), version, value(of: release))
+        return SharedRecord(recordName(of: release), version, value(of: release))
     }
 
     static func value(of release: PublishedRelease) -> [UInt8] {
         var writer = ByteWriter(capacity: 160)
-        if let site = release.site { writer.string(site.description) }
-        writer.published(release)
-        if let draft = release.draft { writer.integer(draft.number) }
+        if let site = release.site { writer.writeString(site.description) }
+        writer.publishedRelease(release)
+        if let draft = release.draftKey { writer.writeInteger(draft.number) }
         return writer.bytes
     }
 
     private static func release(_ value: [UInt8], of site: HostName?) -> PublishedRelease? {
         var reader = ByteReader(value)
-        if let site { guard (try? reader.string()) == site.description else { return nil } }
-        guard var release = try? reader.published() else { return nil }
-        if release.edition.number == 0 { release.draft = (try? reader.integer()).map(DraftKey.init) }
+        if let site { guard (try? reader.readString()) == site.description else { return nil } }
+        guard var release = try? reader.publishedRelease() else { return nil }
+        if release.edition.number == 0 { release.draftKey = (try? reader.readInteger()).map(DraftKey.init) }
         release.site = site
         return release
     }
@@ -115,44 +117,44 @@ public struct ReleaseList: Hashable, Sendable {
     // MARK: - What is too many
 
     /// Those that are too many. Every node comes to the same ones.
-    var surplus: [PublishedRelease] {
+    var excess: [PublishedRelease] {
         let numbered = releases.filter { $0.edition.number > 0 }
         let published = Set(numbered.map(\.edition.release))
         // One that was published has a number, and is no draft any more.
-        let former = releases.filter { $0.edition.number == 0 && published.contains($0.edition.release) }
+        let obsolete = releases.filter { $0.edition.number == 0 && published.contains($0.edition.release) }
         let drafts = releases.filter { $0.isDraft && !published.contains($0.edition.release) }
         let others = releases.filter {
             $0.edition.number == 0 && !$0.isDraft && !published.contains($0.edition.release)
         }
         guard site == nil else {
-            return Self.surplus(of: numbered, length: HostedSites.length) + former + Array(others.dropFirst())
+            return Self.excess(of: numbered, limit: HostedSites.maxReleases) + obsolete + Array(others.dropFirst())
                 + Array(drafts.dropFirst())
         }
-        let room = Self.brought - min(drafts.count, Self.drafts)
-        return Self.surplus(of: numbered, length: Self.length) + former + Array(drafts.dropFirst(Self.drafts))
-            + Array(others.dropFirst(room))
+        let unnumberedLimit = Self.maxUnnumbered - min(drafts.count, Self.maxDrafts)
+        return Self.excess(of: numbered, limit: Self.maxReleases) + obsolete + Array(drafts.dropFirst(Self.maxDrafts))
+            + Array(others.dropFirst(unnumberedLimit))
     }
 
-    private static func surplus(of numbered: [PublishedRelease], length: Int) -> [PublishedRelease] {
-        var (kept, count, surplus) = (Set<ReleaseID>(), 0, [] as [PublishedRelease])
+    private static func excess(of numbered: [PublishedRelease], limit: Int) -> [PublishedRelease] {
+        var (kept, count, excess) = (Set<ReleaseID>(), 0, [] as [PublishedRelease])
         for release in numbered {
             let isKnown = kept.contains(release.edition.release)
-            if isKnown ? count >= numbers : kept.count >= length {
-                surplus.append(release)
+            if isKnown ? count >= maxEditions : kept.count >= limit {
+                excess.append(release)
             } else {
                 kept.insert(release.edition.release)
                 count += 1
             }
         }
-        return surplus
+        return excess
     }
 }
 
 extension SharedRecords {
     /// Forgets the releases that are too many for their list.
-    mutating func shortenReleases() {
-        for list in [ReleaseList(self)] + HostedSites(self).all {
-            for name in list.surplus.map(ReleaseList.name) + list.removed { forget(name) }
+    mutating func pruneReleases() {
+        for list in [ReleaseList(self)] + HostedSites(self).listsIncludingRemoved {
+            for name in list.excess.map(ReleaseList.recordName) + list.obsoleteRecordNames { purge(name) }
         }
     }
 }

@@ -12,79 +12,79 @@ struct Lineage: Hashable, Sendable {
     private(set) var absorbed: [UInt64] = []
 
     /// Joins are rare: people make them.
-    static let memory = 8
+    static let maxAbsorbed = 8
 
     /// What follows from hearing another node.
-    enum Verdict: Hashable, Sendable {
+    enum Relation: Hashable, Sendable {
         /// Both have the same, or one of them has none yet.
-        case same
+        case compatible
         /// This node's cluster was absorbed: it gives its records up.
-        case yields
+        case localAbsorbed
         /// The other one's was: what it says of releases means nothing here, until it has heard of it.
-        case isAhead
+        case peerAbsorbed
         /// Both had a life of their own in one cluster: its key was changed in one half of a split, or a disk was lost.
-        case strange
+        case diverged
     }
 
-    func verdict(on other: Lineage) -> Verdict {
-        if origin == other.origin { return .same }
+    func relation(to other: Lineage) -> Relation {
+        if origin == other.origin { return .compatible }
         // Without records of its own the other cluster has nothing that this one's would give way to.
-        if origin != 0, other.origin != 0, other.absorbed.contains(origin) { return .yields }
-        if other.origin != 0, absorbed.contains(other.origin) { return .isAhead }
-        return origin == 0 || other.origin == 0 ? .same : .strange
+        if origin != 0, other.origin != 0, other.absorbed.contains(origin) { return .localAbsorbed }
+        if other.origin != 0, absorbed.contains(other.origin) { return .peerAbsorbed }
+        return origin == 0 || other.origin == 0 ? .compatible : .diverged
     }
 
     /// Nobody here has any other records than those that this node has given up: it has not joined another cluster after all. It
     /// was given the newest key by hand, which its own cluster has got by a rotation.
-    mutating func takeBack(_ origin: UInt64) {
+    mutating func restoreOrigin(_ origin: UInt64) {
         guard self.origin == 0 else { return }
         self.origin = origin
         absorbed.removeAll { $0 == origin }
     }
 
     /// Both had a life of their own in one cluster, so their numbers count side by side. The lower origin becomes that of all.
-    mutating func unite(with other: Lineage) { origin = min(origin, other.origin) }
+    mutating func merge(with other: Lineage) { origin = min(origin, other.origin) }
 
     /// The first record is shared under this key.
-    mutating func begin(under mark: UInt64) {
+    mutating func establishOrigin(from fingerprint: UInt64) {
         guard origin == 0 else { return }
-        origin = mark == 0 ? 1 : mark
+        origin = fingerprint == 0 ? 1 : fingerprint
         absorbed.removeAll { $0 == origin }
     }
 
     /// Takes over what another node of the same cluster knows.
-    mutating func learn(_ other: Lineage) {
+    mutating func adopt(_ other: Lineage) {
         for one in other.absorbed.reversed() where one != origin && !absorbed.contains(one) {
             absorbed.insert(one, at: 0)
         }
-        absorbed = Array(absorbed.prefix(Self.memory))
+        absorbed = Array(absorbed.prefix(Self.maxAbsorbed))
         if origin == 0 { origin = other.origin }
     }
 
     /// The node's cluster has joined another one, whose key has this mark.
-    mutating func leave(for mark: UInt64) {
-        absorbed.removeAll { $0 == mark || $0 == origin }
-        if origin != 0, origin != mark { absorbed.insert(origin, at: 0) }
-        absorbed = Array(absorbed.prefix(Self.memory))
+    mutating func markAbsorbed(by fingerprint: UInt64) {
+        absorbed.removeAll { $0 == fingerprint || $0 == origin }
+        if origin != 0, origin != fingerprint { absorbed.insert(origin, at: 0) }
+        absorbed = Array(absorbed.prefix(Self.maxAbsorbed))
         origin = 0
     }
 }
 
 extension ByteWriter {
     mutating func lineage(_ lineage: Lineage) {
-        integer(lineage.origin)
-        integer(UInt8(lineage.absorbed.count))
-        for origin in lineage.absorbed { integer(origin) }
+        writeInteger(lineage.origin)
+        writeInteger(UInt8(lineage.absorbed.count))
+        for origin in lineage.absorbed { writeInteger(origin) }
     }
 }
 
 extension ByteReader {
     mutating func lineage() throws(DecodeError) -> Lineage {
-        let origin = try integer(UInt64.self)
-        let count = try integer(UInt8.self)
-        guard count <= Lineage.memory else { throw .badValue }
+        let origin = try readInteger(UInt64.self)
+        let count = try readInteger(UInt8.self)
+        guard count <= Lineage.maxAbsorbed else { throw .badValue }
         var absorbed: [UInt64] = []
-        for _ in 0..<count { absorbed.append(try integer()) }
+        for _ in 0..<count { absorbed.append(try readInteger()) }
         return Lineage(origin: origin, absorbed: absorbed)
     }
 }

@@ -13,70 +13,72 @@ public struct SiteMember: Hashable, Sendable {
 }
 
 /// What is known of another member, and what it knows.
-struct KnownNode: Hashable, Sendable {
+struct PeerReplica: Hashable, Sendable {
     var member: SiteMember
     /// Since when it has been there.
-    let since: Instant
+    let firstSeen: Instant
     /// What it has said last; nil before its first word.
-    var standing: Standing?
+    var status: ReplicaStatus?
     /// The number of its last word.
-    var heard: UInt32 = 0
+    var receivedSequence: UInt32 = 0
     /// The last word of this node that it has heard.
-    var knows: UInt32 = 0
+    var ackedSequence: UInt32 = 0
     /// When to say it again.
-    var speakAt: Instant?
-    var pause = Self.shortestPause
+    var statusDueAt: Instant?
+    var statusBackoff = Self.minBackoff
     /// When to send it this node's records, because its own are others.
-    var recordsAt: Instant?
-    var recordsPause = Self.shortestPause
+    var syncDueAt: Instant?
+    var syncBackoff = Self.minBackoff
     /// When it last came further with a release than it ever was.
-    var movedAt: Instant
+    var lastProgressAt: Instant
     /// The least that it lacked of its goal.
-    private var leastMissing = UInt64.max
+    private var minMissingBytes = UInt64.max
     /// Since when its records have come from nowhere that is known here.
-    var strangeSince: Instant?
+    var incompatibleSince: Instant?
 
-    static let shortestPause = Duration.milliseconds(60)
-    static let longestPause = Duration.seconds(20)
+    static let minBackoff = Duration.milliseconds(60)
+    static let maxBackoff = Duration.seconds(20)
 
     init(_ member: SiteMember, at now: Instant) {
-        (self.member, since, movedAt, speakAt) = (member, now, now, now)
+        (self.member, firstSeen, lastProgressAt, statusDueAt) = (member, now, now, now)
     }
 
     /// There is something that it does not know.
-    mutating func hasNews(at now: Instant) { (speakAt, pause) = (now, Self.shortestPause) }
+    mutating func scheduleStatus(at now: Instant) { (statusDueAt, statusBackoff) = (now, Self.minBackoff) }
 
     /// It has the same records as this node.
-    mutating func agrees() { (recordsAt, recordsPause) = (nil, Self.shortestPause) }
+    mutating func cancelSync() { (syncDueAt, syncBackoff) = (nil, Self.minBackoff) }
 
     /// It has said how it stands with it.
-    mutating func learn(_ new: Standing, at now: Instant) {
-        let before = standing
-        standing = new
-        if before?.goal != new.goal || before?.served != new.served {
-            (movedAt, leastMissing) = (now, .max)
+    mutating func updateStatus(_ new: ReplicaStatus, at now: Instant) {
+        let before = status
+        status = new
+        if before?.target != new.target || before?.served != new.served {
+            (lastProgressAt, minMissingBytes) = (now, .max)
         }
         // One that tries again and again comes no further.
-        if case .missing(let bytes) = new.progress, bytes < leastMissing { (movedAt, leastMissing) = (now, bytes) }
-        if new.progress == .ready, before?.progress != .ready { movedAt = now }
+        if case .missing(let bytes) = new.progress, bytes < minMissingBytes {
+            (lastProgressAt, minMissingBytes) = (now, bytes)
+        }
+        if new.progress == .ready, before?.progress != .ready { lastProgressAt = now }
     }
 }
 
-extension SiteAgreement {
+extension SiteReplication {
     /// Who is present besides this node, and who has the floating address.
     public mutating func update(members: [SiteMember], leader: NodeID?, at now: Instant) -> [Action] {
-        var next: [NodeID: KnownNode] = [:]
+        var next: [NodeID: PeerReplica] = [:]
         for member in members {
             if var known = peers[member.session.node], known.member.session == member.session {
                 known.member = member
                 next[member.session.node] = known
             } else {
-                next[member.session.node] = KnownNode(member, at: now)
+                next[member.session.node] = PeerReplica(member, at: now)
             }
         }
         guard next != peers || leader != self.leader else { return [] }
         (peers, self.leader) = (next, leader)
-        return settle(at: now)
+        return reconcile(at: now)
     }
 
     /// A member's message, without its kind. Bytes that make no sense change nothing.
@@ -87,73 +89,76 @@ extension SiteAgreement {
         // One that membership does not know yet says it again.
         guard var peer = peers[sender.node], peer.member.session == sender else { return [] }
         switch message {
-        case .standing(let standing, let number, let heard, let wantsAnswer):
-            peer.knows = max(peer.knows, heard)
-            if number > peer.heard {
-                peer.heard = number
-                peer.learn(standing, at: now)
+        case .status(let status, let sequence, let ack, let wantsAck):
+            peer.ackedSequence = max(peer.ackedSequence, ack)
+            if sequence > peer.receivedSequence {
+                peer.receivedSequence = sequence
+                peer.updateStatus(status, at: now)
             }
-            if wantsAnswer { peer.speakAt = now }
+            if wantsAck { peer.statusDueAt = now }
             peers[sender.node] = peer
         case .records(let records, let lineage):
-            guard self.lineage.verdict(on: lineage) == .same else { return [] }
-            self.lineage.learn(lineage)
-            let before = listed
-            let isNews = records.reduce(false) { isNews, record in self.records.merge(record) || isNews }
-            guard isNews else { break }
-            self.records.shortenReleases()
-            return clear(before) + settle(at: now)
+            guard self.lineage.relation(to: lineage) == .compatible else { return [] }
+            self.lineage.adopt(lineage)
+            let before = listedIDs
+            let didChange = records.reduce(false) { didChange, record in self.records.merge(record) || didChange }
+            guard didChange else { break }
+            self.records.pruneReleases()
+            return deleteUnlisted(before) + reconcile(at: now)
         }
-        return settle(at: now)
+        return reconcile(at: now)
     }
 
     /// Those who share this cluster's numbers, with what they have said.
-    var standings: [(node: NodeID, peer: KnownNode, standing: Standing)] {
+    var compatiblePeers: [(node: NodeID, peer: PeerReplica, standing: ReplicaStatus)] {
         peers.compactMap { node, peer in
-            guard let standing = peer.standing, lineage.verdict(on: standing.lineage) == .same else { return nil }
-            return (node, peer, standing)
+            guard let status = peer.status, lineage.relation(to: status.lineage) == .compatible else { return nil }
+            return (node, peer, status)
         }.sorted { $0.node < $1.node }
     }
 
     // MARK: - What this node says
 
-    var standing: Standing {
-        let progress: Standing.Progress =
-            switch stage {
+    var localStatus: ReplicaStatus {
+        let progress: ReplicaStatus.Progress =
+            switch targetState {
             case .fetching(let missing): .missing(missing ?? .max)
-            case .noting: .missing(0)
+            case .persisting: .missing(0)
             case .ready: .ready
             case .stuck(let problem, _): .stuck(problem)
             }
-        return Standing(
-            lineage: lineage, records: records.mark, served: served, goal: goal, progress: progress,
-            own: served == nil ? own : nil,
-            held: Standing.beginnings(of: list.releases.map(\.edition.release).filter { held.contains($0) }),
-            crowded: Array(
-                Standing.beginnings(of: collecting.failures.filter { $0.value.problem == .noSpace }.map(\.key))
-                    .prefix(Standing.mostBeginnings)),
-            hosted: Array(
-                Standing.beginnings(
-                    of: hosted.sites.lists.flatMap(\.releases).map(\.edition.release).filter { held.contains($0) }
-                ).prefix(Standing.mostHosted)), horizon: removals.list.horizon)
+        return ReplicaStatus(
+            lineage: lineage, recordsDigest: records.digest, served: served, target: target, progress: progress,
+            localSite: served == nil ? localSite : nil,
+            storedPrefixes: ReplicaStatus.prefixes(
+                of: releaseList.releases.map(\.edition.release).filter { storedReleases.contains($0) }),
+            noSpacePrefixes: Array(
+                ReplicaStatus.prefixes(of: prefetch.failures.filter { $0.value.problem == .noSpace }.map(\.key))
+                    .prefix(ReplicaStatus.maxPrefixes)),
+            hostedPrefixes: Array(
+                ReplicaStatus.prefixes(
+                    of: hosted.sites.lists.flatMap(\.releases).map(\.edition.release).filter {
+                        storedReleases.contains($0)
+                    }
+                ).prefix(ReplicaStatus.maxHostedPrefixes)), tombstoneHorizon: tombstones.list.horizon)
     }
 
     /// Says what is new to everybody, and again to those who have not heard it.
-    mutating func speak(at now: Instant, into actions: inout [Action]) {
-        let current = standing
-        if current != told || toldNumber == 0 {
-            told = current
-            toldNumber += 1
-            for node in peers.keys { peers[node]?.hasNews(at: now) }
+    mutating func sendStatus(at now: Instant, into actions: inout [Action]) {
+        let current = localStatus
+        if current != sentStatus || statusSequence == 0 {
+            sentStatus = current
+            statusSequence += 1
+            for node in peers.keys { peers[node]?.scheduleStatus(at: now) }
         }
         for (node, peer) in peers.sorted(by: { $0.key < $1.key }) {
-            guard let due = peer.speakAt, due <= now else { continue }
-            let isSure = peer.knows >= toldNumber
-            let message = SiteMessage.standing(
-                current, number: toldNumber, heard: peer.heard, wantsAnswer: !isSure)
+            guard let due = peer.statusDueAt, due <= now else { continue }
+            let isAcked = peer.ackedSequence >= statusSequence
+            let message = SiteMessage.status(
+                current, sequence: statusSequence, ack: peer.receivedSequence, wantsAck: !isAcked)
             actions.append(.send(message.encoded, to: node))
-            peers[node]?.speakAt = isSure ? nil : now.advanced(by: peer.pause)
-            peers[node]?.pause = min(peer.pause + peer.pause, KnownNode.longestPause)
+            peers[node]?.statusDueAt = isAcked ? nil : now.advanced(by: peer.statusBackoff)
+            peers[node]?.statusBackoff = min(peer.statusBackoff + peer.statusBackoff, PeerReplica.maxBackoff)
         }
     }
 }

@@ -2,31 +2,31 @@ internal import Releases
 internal import Wire
 
 /// What a node keeps on its disk of what it shares with the others.
-struct KeptSite: Hashable, Sendable {
+struct PersistedSiteState: Hashable, Sendable {
     /// The mark of the cluster's newest key.
-    var keyMark: UInt64 = 0
+    var keyFingerprint: UInt64 = 0
     var lineage = Lineage()
     var served: Edition?
-    var goal: PublishedRelease?
-    var own: OwnSite?
-    var folder: ReleaseID?
+    var target: PublishedRelease?
+    var localSite: LocalSite?
+    var folderRelease: ReleaseID?
     var records = SharedRecords()
 
-    private static let beginning = Array("bramble-shared 1\n".utf8)
+    private static let fileHeader = Array("bramble-shared 1\n".utf8)
 
     /// The file: its first line, what is kept, and a checksum of both.
     var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 4096)
-        writer.append(Self.beginning)
-        writer.integer(keyMark)
+        writer.writeBytes(Self.fileHeader)
+        writer.writeInteger(keyFingerprint)
         writer.lineage(lineage)
         writer.optional(served) { $0.edition($1) }
-        writer.optional(goal) { $0.published($1) }
-        writer.optional(own) { $0.own($1) }
-        writer.optional(folder) { $0.append($1.bytes) }
-        writer.integer(UInt32(records.count))
+        writer.optional(target) { $0.publishedRelease($1) }
+        writer.optional(localSite) { $0.localSite($1) }
+        writer.optional(folderRelease) { $0.writeBytes($1.bytes) }
+        writer.writeInteger(UInt32(records.count))
         for record in records.all { writer.record(record) }
-        writer.integer(Checksum64.of(writer.bytes))
+        writer.writeInteger(Checksum64.of(writer.bytes))
         return writer.bytes
     }
 
@@ -34,10 +34,10 @@ struct KeptSite: Hashable, Sendable {
 
     /// Nil for a file that is damaged: the other nodes have what was in it, and a lone one goes on with what it served last.
     init?(decoding file: [UInt8]) {
-        guard file.count > Self.beginning.count + 8, file.starts(with: Self.beginning) else { return nil }
+        guard file.count > Self.fileHeader.count + 8, file.starts(with: Self.fileHeader) else { return nil }
         var sum = ByteReader(file.suffix(8))
-        guard (try? sum.integer(UInt64.self)) == Checksum64.of(file.dropLast(8)) else { return nil }
-        var reader = ByteReader(file.dropLast(8).dropFirst(Self.beginning.count))
+        guard (try? sum.readInteger(UInt64.self)) == Checksum64.of(file.dropLast(8)) else { return nil }
+        var reader = ByteReader(file.dropLast(8).dropFirst(Self.fileHeader.count))
         do {
             try read(&reader)
         } catch {
@@ -46,27 +46,29 @@ struct KeptSite: Hashable, Sendable {
     }
 
     private mutating func read(_ reader: inout ByteReader) throws(DecodeError) {
-        keyMark = try reader.integer()
+        keyFingerprint = try reader.readInteger()
         lineage = try reader.lineage()
         served = try reader.optional { (reader) throws(DecodeError) in try reader.edition() }
-        goal = try reader.optional { (reader) throws(DecodeError) in try reader.published() }
-        own = try reader.optional { (reader) throws(DecodeError) in try reader.own() }
-        folder = try reader.optional { (reader) throws(DecodeError) in try reader.releaseID() }
-        for _ in 0..<(try reader.integer(UInt32.self)) { records.merge(try reader.record()) }
-        try reader.end()
+        target = try reader.optional { (reader) throws(DecodeError) in try reader.publishedRelease() }
+        localSite = try reader.optional { (reader) throws(DecodeError) in try reader.localSite() }
+        folderRelease = try reader.optional { (reader) throws(DecodeError) in try reader.releaseID() }
+        for _ in 0..<(try reader.readInteger(UInt32.self)) { records.merge(try reader.record()) }
+        try reader.expectEnd()
     }
 }
 
 /// How far the disk is with what this node keeps.
-struct DiskState: Hashable, Sendable {
+struct PersistenceState: Hashable, Sendable {
     /// What it was asked to keep last, under this number.
-    var asked = KeptSite()
-    var number: UInt32
+    var requested = PersistedSiteState()
+    var requestedSequence: UInt32
     /// The last number that is known to be there.
-    var stored: UInt32
+    var persistedSequence: UInt32
     /// When to ask again, after the disk has refused.
     var retryAt: Instant?
 
     /// Numbers begin anywhere: what was asked for by a node that had another ID a moment ago means nothing.
-    init(beginning number: UInt32) { (self.number, stored) = (number, number) }
+    init(startingAt requestedSequence: UInt32) {
+        (self.requestedSequence, persistedSequence) = (requestedSequence, requestedSequence)
+    }
 }

@@ -5,7 +5,7 @@ public enum SiteEvent: Hashable, Sendable {
     /// Every node that lives has the release, and this one serves it from now on.
     case live(PublishedRelease)
     /// Another release was published at the same time, and goes before this one, which stays on the list.
-    case overtaken(PublishedRelease, by: PublishedRelease)
+    case superseded(PublishedRelease, by: PublishedRelease)
     /// Nobody has all of a release: its publisher is gone.
     case abandoned(PublishedRelease)
     /// The others do not wait for this node any longer.
@@ -15,7 +15,7 @@ public enum SiteEvent: Hashable, Sendable {
     /// Others serve a later release than this node has: it serves nothing until it has it. False: it has it.
     case behind(Bool)
     /// The nodes had different sites of their own; this node's is the one that all serve from now on.
-    case chosen(PublishedRelease)
+    case localSiteChosen(PublishedRelease)
     /// This node's cluster has joined another one, whose site counts.
-    case joined
+    case joinedCluster
 }

@@ -5,31 +5,31 @@ internal import Wire
 enum SiteMessage: Hashable, Sendable {
     /// How it stands with the sender; the number of this word, and that of the last one which came from the receiver. Who is not
     /// sure that it is heard wants an answer.
-    case standing(Standing, number: UInt32, heard: UInt32, wantsAnswer: Bool)
+    case status(ReplicaStatus, sequence: UInt32, ack: UInt32, wantsAck: Bool)
     /// Some of the sender's records.
     case records([SharedRecord], Lineage)
 
     private enum Code {
-        static let standing: UInt8 = 1
+        static let status: UInt8 = 1
         static let records: UInt8 = 2
     }
 
     /// The room for records in one datagram, beside the seal.
-    private static let room = 950
+    private static let maxRecordBytes = 950
 
     var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 512)
         switch self {
-        case .standing(let standing, let number, let heard, let wantsAnswer):
-            writer.integer(Code.standing)
-            writer.integer(number)
-            writer.integer(heard)
-            writer.integer(UInt8(wantsAnswer ? 1 : 0))
-            standing.write(to: &writer)
+        case .status(let status, let sequence, let ack, let wantsAck):
+            writer.writeInteger(Code.status)
+            writer.writeInteger(sequence)
+            writer.writeInteger(ack)
+            writer.writeInteger(UInt8(wantsAck ? 1 : 0))
+            status.write(to: &writer)
         case .records(let records, let lineage):
-            writer.integer(Code.records)
+            writer.writeInteger(Code.records)
             writer.lineage(lineage)
-            writer.integer(UInt8(records.count))
+            writer.writeInteger(UInt8(records.count))
             for record in records { writer.record(record) }
         }
         return writer.bytes
@@ -38,14 +38,14 @@ enum SiteMessage: Hashable, Sendable {
     /// Nil for a message of a newer version.
     init?(decoding bytes: ArraySlice<UInt8>) throws(DecodeError) {
         var reader = ByteReader(bytes)
-        switch try reader.integer(UInt8.self) {
-        case Code.standing:
-            let (number, heard) = (try reader.integer(UInt32.self), try reader.integer(UInt32.self))
-            let wantsAnswer = try reader.integer(UInt8.self) != 0
-            self = .standing(try Standing(from: &reader), number: number, heard: heard, wantsAnswer: wantsAnswer)
+        switch try reader.readInteger(UInt8.self) {
+        case Code.status:
+            let (sequence, ack) = (try reader.readInteger(UInt32.self), try reader.readInteger(UInt32.self))
+            let wantsAck = try reader.readInteger(UInt8.self) != 0
+            self = .status(try ReplicaStatus(from: &reader), sequence: sequence, ack: ack, wantsAck: wantsAck)
         case Code.records:
             let lineage = try reader.lineage()
-            let count = try reader.integer(UInt8.self)
+            let count = try reader.readInteger(UInt8.self)
             var records: [SharedRecord] = []
             for _ in 0..<count { records.append(try reader.record()) }
             self = .records(records, lineage)
@@ -59,7 +59,7 @@ enum SiteMessage: Hashable, Sendable {
         var (batch, size): ([SharedRecord], Int) = ([], 0)
         for record in records {
             let next = record.name.utf8.count + (record.value?.count ?? 0) + 32
-            if !batch.isEmpty, size + next > room || batch.count == Int(UInt8.max) {
+            if !batch.isEmpty, size + next > maxRecordBytes || batch.count == Int(UInt8.max) {
                 messages.append(.records(batch, lineage))
                 (batch, size) = ([], 0)
             }

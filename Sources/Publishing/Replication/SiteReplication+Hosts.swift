@@ -6,160 +6,162 @@ public import Wire
 /// A new release comes onto the list without a number, so that all nodes get it. When they have it, the node where it was published
 /// gives it the next number, and at that word all of them change over. Where a split network has two answers, the higher number
 /// counts afterwards, as for the main site.
-extension SiteAgreement {
+extension SiteReplication {
     /// A release that is to be the current one of a host's site.
-    struct Launch: Hashable, Sendable {
+    struct Rollout: Hashable, Sendable {
         let release: PublishedRelease
-        let since: Instant
+        let startedAt: Instant
     }
 
     /// How long a member is waited for that has said nothing, and at least for one that lacks the files.
-    private static let silence = Duration.seconds(2)
-    private static let leastTime = Duration.seconds(30)
+    private static let rolloutStatusTimeout = Duration.seconds(2)
+    private static let baseRolloutTimeout = Duration.seconds(30)
 
     /// All releases that are to be on this node's disk, of all sites.
-    var releases: [PublishedRelease] { list.releases + hosted.sites.lists.flatMap(\.releases) }
+    var allReleases: [PublishedRelease] { releaseList.releases + hosted.sites.lists.flatMap(\.releases) }
 
     /// The list of a host's site; nil stands for the main site.
-    func list(of host: HostName?) -> ReleaseList { ReleaseList(records, of: host) }
+    func releaseList(of host: HostName?) -> ReleaseList { ReleaseList(records, of: host) }
 
     /// Whether hosts have sites of their own.
     public var hasHostedSites: Bool { !hosted.sites.lists.isEmpty }
 
     /// The sites follow from the records, which seldom change.
-    mutating func readHostedSites() {
-        if records.mark != hosted.mark { hosted = (HostedSites(records), records.mark) }
+    mutating func refreshHostedSites() {
+        if records.digest != hosted.mark { hosted = (HostedSites(records), records.digest) }
     }
 
     /// The names of all listed releases.
-    var listed: Set<ReleaseID> {
+    var listedIDs: Set<ReleaseID> {
         mutating get {
-            readHostedSites()
-            return Set(releases.map(\.edition.release))
+            refreshHostedSites()
+            return Set(allReleases.map(\.edition.release))
         }
     }
 
     /// Lets the files go of what was on a list before, and is on none now.
-    mutating func clear(_ before: Set<ReleaseID>) -> [Action] {
-        let gone = before.subtracting(listed)
-        held.subtract(gone)
-        return gone.isEmpty ? [] : [.clear(gone.sorted())]
+    mutating func deleteUnlisted(_ before: Set<ReleaseID>) -> [Action] {
+        let gone = before.subtracting(listedIDs)
+        storedReleases.subtract(gone)
+        return gone.isEmpty ? [] : [.deleteReleases(gone.sorted())]
     }
 
     // MARK: - What people ask
 
     /// Publishes a release that is whole on this node's disk, or one of the list, as the site of a host: `release.site`.
-    public mutating func launch(_ release: PublishedRelease, at now: Instant) -> [Action] {
-        guard let host = release.site, HostedSites.have(hosted.sites.lists, roomFor: host),
-            standings.allSatisfy(\.standing.knowsHosts)
+    public mutating func startRollout(_ release: PublishedRelease, at now: Instant) -> [Action] {
+        guard let host = release.site, HostedSites.hasCapacity(hosted.sites.lists, forHost: host),
+            compatiblePeers.allSatisfy(\.standing.supportsHostedSites)
         else {
             return []
         }
-        lineage.begin(under: keyMark)
-        held.insert(release.edition.release)
+        lineage.establishOrigin(from: keyFingerprint)
+        storedReleases.insert(release.edition.release)
         // What was on its way before is not wanted any more.
-        let former = launches[host]?.release.renumbered(0, by: node)
-        launches[host] = Launch(release: release, since: now)
+        let superseded = rollouts[host]?.release.renumbered(0, by: node)
+        rollouts[host] = Rollout(release: release, startedAt: now)
         var actions: [Action] = []
-        if let former, former.edition.release != release.edition.release {
-            actions += hand([records.set(ReleaseList.name(of: former), to: nil, by: node)].compactMap { $0 })
+        if let superseded, superseded.edition.release != release.edition.release {
+            actions += broadcast(
+                [records.set(ReleaseList.recordName(of: superseded), to: nil, by: node)].compactMap { $0 })
         }
-        let isListed = list(of: host).releases.contains { $0.edition.release == release.edition.release }
-        if !isListed { actions += list(release.renumbered(0, by: node)) }
-        return actions + settle(at: now)
+        let isListed = releaseList(of: host).releases.contains { $0.edition.release == release.edition.release }
+        if !isListed { actions += listUnnumbered(release.renumbered(0, by: node)) }
+        return actions + reconcile(at: now)
     }
 
     /// Publishes an earlier release of a host's site anew, if `release` is still the current one.
-    public mutating func goBack(
+    public mutating func rollBack(
         from release: ReleaseID, to earlier: ReleaseID, of host: HostName, at now: Instant
     ) -> [Action] {
-        let list = list(of: host)
+        let list = releaseList(of: host)
         guard list.current?.edition.release == release,
             let earlier = list.releases.first(where: { $0.edition.release == earlier })
         else { return [] }
-        return launch(earlier, at: now)
+        return startRollout(earlier, at: now)
     }
 
     /// Has a host show the main site again, on every node.
     /// - Returns: nil if it has no site of its own.
     public mutating func removeSite(of host: HostName, at now: Instant) -> [Action]? {
-        let (before, list) = (listed, list(of: host))
+        let (before, list) = (listedIDs, releaseList(of: host))
         guard !list.releases.isEmpty else { return nil }
-        launches[host] = nil
+        rollouts[host] = nil
         // Those without a number one by one, and all others together: a node that is off may have more of them.
         var gone = list.releases.filter { $0.edition.number == 0 }.map {
-            records.set(ReleaseList.name(of: $0), to: nil, by: node)
+            records.set(ReleaseList.recordName(of: $0), to: nil, by: node)
         }
-        let end = HostedSites.endName(ReleaseList.kind(of: host))
-        gone.append(records.set(end, to: HostedSites.end(list.highestNumber, of: host), by: node))
-        records.shortenReleases()
-        return hand(gone.compactMap { $0 }) + clear(before) + settle(at: now)
+        let end = HostedSites.rangeTombstoneName(ReleaseList.kind(of: host))
+        gone.append(records.set(end, to: HostedSites.encodeRangeTombstone(list.highestNumber, of: host), by: node))
+        records.pruneReleases()
+        return broadcast(gone.compactMap { $0 }) + deleteUnlisted(before) + reconcile(at: now)
     }
 
     // MARK: - Conclusions
 
     /// Makes those releases current that all others have, or have had enough time for.
-    mutating func launchSites(at now: Instant, into actions: inout [Action]) {
-        readHostedSites()
-        for (host, launch) in launches.sorted(by: { $0.key < $1.key }) {
-            let id = launch.release.edition.release
-            guard list(of: host).releases.contains(where: { $0.edition.release == id }) else {
+    mutating func completeRollouts(at now: Instant, into actions: inout [Action]) {
+        refreshHostedSites()
+        for (host, rollout) in rollouts.sorted(by: { $0.key < $1.key }) {
+            let id = rollout.release.edition.release
+            guard releaseList(of: host).releases.contains(where: { $0.edition.release == id }) else {
                 // Somebody has removed it.
-                launches[host] = nil
+                rollouts[host] = nil
                 continue
             }
-            guard held.contains(id), peers.allSatisfy({ isDone($0.key, $0.value, launch, at: now) }) else {
-                look(at: now.advanced(by: .milliseconds(500)))
+            guard storedReleases.contains(id), peers.allSatisfy({ isDoneWaiting($0.key, $0.value, rollout, at: now) })
+            else {
+                scheduleReconcile(at: now.advanced(by: .milliseconds(500)))
                 continue
             }
-            launches[host] = nil
-            let new = launch.release.renumbered(list(of: host).highestNumber + 1, by: node)
-            let before = listed
+            rollouts[host] = nil
+            let new = rollout.release.renumbered(releaseList(of: host).highestNumber + 1, by: node)
+            let before = listedIDs
             guard let record = ReleaseList.record(of: new), records.merge(record) else { continue }
-            records.shortenReleases()
-            actions += hand([record]) + clear(before) + [.tell(.live(new))]
+            records.pruneReleases()
+            actions += broadcast([record]) + deleteUnlisted(before) + [.report(.live(new))]
         }
-        readHostedSites()
+        refreshHostedSites()
     }
 
     /// Whether nobody need wait for a member any more, which is to get a release.
-    private func isDone(_ node: NodeID, _ peer: KnownNode, _ launch: Launch, at now: Instant) -> Bool {
-        let id = launch.release.edition.release
+    private func isDoneWaiting(_ node: NodeID, _ peer: PeerReplica, _ rollout: Rollout, at now: Instant) -> Bool {
+        let id = rollout.release.edition.release
         guard peer.member.isAlive else { return true }
-        guard let standing = peer.standing else { return peer.since.advanced(by: Self.silence) <= now }
-        guard lineage.verdict(on: standing.lineage) == .same else { return true }
+        guard let status = peer.status else { return peer.firstSeen.advanced(by: Self.rolloutStatusTimeout) <= now }
+        guard lineage.relation(to: status.lineage) == .compatible else { return true }
         // Visitors come to the leader: without it, they would see nothing.
-        if standing.holds(id) || node == leader { return standing.holds(id) }
-        let longest = Self.leastTime + launch.release.longestTransfer
-        return standing.lacksRoom(for: id) || launch.since.advanced(by: longest) <= now
+        if status.holds(id) || node == leader { return status.holds(id) }
+        let timeout = Self.baseRolloutTimeout + rollout.release.maxTransferDuration
+        return status.lacksSpace(for: id) || rollout.startedAt.advanced(by: timeout) <= now
     }
 
     /// Tells the shell which hosts have a site, if that has changed.
-    mutating func serveHosts(into actions: inout [Action]) {
-        readHostedSites()
-        let present = standings.map(\.standing)
+    mutating func updateHostedSites(into actions: inout [Action]) {
+        refreshHostedSites()
+        let statuses = compatiblePeers.map(\.standing)
         var sites: [HostedSite] = []
         for list in hosted.sites.lists {
             guard let host = list.site, list.current != nil else { continue }
             let numbered = list.releases.filter { $0.edition.number > 0 }
             // What visitors get stays although a file of it is damaged: that is on its way.
-            let shown = shownSites.first { $0.host == host }?.release?.edition
-            let own = numbered.first { held.contains($0.edition.release) || $0.edition == shown }
+            let shown = servedHostedSites.first { $0.host == host }?.release?.edition
+            let local = numbered.first { storedReleases.contains($0.edition.release) || $0.edition == shown }
             // As long as nobody is there who has a later one, the latest that is here counts.
             let latest = numbered.first { release in
-                release == own || present.contains { $0.holds(release.edition.release) }
+                release == local || statuses.contains { $0.holds(release.edition.release) }
             }
-            sites.append(HostedSite(host: host, release: own, isOld: latest != own))
+            sites.append(HostedSite(host: host, release: local, isStale: latest != local))
         }
-        guard sites != shownSites else { return }
-        shownSites = sites
+        guard sites != servedHostedSites else { return }
+        servedHostedSites = sites
         actions.append(.serveHosts(sites))
     }
 }
 
 extension SiteReport {
     /// Whether one more host can have a site of its own.
-    public func hasRoom(for host: HostName) -> Bool {
-        HostedSites.have(hosts, roomFor: host)
+    public func hasCapacity(for host: HostName) -> Bool {
+        HostedSites.hasCapacity(hosts, forHost: host)
     }
 }

@@ -1,70 +1,71 @@
 public import Wire
 
 /// Certificates for public names: what one node gets from an issuer, all nodes have.
-extension SiteAgreement {
+extension SiteReplication {
     /// The cluster has this account with an issuer.
-    public mutating func share(_ account: Issuance.Account, at now: Instant) -> [Action] {
-        share(Issuance.account, at: now) { $0.account(account) }
+    public mutating func replicate(_ account: Issuance.Account, at now: Instant) -> [Action] {
+        replicate(Issuance.accountRecord, at: now) { $0.account(account) }
     }
 
     /// All nodes are to answer what the issuer asks for this order.
-    public mutating func share(_ order: Issuance.Order, at now: Instant) -> [Action] {
-        share(Issuance.order, at: now) { $0.order(order) }
+    public mutating func replicate(_ order: Issuance.Order, at now: Instant) -> [Action] {
+        replicate(Issuance.orderRecord, at: now) { $0.order(order) }
     }
 
     /// How the last try went. If it has ended, its order goes; a certificate that came of it takes the place of the last one.
-    public mutating func share(
-        _ history: IssuanceHistory, _ issued: Issuance.Issued?, endsOrder: Bool, at now: Instant
+    public mutating func replicate(
+        _ history: IssuanceHistory, _ issued: Issuance.IssuedCertificate?, endsOrder: Bool, at now: Instant
     ) -> [Action] {
         var actions: [Action] = []
         if let issued {
-            let (known, lacking) = (Issuance(records), issued.wish.names.filter { !issued.names.contains($0) })
-            let former = [known.issued, known.former].compactMap { $0 }.first {
-                $0.period.upperBound > issued.period.lowerBound && $0.names.contains(where: lacking.contains)
+            let (known, lacking) = (Issuance(records), issued.spec.names.filter { !issued.names.contains($0) })
+            let former = [known.issued, known.previous].compactMap { $0 }.first {
+                $0.validity.upperBound > issued.validity.lowerBound && $0.names.contains(where: lacking.contains)
             }
             actions +=
-                former.map { former in share(Issuance.former, at: now) { $0.issued(former) } }
-                ?? share(Issuance.former, whole: nil, at: now)
-            actions += share(Issuance.issued, at: now) { $0.issued(issued) }
+                former.map { former in replicate(Issuance.previousRecord, at: now) { $0.issued(former) } }
+                ?? replicate(Issuance.previousRecord, multipart: nil, at: now)
+            actions += replicate(Issuance.issuedRecord, at: now) { $0.issued(issued) }
         }
-        actions += share(Issuance.history, at: now) { $0.issuanceHistory(history) }
-        return endsOrder ? actions + share(Issuance.order, whole: nil, at: now) : actions
+        actions += replicate(Issuance.historyRecord, at: now) { $0.issuanceHistory(history) }
+        return endsOrder ? actions + replicate(Issuance.orderRecord, multipart: nil, at: now) : actions
     }
 
     /// Changes the history for these settings, on every node.
-    public mutating func changeIssuanceHistory(
-        for wish: CertificateWish, at now: Instant, _ change: (inout IssuanceHistory) -> Void
+    public mutating func updateIssuanceHistory(
+        for spec: CertificateSpec, at now: Instant, _ change: (inout IssuanceHistory) -> Void
     ) -> [Action] {
-        var history = Issuance(records).history(for: wish)
+        var history = Issuance(records).history(for: spec)
         change(&history)
-        return share(history, nil, endsOrder: false, at: now)
+        return replicate(history, nil, endsOrder: false, at: now)
     }
 
     /// Somebody wants a new certificate now, whatever the schedule says.
-    public mutating func requestRenewal(for wish: CertificateWish, at now: Instant) -> [Action] {
-        changeIssuanceHistory(for: wish, at: now) { history in
+    public mutating func requestRenewal(for spec: CertificateSpec, at now: Instant) -> [Action] {
+        updateIssuanceHistory(for: spec, at: now) { history in
             if history.nextOrder == .whenDue { history.nextOrder = .requested }
             // A node of an earlier version only looks at this.
-            history.failure?.retry = 0
+            history.failure?.retryAt = 0
         }
     }
 
     /// Removes what remains where two nodes wrote at once.
-    public mutating func tidyIssuance(at now: Instant) -> [Action] {
-        [Issuance.order, Issuance.issued, Issuance.former].filter(records.hasSurplusParts).flatMap { name in
-            share(name, whole: records.whole(name), at: now)
+    public mutating func removeOrphanedIssuanceParts(at now: Instant) -> [Action] {
+        [Issuance.orderRecord, Issuance.issuedRecord, Issuance.previousRecord].filter(records.hasOrphanedParts).flatMap
+        { name in
+            replicate(name, multipart: records.multipartValue(name), at: now)
         }
     }
 
-    private mutating func share(_ name: String, at now: Instant, _ write: (inout ByteWriter) -> Void) -> [Action] {
+    private mutating func replicate(_ name: String, at now: Instant, _ write: (inout ByteWriter) -> Void) -> [Action] {
         var writer = ByteWriter(capacity: 4096)
         write(&writer)
-        return share(name, whole: writer.bytes, at: now)
+        return replicate(name, multipart: writer.bytes, at: now)
     }
 
-    private mutating func share(_ name: String, whole value: [UInt8]?, at now: Instant) -> [Action] {
-        lineage.begin(under: keyMark)
-        let changed = records.set(name, toWhole: value, by: node)
-        return changed.isEmpty ? [] : hand(changed) + settle(at: now)
+    private mutating func replicate(_ name: String, multipart value: [UInt8]?, at now: Instant) -> [Action] {
+        lineage.establishOrigin(from: keyFingerprint)
+        let changed = records.set(name, toMultipart: value, by: node)
+        return changed.isEmpty ? [] : broadcast(changed) + reconcile(at: now)
     }
 }

@@ -1,90 +1,90 @@
 public import Wire
 
 /// How the nodes come to have the same records.
-extension SiteAgreement {
+extension SiteReplication {
     /// Puts content under a name, for every node, or removes what is there.
-    public mutating func share(_ name: String, _ value: [UInt8]?, at now: Instant) -> [Action] {
-        lineage.begin(under: keyMark)
+    public mutating func replicate(_ name: String, _ value: [UInt8]?, at now: Instant) -> [Action] {
+        lineage.establishOrigin(from: keyFingerprint)
         guard let record = records.set(name, to: value, by: node) else { return [] }
-        return hand([record]) + settle(at: now)
+        return broadcast([record]) + reconcile(at: now)
     }
 
     /// This node's cluster has joined another one, whose newest key has this mark: what it has published means nothing there.
-    public mutating func leave(for mark: UInt64, at now: Instant) -> [Action] {
-        keyMark = mark
-        return leave(for: mark) + settle(at: now)
+    public mutating func joinCluster(withKey fingerprint: UInt64, at now: Instant) -> [Action] {
+        keyFingerprint = fingerprint
+        return discardFormerCluster(joining: fingerprint) + reconcile(at: now)
     }
 
     /// What is new goes to all at once. Who misses it has other records than this node then, and says so.
-    func hand(_ records: [SharedRecord]) -> [Action] {
+    func broadcast(_ records: [SharedRecord]) -> [Action] {
         let messages = SiteMessage.messages(of: records, lineage).map(\.encoded)
         return peers.keys.sorted().flatMap { node in messages.map { .send($0, to: node) } }
     }
 
     /// Compares the records of all, and sends this node's to those who have others. They do the same.
-    mutating func compareRecords(at now: Instant, into actions: inout [Action]) {
+    mutating func runAntiEntropy(at now: Instant, into actions: inout [Action]) {
         for (node, peer) in peers.sorted(by: { $0.key < $1.key }) {
-            guard let standing = peer.standing else { continue }
-            switch lineage.verdict(on: standing.lineage) {
-            case .same:
-                lineage.learn(standing.lineage)
-                peers[node]?.strangeSince = nil
-            case .yields: actions += leave(for: standing.lineage.origin)
-            case .isAhead, .strange:
-                peers[node]?.agrees()
-                let since = peer.strangeSince ?? now
-                peers[node]?.strangeSince = since
+            guard let status = peer.status else { continue }
+            switch lineage.relation(to: status.lineage) {
+            case .compatible:
+                lineage.adopt(status.lineage)
+                peers[node]?.incompatibleSince = nil
+            case .localAbsorbed: actions += discardFormerCluster(joining: status.lineage.origin)
+            case .peerAbsorbed, .diverged:
+                peers[node]?.cancelSync()
+                let since = peer.incompatibleSince ?? now
+                peers[node]?.incompatibleSince = since
                 // It may yet hear that its cluster was absorbed, and this node of the records that count.
-                let end = since.advanced(by: Self.strangeTime)
+                let end = since.advanced(by: Self.lineageGracePeriod)
                 guard end <= now else {
-                    look(at: end)
+                    scheduleReconcile(at: end)
                     continue
                 }
                 if lineage.origin == 0 {
-                    lineage.takeBack(standing.lineage.origin)
-                } else if lineage.verdict(on: standing.lineage) == .strange {
-                    lineage.unite(with: standing.lineage)
+                    lineage.restoreOrigin(status.lineage.origin)
+                } else if lineage.relation(to: status.lineage) == .diverged {
+                    lineage.merge(with: status.lineage)
                 }
                 continue
             }
-            guard standing.records != records.mark else {
-                peers[node]?.agrees()
+            guard status.recordsDigest != records.digest else {
+                peers[node]?.cancelSync()
                 continue
             }
             // What makes them equal may be on its way.
-            let due = peer.recordsAt ?? now.advanced(by: KnownNode.shortestPause)
-            peers[node]?.recordsAt = due
+            let due = peer.syncDueAt ?? now.advanced(by: PeerReplica.minBackoff)
+            peers[node]?.syncDueAt = due
             guard due <= now else { continue }
             for message in SiteMessage.messages(of: records.all, lineage) {
                 actions.append(.send(message.encoded, to: node))
             }
-            peers[node]?.recordsAt = now.advanced(by: peer.recordsPause)
-            peers[node]?.recordsPause = min(peer.recordsPause + peer.recordsPause, KnownNode.longestPause)
+            peers[node]?.syncDueAt = now.advanced(by: peer.syncBackoff)
+            peers[node]?.syncBackoff = min(peer.syncBackoff + peer.syncBackoff, PeerReplica.maxBackoff)
         }
     }
 
-    private static let strangeTime = Duration.seconds(10)
+    private static let lineageGracePeriod = Duration.seconds(10)
 
     /// Gives up the numbers of the former cluster. What this node serves it goes on serving, as a site of its own.
-    private mutating func leave(for mark: UInt64) -> [Action] {
+    private mutating func discardFormerCluster(joining fingerprint: UInt64) -> [Action] {
         guard lineage.origin != 0 || served != nil else { return [] }
         if let served {
-            own = OwnSite(known(served).brought, isPackaged: false)
-            own?.former = FormerEdition(origin: lineage.origin, edition: served)
+            localSite = LocalSite(resolveRelease(served).unnumbered, isPackaged: false)
+            localSite?.formerEdition = FormerEdition(origin: lineage.origin, edition: served)
         }
-        lineage.leave(for: mark)
-        let listed = list.releases.prefix(ReleaseList.brought)
+        lineage.markAbsorbed(by: fingerprint)
+        let listed = releaseList.releases.prefix(ReleaseList.maxUnnumbered)
         let hosts = hosted.sites.lists.compactMap(\.current)
         records = SharedRecords()
-        for release in listed { if let record = ReleaseList.record(of: release.brought) { records.merge(record) } }
+        for release in listed { if let record = ReleaseList.record(of: release.unnumbered) { records.merge(record) } }
         // The other cluster hardly has a site for the same host. If it does, that one counts: its number is no lower.
         for site in hosts {
             if let record = ReleaseList.record(of: site.renumbered(1, by: NodeID(high: 0, low: 0))) {
                 records.merge(record)
             }
         }
-        readHostedSites()
-        (served, goal, stage, fetching, switchingTo) = (nil, nil, .ready, nil, nil)
-        return [.tell(.joined)]
+        refreshHostedSites()
+        (served, target, targetState, activeFetch, activating) = (nil, nil, .ready, nil, nil)
+        return [.report(.joinedCluster)]
     }
 }

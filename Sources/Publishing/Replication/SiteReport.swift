@@ -12,28 +12,28 @@ public struct SiteReport: Hashable, Sendable {
         /// Whether it has all of the goal.
         public let isReady: Bool
         /// How many bytes it lacks, as far as that is known.
-        public let missing: UInt64?
+        public let missingBytes: UInt64?
         /// Why it can't get it.
         public let problem: SiteProblem?
         /// Whether hosts can have sites of their own there. Earlier versions show the main site everywhere.
-        public var knowsHosts: Bool { standing.knowsHosts }
-        private let standing: Standing
+        public var supportsHostedSites: Bool { status.supportsHostedSites }
+        private let status: ReplicaStatus
 
         /// Whether all files of a listed release are on its disk.
-        public func holds(_ release: ReleaseID) -> Bool { standing.holds(release) }
+        public func holds(_ release: ReleaseID) -> Bool { status.holds(release) }
 
         /// Whether it has no room for a listed release beside the newer ones.
-        public func lacksRoom(for release: ReleaseID) -> Bool { standing.lacksRoom(for: release) }
+        public func lacksSpace(for release: ReleaseID) -> Bool { status.lacksSpace(for: release) }
 
-        init(_ node: NodeID, _ standing: Standing, goal: PublishedRelease?) {
+        init(_ node: NodeID, _ status: ReplicaStatus, target: PublishedRelease?) {
             self.node = node
-            served = standing.served
-            self.standing = standing
-            isReady = goal.map { standing.has($0.edition) } ?? true
-            switch standing.progress {
-            case .missing(let bytes) where bytes != .max: (missing, problem) = (bytes, nil)
-            case .stuck(let reason): (missing, problem) = (nil, reason)
-            default: (missing, problem) = (nil, nil)
+            served = status.served
+            self.status = status
+            isReady = target.map { status.canServe($0.edition) } ?? true
+            switch status.progress {
+            case .missing(let bytes) where bytes != .max: (missingBytes, problem) = (bytes, nil)
+            case .stuck(let reason): (missingBytes, problem) = (nil, reason)
+            default: (missingBytes, problem) = (nil, nil)
             }
         }
     }
@@ -41,9 +41,9 @@ public struct SiteReport: Hashable, Sendable {
     /// What visitors get from this node; nil while nobody has published in this cluster.
     public let served: Edition?
     /// What all are to serve.
-    public let goal: PublishedRelease?
+    public let target: PublishedRelease?
     /// What its site folder held when it was last read; nil if it never was.
-    public let folder: ReleaseID?
+    public let folderRelease: ReleaseID?
     /// Whether this node serves nothing, because others have a later release.
     public let isBehind: Bool
     /// The members that share their site, this node among them, in the order of their IDs.
@@ -57,7 +57,7 @@ public struct SiteReport: Hashable, Sendable {
     /// The cluster's own certificate authority with its key; nil if there is none yet.
     public let authority: [UInt8]?
     /// Whether another node has other shared records, or has not said yet: a token may have been revoked there.
-    public let lacksRecords: Bool
+    public let hasUnsyncedPeers: Bool
     /// All that the nodes share, for what is read only now and then.
     let records: SharedRecords
 
@@ -70,24 +70,24 @@ public struct SiteReport: Hashable, Sendable {
     }
 
     /// What visitors get from the cluster, as far as this node knows: it may be behind.
-    public var current: Edition? { isBehind ? goal?.edition ?? served : served }
+    public var current: Edition? { isBehind ? target?.edition ?? served : served }
     /// Whether another release is on its way to take the place of this one.
-    public var isChanging: Bool { !isBehind && goal != nil && goal?.edition != served }
+    public var isChanging: Bool { !isBehind && target != nil && target?.edition != served }
     /// On how many nodes all of the goal is.
-    public var ready: Int { nodes.count(where: \.isReady) }
+    public var readyCount: Int { nodes.count(where: \.isReady) }
     /// How many serve it.
-    public var live: Int { nodes.count { $0.served != nil && $0.served == goal?.edition } }
+    public var liveCount: Int { nodes.count { $0.served != nil && $0.served == target?.edition } }
 }
 
-extension SiteAgreement {
+extension SiteReplication {
     /// How it stands now.
     public var report: SiteReport {
-        let others = standings.map { SiteReport.Node($0.node, $0.standing, goal: goal) }
-        let own = SiteReport.Node(node, standing, goal: goal)
+        let others = compatiblePeers.map { SiteReport.Node($0.node, $0.standing, target: target) }
+        let own = SiteReport.Node(node, localStatus, target: target)
         return SiteReport(
-            served: served, goal: goal, folder: folder, isBehind: isBehind,
+            served: served, target: target, folderRelease: folderRelease, isBehind: isBehind,
             nodes: (others + [own]).sorted { $0.node < $1.node },
-            releases: list.releases, hosts: hosted.sites.lists, tokens: tokens, authority: authority,
-            lacksRecords: lacksRecords, records: records)
+            releases: releaseList.releases, hosts: hosted.sites.lists, tokens: tokens, authority: authority,
+            hasUnsyncedPeers: hasUnsyncedPeers, records: records)
     }
 }

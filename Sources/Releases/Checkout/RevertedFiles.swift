@@ -6,14 +6,14 @@
 ///
 /// A file that only the release has, or only the folder still has, may be what somebody wants: a full copy from a laptop leaves
 /// out some files and brings along others. Such files count only if the folder has nothing at all of what changed since.
-public struct FolderUndo: Hashable, Sendable {
+public struct RevertedFiles: Hashable, Sendable {
     /// The first paths that would fall back, in their order.
     public private(set) var paths: [String] = []
     /// How many there are.
     public private(set) var count = 0
 
     /// As many as a person reads.
-    static let longest = 20
+    static let maxPaths = 20
 
     /// Whether all is well.
     public var isEmpty: Bool { count == 0 }
@@ -22,23 +22,23 @@ public struct FolderUndo: Hashable, Sendable {
 
     /// Compares the `folder` with what it was (`base`) and with the `current` release.
     public init(publishing folder: Manifest, since base: Manifest, over current: Manifest) {
-        var (changed, all) = (FolderUndo(), FolderUndo())
-        var isFollowing = false
+        var (changed, all) = (RevertedFiles(), RevertedFiles())
+        var includesNewerChange = false
         guard base != current else { return }
         PathMerge.walk([base.files, folder.files, current.files]) { path, objects in
-            let (before, here, now) = (objects[0], objects[1], objects[2])
-            guard before != now else { return }
-            if here == now { isFollowing = true }
-            guard here == before else { return }
+            let (baseObject, local, currentObject) = (objects[0], objects[1], objects[2])
+            guard baseObject != currentObject else { return }
+            if local == currentObject { includesNewerChange = true }
+            guard local == baseObject else { return }
             all.add(path)
-            if before != nil, now != nil { changed.add(path) }
+            if baseObject != nil, currentObject != nil { changed.add(path) }
         }
-        self = isFollowing ? changed : all
+        self = includesNewerChange ? changed : all
     }
 
     private mutating func add(_ path: ArraySlice<UInt8>) {
         count += 1
-        if paths.count < Self.longest { paths.append(EscapedPath.text(of: path)) }
+        if paths.count < Self.maxPaths { paths.append(EscapedPath.decodedPath(of: path)) }
     }
 }
 
@@ -54,9 +54,9 @@ enum PathMerge {
             guard let first = heads.compactMap({ $0?.path }).min(by: EscapedPath.precedes) else { return }
             var objects: [ObjectID?] = []
             for (index, head) in heads.enumerated() {
-                let isHere = head?.path == first
-                objects.append(isHere ? head?.object : nil)
-                if isHere { positions[index] += 1 }
+                let hasPath = head?.path == first
+                objects.append(hasPath ? head?.object : nil)
+                if hasPath { positions[index] += 1 }
             }
             visit(first, objects)
         }
@@ -65,10 +65,12 @@ enum PathMerge {
 
 extension Manifest {
     /// Visits each file that this release or another one has, in the order of their paths, with what each of the two has there.
-    public func walk(beside other: Manifest?, _ visit: (_ path: String, _ other: ObjectID?, _ own: ObjectID?) -> Void) {
+    public func forEachPath(
+        comparedWith other: Manifest?, _ visit: (_ path: String, _ other: ObjectID?, _ own: ObjectID?) -> Void
+    ) {
         let manifests = [files] + (other.map { [$0.files] } ?? [])
         PathMerge.walk(manifests) { path, objects in
-            visit(EscapedPath.text(of: path), objects.count > 1 ? objects[1] : nil, objects[0])
+            visit(EscapedPath.decodedPath(of: path), objects.count > 1 ? objects[1] : nil, objects[0])
         }
     }
 }

@@ -6,7 +6,7 @@
 /// "brv1"   length of brotli (4)   length of zstd (4)   length of gzip (4)   the three, one after the other
 /// ```
 /// The length ``sidecar`` says that the site itself has this version, as `app.js.br` beside `app.js`.
-public struct PackedVersions: Hashable, Sendable {
+public struct CompressedVariants: Hashable, Sendable {
     /// A way to compress.
     public enum Coding: Int, CaseIterable, Sendable {
         case brotli
@@ -14,7 +14,7 @@ public struct PackedVersions: Hashable, Sendable {
         case gzip
 
         /// What follows a file's name if a site has this version of it itself.
-        public var sidecarEnding: String {
+        public var sidecarExtension: String {
             switch self {
             case .brotli: ".br"
             case .zstd: ".zst"
@@ -24,7 +24,7 @@ public struct PackedVersions: Hashable, Sendable {
     }
 
     /// Where a version is.
-    public enum Place: Hashable, Sendable {
+    public enum Location: Hashable, Sendable {
         /// In these bytes of the object.
         case packed(Range<UInt64>)
         /// In the site's own file with the coding's ending.
@@ -34,7 +34,7 @@ public struct PackedVersions: Hashable, Sendable {
     /// The length of each version, in the order of the codings; 0 for none.
     let lengths: [UInt32]
 
-    static let sidecar = UInt32.max
+    static let sidecarMarker = UInt32.max
     static let magic = Array("brv1".utf8)
     /// How long the beginning of an object is that says what is in it.
     public static let headerBytes = 16
@@ -43,13 +43,13 @@ public struct PackedVersions: Hashable, Sendable {
     init(lengths: [UInt32]) { self.lengths = lengths }
 
     /// Reads the beginning of an object; nil if that is something else.
-    public init?(_ beginning: some Collection<UInt8>, size: UInt64) {
-        let bytes = Array(beginning.prefix(Self.headerBytes))
+    public init?(_ prefix: some Collection<UInt8>, size: UInt64) {
+        let bytes = Array(prefix.prefix(Self.headerBytes))
         guard bytes.count == Self.headerBytes, bytes.starts(with: Self.magic) else { return nil }
         lengths = stride(from: 4, to: Self.headerBytes, by: 4).map { start in
             bytes[start..<start + 4].reduce(0) { $0 << 8 | UInt32($1) }
         }
-        let packed = lengths.filter { $0 != Self.sidecar }.reduce(UInt64(Self.headerBytes)) { $0 + UInt64($1) }
+        let packed = lengths.filter { $0 != Self.sidecarMarker }.reduce(UInt64(Self.headerBytes)) { $0 + UInt64($1) }
         guard packed == size else { return nil }
     }
 
@@ -59,11 +59,11 @@ public struct PackedVersions: Hashable, Sendable {
     }
 
     /// Where the version of this coding is; nil if there is none.
-    public subscript(coding: Coding) -> Place? {
+    public subscript(coding: Coding) -> Location? {
         let length = lengths[coding.rawValue]
-        if length == Self.sidecar { return .sidecar }
+        if length == Self.sidecarMarker { return .sidecar }
         guard length > 0 else { return nil }
-        let before = lengths.prefix(coding.rawValue).filter { $0 != Self.sidecar }
+        let before = lengths.prefix(coding.rawValue).filter { $0 != Self.sidecarMarker }
         let start = before.reduce(UInt64(Self.headerBytes)) { $0 + UInt64($1) }
         return .packed(start..<start + UInt64(length))
     }
@@ -72,7 +72,7 @@ public struct PackedVersions: Hashable, Sendable {
     static func path(for path: String) -> String { folder + path }
 
     /// The places of all versions among the entries of a release: next to each other.
-    static func places(in entries: Manifest.Entries) -> Range<Int> {
+    static func entryRange(in entries: Manifest.Entries) -> Range<Int> {
         let folder = Array(folder.utf8)[...]
         let start = partitionPoint(of: entries.count) { EscapedPath.precedes(entries.line(at: $0).path, folder) }
         let rest = partitionPoint(of: entries.count - start) { entries.line(at: start + $0).path.starts(with: folder) }
@@ -82,7 +82,7 @@ public struct PackedVersions: Hashable, Sendable {
 
 extension Manifest {
     /// The object with the compressed versions of the file at `path`; nil if it has none.
-    public func versions(of path: String) -> Entry? {
-        entries.count > files.count ? entries[PackedVersions.path(for: path)] : nil
+    public func compressedVariants(of path: String) -> Entry? {
+        entries.count > files.count ? entries[CompressedVariants.path(for: path)] : nil
     }
 }

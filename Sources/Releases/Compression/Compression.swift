@@ -12,37 +12,37 @@ enum Compression {
 
     /// The compressed bytes; nil if they would be longer than `limit`.
     static func compress(
-        _ bytes: UnsafeRawBufferPointer, _ coding: PackedVersions.Coding, _ effort: Effort, limit: Int
+        _ bytes: UnsafeRawBufferPointer, _ coding: CompressedVariants.Coding, _ effort: Effort, limit: Int
     ) -> [UInt8]? {
         guard bytes.count > 0, limit > 0 else { return nil }
-        let compressed = [UInt8](unsafeUninitializedCapacity: limit) { room, count in
-            count = compress(bytes, coding, effort, into: room) ?? 0
+        let compressed = [UInt8](unsafeUninitializedCapacity: limit) { output, count in
+            count = compress(bytes, coding, effort, into: output) ?? 0
         }
         return compressed.isEmpty ? nil : compressed
     }
 
     private static func compress(
-        _ bytes: UnsafeRawBufferPointer, _ coding: PackedVersions.Coding, _ effort: Effort,
-        into room: UnsafeMutableBufferPointer<UInt8>
+        _ bytes: UnsafeRawBufferPointer, _ coding: CompressedVariants.Coding, _ effort: Effort,
+        into output: UnsafeMutableBufferPointer<UInt8>
     ) -> Int? {
         switch coding {
         case .brotli:
-            var count = room.count
+            var count = output.count
             let input = bytes.assumingMemoryBound(to: UInt8.self).baseAddress
             let isDone = BrotliEncoderCompress(
                 effort == .thorough ? 9 : 5, BROTLI_DEFAULT_WINDOW, BROTLI_MODE_GENERIC, bytes.count, input, &count,
-                room.baseAddress)
+                output.baseAddress)
             return isDone == BROTLI_TRUE ? count : nil
         case .zstd:
             let count = ZSTD_compress(
-                room.baseAddress, room.count, bytes.baseAddress, bytes.count, effort == .thorough ? 12 : 3)
+                output.baseAddress, output.count, bytes.baseAddress, bytes.count, effort == .thorough ? 12 : 3)
             return ZSTD_isError(count) == 0 ? count : nil
-        case .gzip: return gzip(bytes, level: effort == .thorough ? 9 : 6, into: room)
+        case .gzip: return gzip(bytes, level: effort == .thorough ? 9 : 6, into: output)
         }
     }
 
     private static func gzip(
-        _ bytes: UnsafeRawBufferPointer, level: Int32, into room: UnsafeMutableBufferPointer<UInt8>
+        _ bytes: UnsafeRawBufferPointer, level: Int32, into output: UnsafeMutableBufferPointer<UInt8>
     ) -> Int? {
         var stream = z_stream()
         let size = Int32(MemoryLayout<z_stream>.size)
@@ -54,31 +54,32 @@ enum Compression {
         defer { deflateEnd(&stream) }
         stream.next_in = UnsafeMutablePointer(mutating: bytes.assumingMemoryBound(to: UInt8.self).baseAddress)
         stream.avail_in = UInt32(bytes.count)
-        stream.next_out = room.baseAddress
-        stream.avail_out = UInt32(room.count)
-        return deflate(&stream, Z_FINISH) == Z_STREAM_END ? room.count - Int(stream.avail_out) : nil
+        stream.next_out = output.baseAddress
+        stream.avail_out = UInt32(output.count)
+        return deflate(&stream, Z_FINISH) == Z_STREAM_END ? output.count - Int(stream.avail_out) : nil
     }
 
     /// Whether `compressed` becomes exactly these bytes again.
-    static func check(_ compressed: [UInt8], _ coding: PackedVersions.Coding, is bytes: UnsafeRawBufferPointer) -> Bool
-    {
+    static func verify(
+        _ compressed: [UInt8], _ coding: CompressedVariants.Coding, decompressesTo bytes: UnsafeRawBufferPointer
+    ) -> Bool {
         // One byte more shows that there is too much.
-        let unpacked = [UInt8](unsafeUninitializedCapacity: bytes.count + 1) { room, count in
-            count = unpack(compressed, coding, into: room) ?? 0
+        let decompressed = [UInt8](unsafeUninitializedCapacity: bytes.count + 1) { output, count in
+            count = decompress(compressed, coding, into: output) ?? 0
         }
-        return unpacked.count == bytes.count && unpacked.elementsEqual(bytes)
+        return decompressed.count == bytes.count && decompressed.elementsEqual(bytes)
     }
 
-    private static func unpack(
-        _ compressed: [UInt8], _ coding: PackedVersions.Coding, into room: UnsafeMutableBufferPointer<UInt8>
+    private static func decompress(
+        _ compressed: [UInt8], _ coding: CompressedVariants.Coding, into output: UnsafeMutableBufferPointer<UInt8>
     ) -> Int? {
         switch coding {
         case .brotli:
-            var count = room.count
-            let result = BrotliDecoderDecompress(compressed.count, compressed, &count, room.baseAddress)
+            var count = output.count
+            let result = BrotliDecoderDecompress(compressed.count, compressed, &count, output.baseAddress)
             return result == BROTLI_DECODER_RESULT_SUCCESS ? count : nil
         case .zstd:
-            let count = ZSTD_decompress(room.baseAddress, room.count, compressed, compressed.count)
+            let count = ZSTD_decompress(output.baseAddress, output.count, compressed, compressed.count)
             return ZSTD_isError(count) == 0 ? count : nil
         case .gzip:
             var stream = z_stream()
@@ -89,10 +90,10 @@ enum Compression {
             return compressed.withUnsafeBufferPointer { input in
                 stream.next_in = UnsafeMutablePointer(mutating: input.baseAddress)
                 stream.avail_in = UInt32(input.count)
-                stream.next_out = room.baseAddress
-                stream.avail_out = UInt32(room.count)
+                stream.next_out = output.baseAddress
+                stream.avail_out = UInt32(output.count)
                 let isWhole = inflate(&stream, Z_FINISH) == Z_STREAM_END && stream.avail_in == 0
-                return isWhole ? room.count - Int(stream.avail_out) : nil
+                return isWhole ? output.count - Int(stream.avail_out) : nil
             }
         }
     }

@@ -2,36 +2,36 @@
 ///
 /// What an earlier release has is taken from there: then an unchanged site stays the same release, and one changed page costs as
 /// much as one page.
-struct VersionMaker {
+struct Precompressor {
     private let store: ObjectStore
-    private let isWanted: @Sendable () -> Bool
+    private let shouldContinue: @Sendable () -> Bool
     private var batch: ObjectBatch
     private var effort = Compression.Effort.quick
     /// What was made for a content, for a site may have it in several places.
-    private var made: [ObjectID: StoredFile?] = [:]
+    private var variantsByContent: [ObjectID: StoredFile?] = [:]
 
     /// A smaller file fits into one packet anyway.
-    private static let smallest: UInt64 = 1024
+    private static let minFileSize: UInt64 = 1024
     /// A larger one takes a Pi too much memory and time.
-    private static let largest: UInt64 = 16 << 20
+    private static let maxFileSize: UInt64 = 16 << 20
     /// Sites with no more than this are compressed thoroughly.
-    private static let smallSite = (files: 1000, bytes: UInt64(8 << 20))
+    private static let smallSiteLimits = (files: 1000, bytes: UInt64(8 << 20))
     /// How much of a file of unknown kind is tried.
-    private static let sample = 16 << 10
+    private static let sampleSize = 16 << 10
 
-    init(for store: ObjectStore, hold: ObjectHold?, while isWanted: @escaping @Sendable () -> Bool) {
+    init(for store: ObjectStore, pin: ObjectPin?, while shouldContinue: @escaping @Sendable () -> Bool) {
         self.store = store
-        self.isWanted = isWanted
-        batch = ObjectBatch(store.directory, hold: hold)
+        self.shouldContinue = shouldContinue
+        batch = ObjectBatch(store.directory, pin: pin)
     }
 
     /// The release with all versions that pay. A full disk has it without them: better large than not at all.
-    mutating func complete(_ site: Manifest) throws(ImportError) -> Manifest {
+    mutating func precompress(_ site: Manifest) throws(ImportError) -> Manifest {
         do throws(ImportError) {
-            let versions = try versions(for: site)
+            let variants = try makeVariantEntries(for: site)
             do throws(StoreError) { try batch.commit() } catch { throw .store(error) }
             // Where the list has no room for them, the site goes without.
-            return versions.isEmpty ? site : (try? Manifest(entries: versions + site.files)) ?? site
+            return variants.isEmpty ? site : (try? Manifest(entries: variants + site.files)) ?? site
         } catch {
             batch.discard()
             guard case .store(.noSpace) = error else { throw error }
@@ -39,122 +39,124 @@ struct VersionMaker {
         }
     }
 
-    private mutating func versions(for site: Manifest) throws(ImportError) -> [Manifest.Entry] {
+    private mutating func makeVariantEntries(for site: Manifest) throws(ImportError) -> [Manifest.Entry] {
         let earlier = Self.earlierReleases(in: store)
         let candidates = candidates(in: site)
         let bytes = candidates.reduce(0) { $0 + site.files.line(at: $1).size }
-        if candidates.count <= Self.smallSite.files, bytes <= Self.smallSite.bytes { effort = .thorough }
-        var versions: [Manifest.Entry] = []
+        if candidates.count <= Self.smallSiteLimits.files, bytes <= Self.smallSiteLimits.bytes { effort = .thorough }
+        var variants: [Manifest.Entry] = []
         for position in candidates {
-            guard isWanted() else { throw .stopped }
+            guard shouldContinue() else { throw .cancelled }
             let file = site.files[position]
-            let path = PackedVersions.path(for: file.path)
+            let path = CompressedVariants.path(for: file.path)
             guard path.utf8.count <= Manifest.maximumPathBytes else { continue }
             do throws(StoreError) {
-                var packed = try known(file, in: earlier, site: site)
-                if packed == nil { packed = try make(file, in: site) }
+                var packed = try findReusableVariants(file, in: earlier, site: site)
+                if packed == nil { packed = try makeVariants(file, in: site) }
                 guard let packed else { continue }
-                versions.append(Manifest.Entry(path: path, object: packed.object, size: packed.size))
+                variants.append(Manifest.Entry(path: path, object: packed.object, size: packed.size))
             } catch {
                 throw .store(error)
             }
         }
-        return versions
+        return variants
     }
 
     /// The files that may have versions, in order: as many as the list has room for, and of those the largest.
     private func candidates(in site: Manifest) -> [Int] {
         let all = site.files.indices.filter { position in
             let line = site.files.line(at: position)
-            return (Self.smallest...Self.largest).contains(line.size) && !Self.isCompressed(line.path)
+            return (Self.minFileSize...Self.maxFileSize).contains(line.size) && !Self.isCompressed(line.path)
         }
         var (count, bytes) = (
             Manifest.maximumEntries - site.files.count, Manifest.maximumEncodedBytes - site.encoded.count - 64
         )
         let fitting = all.sorted { site.files.line(at: $0).size > site.files.line(at: $1).size }.prefix { position in
             count -= 1
-            bytes -= site.files.line(at: position).text.count + Self.longerLine
+            bytes -= site.files.line(at: position).text.count + Self.variantLineOverhead
             return count >= 0 && bytes >= 0
         }
         return fitting.sorted()
     }
 
     /// By how much the line of the versions may be longer than that of the file.
-    private static let longerLine = 32
+    private static let variantLineOverhead = 32
 
     /// The last two of the main site, and the latest of all others: a site of a host is in no history.
     private static func earlierReleases(in store: ObjectStore) -> [Manifest] {
         let history = ((try? store.history) ?? []).prefix(2)
         let others = ((try? store.releases) ?? []).filter { !history.contains($0) }.map { release in
-            (release, time: (try? store.keptSince(release)).flatMap { $0 } ?? 0)
-        }.sorted { $0.time > $1.time }.prefix(mostOthers).map(\.0)
+            (release, time: (try? store.savedAt(release)).flatMap { $0 } ?? 0)
+        }.sorted { $0.time > $1.time }.prefix(maxOtherReleases).map(\.0)
         return (history + others).compactMap { try? store.manifest($0) }
     }
 
     /// Each of them may have a hundred thousand files.
-    private static let mostOthers = 4
+    private static let maxOtherReleases = 4
 
     /// What an earlier release has at the same path for the same content.
-    private mutating func known(
+    private mutating func findReusableVariants(
         _ file: Manifest.Entry, in earlier: [Manifest], site: Manifest
     ) throws(StoreError) -> StoredFile? {
         for release in earlier where release.files[file.path]?.object == file.object {
-            let hasSameSidecars = PackedVersions.Coding.allCases.allSatisfy { coding in
-                let path = file.path + coding.sidecarEnding
+            let hasSameSidecars = CompressedVariants.Coding.allCases.allSatisfy { coding in
+                let path = file.path + coding.sidecarExtension
                 return release.files[path]?.object == site.files[path]?.object
             }
-            guard hasSameSidecars, let packed = release.versions(of: file.path),
-                try batch.isKnown(packed.object, size: packed.size)
+            guard hasSameSidecars, let packed = release.compressedVariants(of: file.path),
+                try batch.pinAndCheckExists(packed.object, size: packed.size)
             else { continue }
             return StoredFile(object: packed.object, size: packed.size)
         }
         return nil
     }
 
-    private mutating func make(_ file: Manifest.Entry, in site: Manifest) throws(StoreError) -> StoredFile? {
-        let sidecars = PackedVersions.Coding.allCases.map { site.files[file.path + $0.sidecarEnding] }
-        let isAlone = sidecars.allSatisfy { $0 == nil }
-        if isAlone, let made = made[file.object] { return made }
+    private mutating func makeVariants(_ file: Manifest.Entry, in site: Manifest) throws(StoreError) -> StoredFile? {
+        let sidecars = CompressedVariants.Coding.allCases.map { site.files[file.path + $0.sidecarExtension] }
+        let hasNoSidecars = sidecars.allSatisfy { $0 == nil }
+        if hasNoSidecars, let made = variantsByContent[file.object] { return made }
         // Not all of a large file for nothing.
-        let isWorthwhile = Self.shrinks(try store.beginning(of: file.object, count: Self.sample))
-        let packed = !isWorthwhile && isAlone ? nil : try pack(try store.read(file.object), sidecars, isWorthwhile)
-        if isAlone { made[file.object] = .some(packed) }
+        let isWorthwhile = Self.isCompressible(try store.readPrefix(of: file.object, count: Self.sampleSize))
+        let packed =
+            !isWorthwhile && hasNoSidecars
+            ? nil : try compressAndStore(try store.read(file.object), sidecars, isWorthwhile)
+        if hasNoSidecars { variantsByContent[file.object] = .some(packed) }
         return packed
     }
 
-    private static func shrinks(_ sample: [UInt8]) -> Bool {
+    private static func isCompressible(_ sample: [UInt8]) -> Bool {
         sample.withUnsafeBytes {
             Compression.compress($0, .zstd, .quick, limit: sample.count - sample.count / 10) != nil
         }
     }
 
-    private mutating func pack(
+    private mutating func compressAndStore(
         _ content: [UInt8], _ sidecars: [Manifest.Entry?], _ isWorthwhile: Bool
     ) throws(StoreError) -> StoredFile? {
         // A tenth less is the least that pays.
         let limit = content.count - content.count / 10
         var (lengths, packed): ([UInt32], [UInt8]) = ([], [])
-        for (coding, sidecar) in zip(PackedVersions.Coding.allCases, sidecars) {
+        for (coding, sidecar) in zip(CompressedVariants.Coding.allCases, sidecars) {
             if let sidecar, sidecar.size < UInt64(content.count) {
-                let own = try store.read(sidecar.object)
-                if content.withUnsafeBytes({ Compression.check(own, coding, is: $0) }) {
-                    lengths.append(PackedVersions.sidecar)
+                let sidecarBytes = try store.read(sidecar.object)
+                if content.withUnsafeBytes({ Compression.verify(sidecarBytes, coding, decompressesTo: $0) }) {
+                    lengths.append(CompressedVariants.sidecarMarker)
                     continue
                 }
             }
-            let version =
+            let variant =
                 !isWorthwhile
                 ? nil
                 : content.withUnsafeBytes {
                     Compression.compress($0, coding, effort, limit: limit)
                 }
-            lengths.append(UInt32(version?.count ?? 0))
-            packed += version ?? []
+            lengths.append(UInt32(variant?.count ?? 0))
+            packed += variant ?? []
         }
         guard lengths.contains(where: { $0 > 0 }) else { return nil }
-        let object = PackedVersions(lengths: lengths).header + packed
+        let object = CompressedVariants(lengths: lengths).header + packed
         let id = ObjectID(hashing: object)
-        let isKnown = try batch.isKnown(id, size: UInt64(object.count))
+        let isKnown = try batch.pinAndCheckExists(id, size: UInt64(object.count))
         if !isKnown {
             try object.withUnsafeBufferPointer { bytes throws(StoreError) in
                 try batch.add(UnsafeRawBufferPointer(bytes), as: id)

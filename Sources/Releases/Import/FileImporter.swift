@@ -1,56 +1,57 @@
 internal import Glibc
 
 /// Takes the files of a site into the store, those that it does not have yet.
-struct FileImport: SiteReader {
-    private let site: String
+struct FileImporter: SiteWalkerDelegate {
+    private let siteName: String
     let store: ObjectStore
     private let now: Int64
-    let isWanted: @Sendable () -> Bool
+    let shouldContinue: @Sendable () -> Bool
 
-    private var manifest = ManifestBuilder()
+    private var manifestBuilder = ManifestBuilder()
     private(set) var filesRead = 0
     /// What the next import may rely on.
     var cache: ImportCache
     private var batch: ObjectBatch
-    let hold: ObjectHold?
+    let pin: ObjectPin?
 
     /// How often a file that changes is read before it is given up.
-    private static let attempts = 3
+    private static let maxReadAttempts = 3
 
     /// `source` is on the file system that the files come from. `now` is the wall clock's time in nanoseconds. The import ends
     /// when it is not wanted any more.
     init(
-        _ site: String, into store: ObjectStore, source: Int32?, now: Int64, cache name: ImportCache.Name = .siteFolder,
-        hold: ObjectHold? = nil, isWanted: @escaping @Sendable () -> Bool
+        _ siteName: String, into store: ObjectStore, source: Int32?, now: Int64,
+        cache name: ImportCache.Name = .siteFolder,
+        pin: ObjectPin? = nil, shouldContinue: @escaping @Sendable () -> Bool
     ) {
-        self.site = site
+        self.siteName = siteName
         self.store = store
         self.now = now
-        self.isWanted = isWanted
-        self.hold = hold
+        self.shouldContinue = shouldContinue
+        self.pin = pin
         cache = ImportCache(from: store, name)
-        batch = ObjectBatch(store.directory, source: source, hold: hold)
+        batch = ObjectBatch(store.directory, source: source, pin: pin)
     }
 
     /// Makes the objects durable, and answers with what names them.
     mutating func finish() throws(ImportError) -> Manifest {
         do throws(StoreError) { try batch.commit() } catch { throw .store(error) }
-        do throws(ManifestError) { return try manifest.finish() } catch { throw .manifest(error) }
+        do throws(ManifestError) { return try manifestBuilder.finish() } catch { throw .manifest(error) }
     }
 
     /// Gives up. What is whole stays in the store, so that the next attempt need not write it again.
     mutating func abandon() { batch.abandon() }
 
     /// Gives up, and leaves nothing: there was no room for all of it, and what came of it must not be in the way of the next.
-    mutating func clearAway() {
+    mutating func abandonAndCleanUp() {
         batch.discard()
-        hold?.release()
+        pin?.release()
         _ = try? store.removeUnreferenced(keeping: store.releases)
     }
 
     /// Stores what `read` gives, see ``ObjectBatch``; it belongs to the site only when it gets a path.
     mutating func store(_ read: (UnsafeMutableRawBufferPointer) -> Int?) throws(ImportError) -> StoredFile? {
-        guard isWanted() else { throw .stopped }
+        guard shouldContinue() else { throw .cancelled }
         filesRead += 1
         do throws(StoreError) {
             return try batch.add(read).map { StoredFile(object: $0.id, size: $0.size) }
@@ -59,19 +60,19 @@ struct FileImport: SiteReader {
         }
     }
 
-    mutating func startAgain() { manifest = ManifestBuilder() }
+    mutating func reset() { manifestBuilder = ManifestBuilder() }
 
-    mutating func take(_ file: borrowing OwnedFile, at path: String) throws(ImportError) {
-        guard isWanted() else { throw .stopped }
+    mutating func processFile(_ file: borrowing OwnedFile, at path: String) throws(ImportError) {
+        guard shouldContinue() else { throw .cancelled }
         let stamp = FileStamp(try status(of: file, at: path))
-        if let known = cache.content(of: stamp), try isStored(known, size: stamp.size) {
-            return try add(path, known, stamp.size)
+        if let known = cache.lookUpObject(for: stamp), try isStored(known, size: stamp.size) {
+            return try addEntry(path, known, stamp.size)
         }
         filesRead += 1
-        for _ in 0..<Self.attempts {
+        for _ in 0..<Self.maxReadAttempts {
             if try addUnlessChanging(file, at: path) { return }
         }
-        throw .changing(file: site + "/" + path)
+        throw .fileKeptChanging(file: siteName + "/" + path)
     }
 
     /// Reads a file and stores it unless the store has it. False if it was changed meanwhile: what was stored then is
@@ -79,9 +80,9 @@ struct FileImport: SiteReader {
     private mutating func addUnlessChanging(_ file: borrowing OwnedFile, at path: String) throws(ImportError) -> Bool {
         let before = FileStamp(try status(of: file, at: path))
         var id: ObjectID
-        switch batch.hash(file.number, limit: before.size + 1) {
+        switch batch.hash(file.fd, limit: before.size + 1) {
         case .success(let hash): id = hash
-        case .failure(let code): throw unreadable(path, code)
+        case .failure(let code): throw unreadableError(path, code)
         }
         // Hashed first and copied only if new and whole: reading wears out no card.
         guard FileStamp(try status(of: file, at: path)) == before else { return false }
@@ -90,44 +91,44 @@ struct FileImport: SiteReader {
         guard FileStamp(try status(of: file, at: path)) == before, try isStored(id, size: before.size) else {
             return false
         }
-        batch.keepSource(file.number)
-        if !before.isFresh(at: now) { cache.remember(id, of: before) }
-        try add(path, id, before.size)
+        batch.makeSourceDurable(file.fd)
+        if !before.isRecentlyChanged(at: now) { cache.insert(id, for: before) }
+        try addEntry(path, id, before.size)
         return true
     }
 
-    mutating func add(_ path: String, _ object: ObjectID, _ size: UInt64) throws(ImportError) {
+    mutating func addEntry(_ path: String, _ object: ObjectID, _ size: UInt64) throws(ImportError) {
         do throws(ManifestError) {
-            try manifest.append(Manifest.Entry(path: path, object: object, size: size))
+            try manifestBuilder.append(Manifest.Entry(path: path, object: object, size: size))
         } catch {
-            throw error.reason == .tooManyEntries ? .tooManyFiles(directory: site) : .manifest(error)
+            throw error.reason == .tooManyEntries ? .tooManyFiles(directory: siteName) : .manifest(error)
         }
     }
 
     private mutating func copy(
         _ file: borrowing OwnedFile, limit: UInt64, at path: String
     ) throws(ImportError) -> ObjectID {
-        guard lseek(file.number, 0, SEEK_SET) == 0 else { throw unreadable(path, SystemCode(errno)) }
+        guard lseek(file.fd, 0, SEEK_SET) == 0 else { throw unreadableError(path, ErrnoError(errno)) }
         do throws(StoreError) {
-            return try batch.add(contentsOf: file.number, limit: limit).id
+            return try batch.add(contentsOf: file.fd, limit: limit).id
         } catch {
-            if case .sourceUnreadable(let code) = error { throw unreadable(path, SystemCode(code)) }
+            if case .sourceUnreadable(let code) = error { throw unreadableError(path, ErrnoError(code)) }
             throw .store(error)
         }
     }
 
     private func isStored(_ id: ObjectID, size: UInt64) throws(ImportError) -> Bool {
-        do throws(StoreError) { return try batch.isKnown(id, size: size) } catch { throw .store(error) }
+        do throws(StoreError) { return try batch.pinAndCheckExists(id, size: size) } catch { throw .store(error) }
     }
 
     private func status(of file: borrowing OwnedFile, at path: String) throws(ImportError) -> stat {
         switch file.status() {
         case .success(let status): return status
-        case .failure(let code): throw unreadable(path, code)
+        case .failure(let code): throw unreadableError(path, code)
         }
     }
 
-    private func unreadable(_ path: String, _ code: SystemCode) -> ImportError {
-        .unreadable(file: site + "/" + path, code: code.number)
+    private func unreadableError(_ path: String, _ code: ErrnoError) -> ImportError {
+        .unreadable(file: siteName + "/" + path, code: code.rawValue)
     }
 }

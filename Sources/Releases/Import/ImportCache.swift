@@ -21,7 +21,7 @@ struct FileStamp: Hashable, Sendable {
 
     /// Whether the file may yet change without a new time: clocks of file systems tick in milliseconds, some in 2 s.
     /// `now` is the wall clock's time in nanoseconds before the file was read.
-    func isFresh(at now: Int64) -> Bool { changed > now - 3_000_000_000 }
+    func isRecentlyChanged(at now: Int64) -> Bool { changed > now - 3_000_000_000 }
 
     static func nanoseconds(_ time: timespec) -> Int64 {
         Int64(time.tv_sec).multipliedReportingOverflow(by: 1_000_000_000).partialValue &+ Int64(time.tv_nsec)
@@ -44,7 +44,7 @@ struct ImportCache: Sendable {
     /// Whose files are remembered. Each import forgets what it has not seen, so what comes from elsewhere has a file of its own.
     enum Name: String {
         case siteFolder = "import-cache"
-        case handedOver = "publish-cache"
+        case publishedFiles = "publish-cache"
     }
 
     private struct Record {
@@ -54,14 +54,14 @@ struct ImportCache: Sendable {
 
     private static let header = Array("bramble-import-cache 2\n".utf8)
     /// So many of the new records may be out of order: each search looks at them one by one.
-    private static let mostUnsorted = 1024
+    private static let maxUnsortedRecords = 1024
 
     /// What the last import left, in the order of the keys.
-    private var known: [Record]
+    private var savedRecords: [Record]
     /// Which of them still stand for a file.
     private var isSeen: [Bool]
     /// What has come since; the first `sortedCount` in order.
-    private var new: [Record] = []
+    private var newRecords: [Record] = []
     private var sortedCount = 0
 
     init(from store: ObjectStore, _ name: Name = .siteFolder) {
@@ -73,52 +73,54 @@ struct ImportCache: Sendable {
         let size = MemoryLayout<Record>.stride
         let content = text.starts(with: Self.header) ? text[Self.header.count...] : []
         let count = content.count.isMultiple(of: size) ? content.count / size : 0
-        known = [Record](unsafeUninitializedCapacity: count) { records, filled in
+        savedRecords = [Record](unsafeUninitializedCapacity: count) { records, filled in
             UnsafeMutableRawBufferPointer(records).copyBytes(from: content.prefix(count * size))
             filled = count
         }
-        if zip(known, known.dropFirst()).contains(where: { $0.key >= $1.key }) { known = [] }
-        isSeen = [Bool](repeating: false, count: known.count)
+        if zip(savedRecords, savedRecords.dropFirst()).contains(where: { $0.key >= $1.key }) { savedRecords = [] }
+        isSeen = [Bool](repeating: false, count: savedRecords.count)
     }
 
     /// Whether it says anything else than the file that it was read from.
-    var isChanged: Bool { !new.isEmpty || isSeen.contains(false) }
+    var isDirty: Bool { !newRecords.isEmpty || isSeen.contains(false) }
 
     /// The content of the file with this stamp, if it is known; the next import will know it, too.
-    mutating func content(of stamp: FileStamp) -> ObjectID? {
+    mutating func lookUpObject(for stamp: FileStamp) -> ObjectID? {
         let key = stamp.key
-        if let place = Self.place(of: key, in: known, count: known.count) {
-            isSeen[place] = true
-            return ObjectID(known[place].object)
+        if let index = Self.index(of: key, in: savedRecords, count: savedRecords.count) {
+            isSeen[index] = true
+            return ObjectID(savedRecords[index].object)
         }
-        if let place = Self.place(of: key, in: new, count: sortedCount) { return ObjectID(new[place].object) }
-        return new[sortedCount...].first { $0.key == key }.map { ObjectID($0.object) }
+        if let index = Self.index(of: key, in: newRecords, count: sortedCount) {
+            return ObjectID(newRecords[index].object)
+        }
+        return newRecords[sortedCount...].first { $0.key == key }.map { ObjectID($0.object) }
     }
 
     /// Remembers the content of a file that was read.
-    mutating func remember(_ content: ObjectID, of stamp: FileStamp) {
-        new.append(Record(key: stamp.key, object: content.digest))
-        if new.count - sortedCount > Self.mostUnsorted { sort() }
+    mutating func insert(_ content: ObjectID, for stamp: FileStamp) {
+        newRecords.append(Record(key: stamp.key, object: content.digest))
+        if newRecords.count - sortedCount > Self.maxUnsortedRecords { sort() }
     }
 
     mutating func save(to store: ObjectStore, _ name: Name = .siteFolder) throws(StoreError) {
         sort()
-        try store.directory.replace(name.rawValue, in: ".", with: encoded)
+        try store.directory.writeAtomically(name.rawValue, in: ".", with: encoded)
     }
 
     private mutating func sort() {
-        new.sort { $0.key < $1.key }
-        sortedCount = new.count
+        newRecords.sort { $0.key < $1.key }
+        sortedCount = newRecords.count
     }
 
     /// The new records and those of the old ones that were seen.
     private var encoded: [UInt8] {
         let size = MemoryLayout<Record>.stride
         var text = Self.header
-        text.reserveCapacity(text.count + (new.count + known.count) * size)
-        var rest = new[...]
+        text.reserveCapacity(text.count + (newRecords.count + savedRecords.count) * size)
+        var rest = newRecords[...]
         func append(_ record: Record) { withUnsafeBytes(of: record) { text.append(contentsOf: $0) } }
-        for (record, isSeen) in zip(known, isSeen) where isSeen {
+        for (record, isSeen) in zip(savedRecords, isSeen) where isSeen {
             while let first = rest.first, first.key < record.key { append(rest.removeFirst()) }
             if rest.first?.key != record.key { append(record) }
         }
@@ -126,8 +128,8 @@ struct ImportCache: Sendable {
         return text
     }
 
-    private static func place(of key: UInt128, in records: [Record], count: Int) -> Int? {
-        let place = partitionPoint(of: count) { records[$0].key < key }
-        return place < count && records[place].key == key ? place : nil
+    private static func index(of key: UInt128, in records: [Record], count: Int) -> Int? {
+        let index = partitionPoint(of: count) { records[$0].key < key }
+        return index < count && records[index].key == key ? index : nil
     }
 }

@@ -11,9 +11,9 @@ public enum ImportError: Error, Equatable, Sendable {
     /// A file or directory can't be read that the active release has; `code` is the number of the system's error.
     case unreadable(file: String, code: Int32)
     /// A file kept changing while it was read.
-    case changing(file: String)
+    case fileKeptChanging(file: String)
     /// An archive has its files at paths that lead out of the site.
-    case outside(file: String)
+    case pathOutsideSite(file: String)
     /// A file's path is longer than ``Manifest/maximumPathBytes``.
     case pathTooLong(file: String)
     /// There are more than ``Manifest/maximumEntries`` files.
@@ -23,12 +23,12 @@ public enum ImportError: Error, Equatable, Sendable {
     /// The store could not take it.
     case store(StoreError)
     /// A line that asks for a password can't be followed: with it, pages would be open that should be closed.
-    case passwordLost(RuleProblem)
+    case brokenPasswordRule(RuleProblem)
     /// Nobody wants it any more.
-    case stopped
+    case cancelled
 
     /// Whether the site has more files than a release may have, or longer names.
-    package var isTooMuch: Bool {
+    package var exceedsLimits: Bool {
         switch self {
         case .tooManyFiles: true
         case .manifest(let error): error.reason == .tooLarge
@@ -41,18 +41,18 @@ extension ImportError: CustomStringConvertible {
     /// What happened and what to do, for people.
     public var description: String {
         if case .store(let error) = self { return error.description }
-        return "\(what). \(remedy)"
+        return "\(summary). \(remedy)"
     }
 
     /// The same, with what visitors see meanwhile: the site from before, if there is one.
-    public func text(isServing: Bool) -> String {
-        let meanwhile = isServing ? "The old site is still served." : "This node has no site to serve."
-        if case .store(let error) = self { return error.text(meanwhile) }
-        return "\(what). \(remedy) \(meanwhile)"
+    public func message(isServing: Bool) -> String {
+        let servingNote = isServing ? "The old site is still served." : "This node has no site to serve."
+        if case .store(let error) = self { return error.message(servingNote) }
+        return "\(summary). \(remedy) \(servingNote)"
     }
 
     /// What happened, without what to do.
-    package var what: String {
+    package var summary: String {
         switch self {
         case .missing(let directory): "the site's directory \(directory) doesn't exist"
         case .notADirectory(let path): "\(path) is not a directory"
@@ -60,15 +60,15 @@ extension ImportError: CustomStringConvertible {
         case .empty(let directory, let skipped):
             "the site's directory \(directory) has no file to serve (\(skipped) skipped: "
                 + "hidden files, special files and links that lead out of the site are never served)"
-        case .unreadable(let file, let code): "\(file) can't be read: \(systemText(code))"
-        case .changing(let file): "\(file) kept changing while it was being read"
-        case .outside(let file): "\(file) has a path that leads out of the site"
+        case .unreadable(let file, let code): "\(file) can't be read: \(errnoDescription(code))"
+        case .fileKeptChanging(let file): "\(file) kept changing while it was being read"
+        case .pathOutsideSite(let file): "\(file) has a path that leads out of the site"
         case .pathTooLong(let file): "the path \(file) is longer than \(Manifest.maximumPathBytes) bytes"
         case .tooManyFiles(let directory): "\(directory) has more than \(Manifest.maximumEntries) files"
         case .manifest(let error): "\(error)"
-        case .store(let error): error.what
-        case .passwordLost(let problem): "\(problem)".last == "." ? String("\(problem)".dropLast()) : "\(problem)"
-        case .stopped: "reading the site was interrupted"
+        case .store(let error): error.summary
+        case .brokenPasswordRule(let problem): "\(problem)".last == "." ? String("\(problem)".dropLast()) : "\(problem)"
+        case .cancelled: "reading the site was interrupted"
         }
     }
 
@@ -80,17 +80,17 @@ extension ImportError: CustomStringConvertible {
         case .notADirectory: "In bramble.toml, set [site] directory to the folder that your site is in."
         case .empty: "Put your site into it, with an index.html at the top level."
         case .unreadable: "Allow the user that runs bramble to read it (chmod a+rX), or remove it from the site."
-        case .changing:
+        case .fileKeptChanging:
             "When nothing is writing to it, run `sudo systemctl reload bramble`. Keep files that always change out of "
                 + "the site."
-        case .outside: "Pack what is in your site's folder: tar czf site.tar.gz -C FOLDER ."
+        case .pathOutsideSite: "Pack what is in your site's folder: tar czf site.tar.gz -C FOLDER ."
         case .pathTooLong: "Give it a shorter name or fewer folders."
         case .tooManyFiles: "Remove some files, or pack those that people only download into an archive."
-        case .manifest where isTooMuch: "Remove some files, or give them shorter names."
+        case .manifest where exceedsLimits: "Remove some files, or give them shorter names."
         case .manifest, .store: "Rename that file."
-        case .passwordLost:
+        case .brokenPasswordRule:
             "Pages that should have a password would be open to everybody, so the site isn't published. Correct that line."
-        case .stopped: "Run `sudo systemctl reload bramble`."
+        case .cancelled: "Run `sudo systemctl reload bramble`."
         }
     }
 }

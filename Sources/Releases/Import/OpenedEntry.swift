@@ -2,36 +2,36 @@ internal import CLinux
 internal import Glibc
 
 /// What came of opening a name in a site's directory.
-enum Opening: ~Copyable {
+enum OpenedEntry: ~Copyable {
     case file(OwnedFile)
     case directory(OwnedFile)
     /// It is a symbolic link, which was not followed.
-    case link
+    case symlink
     /// It can't be part of a site.
-    case leftOut(SkippedFile.Reason)
+    case skipped(SkippedFile.Reason)
     /// It is not there any more.
-    case gone
-    case failed(SystemCode)
+    case missing
+    case failed(ErrnoError)
 
     /// Opens a name without following it.
     init(_ name: String, in directory: borrowing OwnedFile) {
         // Looked at before it is opened: to open some devices is to act on them.
         var status = stat()
-        guard fstatat(directory.number, name, &status, AT_SYMLINK_NOFOLLOW) == 0 else {
+        guard fstatat(directory.fd, name, &status, AT_SYMLINK_NOFOLLOW) == 0 else {
             self = Self.failure(errno)
             return
         }
         switch status.st_mode & S_IFMT {
         case S_IFREG, S_IFDIR: break
         case S_IFLNK:
-            self = .link
+            self = .symlink
             return
         default:
-            self = .leftOut(.special)
+            self = .skipped(.special)
             return
         }
-        let number = openat(directory.number, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)
-        self = number >= 0 ? Self.opened(OwnedFile(number)) : Self.failure(errno)
+        let fd = openat(directory.fd, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)
+        self = fd >= 0 ? Self.opened(OwnedFile(fd)) : Self.failure(errno)
     }
 
     /// Whether it is an open directory.
@@ -42,24 +42,24 @@ enum Opening: ~Copyable {
         }
     }
 
-    private static func opened(_ file: consuming OwnedFile) -> Opening {
+    private static func opened(_ file: consuming OwnedFile) -> OpenedEntry {
         switch file.status() {
         case .failure(let code): return .failed(code)
         case .success(let status):
             switch status.st_mode & S_IFMT {
             case S_IFREG: return .file(file)
             case S_IFDIR: return .directory(file)
-            default: return .leftOut(.special)
+            default: return .skipped(.special)
             }
         }
     }
 
     /// What the number of an error says of a name.
-    static func failure(_ code: Int32) -> Opening {
+    static func failure(_ code: Int32) -> OpenedEntry {
         switch code {
-        case ENOENT: .gone
-        case ELOOP: .link
-        default: .failed(SystemCode(code))
+        case ENOENT: .missing
+        case ELOOP: .symlink
+        default: .failed(ErrnoError(code))
         }
     }
 }

@@ -1,5 +1,5 @@
 /// What an import into the active release did.
-public struct Publication: Sendable, Equatable {
+public struct PublicationResult: Sendable, Equatable {
     /// The release that is active now.
     public var release: ReleaseID
     /// The one that was active before; nil if there was none or it could not be read.
@@ -9,13 +9,13 @@ public struct Publication: Sendable, Equatable {
     /// What is different from the previous release.
     public var changes: SiteChanges
     /// What the directory has and the site has not.
-    public var leftOut: LeftOut
+    public var skippedFiles: SkipSummary
     /// What people should know although all went well.
     public var warnings: [ImportWarning]
     /// How many files had to be read; the others were as the last import saw them.
     public var filesRead: Int
     /// What was removed of old releases.
-    public var removed: RemovedContent
+    public var removed: GarbageCollectionStats
 
     /// Whether another release is active than before.
     public var isNew: Bool { release != previous }

@@ -10,9 +10,9 @@ public struct SiteFolder: ~Copyable {
         /// A file at this path of the site. It can be read by the descriptor until the call returns.
         case file(Int32, path: String)
         /// Something that the site does without.
-        case leftOut(SkippedFile)
+        case skipped(SkippedFile)
         /// Forget all that has come: it begins anew, because with what the links lead to the site would be too large.
-        case startAgain
+        case restart
     }
 
     private let path: String
@@ -21,56 +21,56 @@ public struct SiteFolder: ~Copyable {
     /// Opens the folder.
     public init(at path: String) throws(ImportError) {
         // First what may fail: Swift 6.2 can't give up a value that is half made.
-        root = try SiteImporter.open(path)
+        root = try SiteImporter.openDirectory(path)
         self.path = path
     }
 
     /// The folder itself, open for as long as this value lives.
-    public var descriptor: Int32 { root.number }
+    public var descriptor: Int32 { root.fd }
 
     /// Whether there is a first page at its top.
-    public var hasFirstPage: Bool {
-        SiteImporter.firstPages.contains { faccessat(root.number, $0, F_OK, 0) == 0 }
+    public var hasIndexPage: Bool {
+        SiteImporter.indexPageNames.contains { faccessat(root.fd, $0, F_OK, 0) == 0 }
     }
 
     /// Hands over all of it. The answer no to an item ends it with ``ImportError/stopped``.
-    public borrowing func handOver(to take: @escaping (Item) -> Bool) throws(ImportError) {
-        let reader = Handover(site: path, take: take)
-        var tree = SiteTree(path, served: ServedPaths(of: nil), root: root, reader: reader)
-        try tree.walk(root)
-        guard tree.reader.isTaken else { throw .stopped }
+    public borrowing func enumerateItems(using handler: @escaping (Item) -> Bool) throws(ImportError) {
+        let delegate = ItemForwarder(siteName: path, handler: handler)
+        var walker = SiteWalker(path, served: ServedPaths(of: nil), root: root, delegate: delegate)
+        try walker.walk(root)
+        guard walker.delegate.shouldContinue else { throw .cancelled }
     }
 }
 
 /// Counts what it hands over, for too much is to be noticed here: only the walk can do without its links.
-private struct Handover: SiteReader {
-    let site: String
-    let take: (SiteFolder.Item) -> Bool
-    private var manifest = ManifestBuilder()
-    private(set) var isTaken = true
+private struct ItemForwarder: SiteWalkerDelegate {
+    let siteName: String
+    let handler: (SiteFolder.Item) -> Bool
+    private var manifestBuilder = ManifestBuilder()
+    private(set) var shouldContinue = true
 
-    init(site: String, take: @escaping (SiteFolder.Item) -> Bool) {
-        self.site = site
-        self.take = take
+    init(siteName: String, handler: @escaping (SiteFolder.Item) -> Bool) {
+        self.siteName = siteName
+        self.handler = handler
     }
 
-    mutating func take(_ file: borrowing OwnedFile, at path: String) throws(ImportError) {
-        guard isTaken else { throw .stopped }
+    mutating func processFile(_ file: borrowing OwnedFile, at path: String) throws(ImportError) {
+        guard shouldContinue else { throw .cancelled }
         guard case .success(let status) = file.status() else { return }
         do throws(ManifestError) {
-            let nothing = ObjectID(Digest256(words: (0, 0, 0, 0)))
-            try manifest.append(Manifest.Entry(path: path, object: nothing, size: UInt64(status.st_size)))
+            let dummyID = ObjectID(Digest256(words: (0, 0, 0, 0)))
+            try manifestBuilder.append(Manifest.Entry(path: path, object: dummyID, size: UInt64(status.st_size)))
         } catch {
-            throw error.reason == .tooManyEntries ? .tooManyFiles(directory: site) : .manifest(error)
+            throw error.reason == .tooManyEntries ? .tooManyFiles(directory: siteName) : .manifest(error)
         }
-        isTaken = take(.file(file.number, path: path))
-        if !isTaken { throw .stopped }
+        shouldContinue = handler(.file(file.fd, path: path))
+        if !shouldContinue { throw .cancelled }
     }
 
-    mutating func leaveOut(_ file: SkippedFile) { isTaken = isTaken && take(.leftOut(file)) }
+    mutating func recordSkipped(_ file: SkippedFile) { shouldContinue = shouldContinue && handler(.skipped(file)) }
 
-    mutating func startAgain() {
-        manifest = ManifestBuilder()
-        isTaken = isTaken && take(.startAgain)
+    mutating func reset() {
+        manifestBuilder = ManifestBuilder()
+        shouldContinue = shouldContinue && handler(.restart)
     }
 }

@@ -13,9 +13,9 @@ extension SiteIndex {
         let prefix = Array(path.utf8.dropFirst())
         var children: [SiteFolderEntry] = []
         var position = partitionPoint(of: files.count) { Array(files[$0].path.utf8).lexicographicallyPrecedes(prefix) }
-        var steps = 2 * limit + 100
-        while position < files.count, children.count < limit, steps > 0 {
-            steps -= 1
+        var remainingSteps = 2 * limit + 100
+        while position < files.count, children.count < limit, remainingSteps > 0 {
+            remainingSteps -= 1
             let file = files[position]
             let bytes = Array(file.path.utf8)
             guard bytes.starts(with: prefix) else { break }

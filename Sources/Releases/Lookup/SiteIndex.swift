@@ -42,21 +42,21 @@ public struct SiteIndex: Sendable {
     }
 
     /// Gives the place of the file with this path.
-    private typealias Search = (String) -> Int?
+    private typealias PathLookup = (String) -> Int?
 
     /// All files that have a page of their own.
     public let files: Manifest.Entries
-    private let versions: Manifest.Entries
-    private let equivalents: EquivalentPaths
+    private let allEntries: Manifest.Entries
+    private let unicodePaths: UnicodePathIndex
     /// The length in bytes of the longest directory that has a page for 404: no longer one is worth a look.
-    private let longestNotFoundDirectory: Int?
+    private let maxNotFoundDirectoryLength: Int?
 
     /// The answers of this release.
     public init(_ manifest: Manifest) {
         files = manifest.files
-        versions = manifest.entries
-        equivalents = EquivalentPaths(manifest.files)
-        longestNotFoundDirectory = Self.longestNotFoundDirectory(in: manifest.files)
+        allEntries = manifest.entries
+        unicodePaths = UnicodePathIndex(manifest.files)
+        maxNotFoundDirectoryLength = Self.maxNotFoundDirectoryLength(in: manifest.files)
     }
 
     /// What is at `path`, which is absolute, percent-decoded and without a query.
@@ -64,8 +64,10 @@ public struct SiteIndex: Sendable {
         guard path.utf8.first == UInt8(ascii: "/") else { return .notFound(nil) }
         let path = String(path.unicodeScalars.dropFirst())
         // The whole table by exact bytes first: another spelling must not win over a page that has this one.
-        if let answer = answer(to: path, files.position) { return answer }
-        if !equivalents.isEmpty, let answer = answer(to: path, positionByAnySpelling) { return answer }
+        if let resolution = resolution(for: path, files.position) { return resolution }
+        if !unicodePaths.isEmpty, let resolution = resolution(for: path, positionIgnoringNormalization) {
+            return resolution
+        }
         return .notFound(nearestNotFoundPage(to: path))
     }
 
@@ -78,52 +80,54 @@ public struct SiteIndex: Sendable {
     public func file(at path: String) -> SiteFile? { files.position(ofPath: path).map(file(at:)) }
 
     /// The object with a file's compressed versions; nil if it has none.
-    public func versions(of file: SiteFile) -> Manifest.Entry? { versions[PackedVersions.path(for: file.path)] }
+    public func compressedVariants(of file: SiteFile) -> Manifest.Entry? {
+        allEntries[CompressedVariants.path(for: file.path)]
+    }
 
-    private func positionByAnySpelling(of path: String) -> Int? {
-        files.position(ofPath: path) ?? equivalents.position(of: path, in: files)
+    private func positionIgnoringNormalization(of path: String) -> Int? {
+        files.position(ofPath: path) ?? unicodePaths.position(of: path, in: files)
     }
 }
 
 // The table in the module's page. Paths have no slash at their beginning here.
 extension SiteIndex {
-    private func answer(to path: String, _ search: Search) -> Resolution? {
-        if path.isEmpty || path.utf8.last == UInt8(ascii: "/") { return answer(toDirectory: path, search) }
-        if let position = search(path) ?? search(path + ".html") { return .file(file(at: position)) }
+    private func resolution(for path: String, _ lookup: PathLookup) -> Resolution? {
+        if path.isEmpty || path.utf8.last == UInt8(ascii: "/") { return resolution(forDirectory: path, lookup) }
+        if let position = lookup(path) ?? lookup(path + ".html") { return .file(file(at: position)) }
         // At `/dir`, the relative links of `dir/index.html` would be wrong.
-        if page("index", in: path + "/", search) != nil { return .redirect(to: Self.percentEncoded("/\(path)/")) }
-        return search(path + ".htm").map { .file(file(at: $0)) }
+        if findPage("index", in: path + "/", lookup) != nil { return .redirect(to: Self.percentEncoded("/\(path)/")) }
+        return lookup(path + ".htm").map { .file(file(at: $0)) }
     }
 
-    private func answer(toDirectory path: String, _ search: Search) -> Resolution? {
-        if let position = page("index", in: path, search) { return .file(file(at: position)) }
+    private func resolution(forDirectory path: String, _ lookup: PathLookup) -> Resolution? {
+        if let position = findPage("index", in: path, lookup) { return .file(file(at: position)) }
         let name = String(path.unicodeScalars.dropLast())
-        guard !name.isEmpty, name.utf8.last != UInt8(ascii: "/"), search(name) == nil else { return nil }
-        return page(name, in: "", search).map { _ in .redirect(to: Self.percentEncoded("/" + name)) }
+        guard !name.isEmpty, name.utf8.last != UInt8(ascii: "/"), lookup(name) == nil else { return nil }
+        return findPage(name, in: "", lookup).map { _ in .redirect(to: Self.percentEncoded("/" + name)) }
     }
 
     /// A page of this name. Old programs end them with `.htm`.
-    private func page(_ name: String, in directory: String, _ search: Search) -> Int? {
-        search(directory + name + ".html") ?? search(directory + name + ".htm")
+    private func findPage(_ name: String, in directory: String, _ lookup: PathLookup) -> Int? {
+        lookup(directory + name + ".html") ?? lookup(directory + name + ".htm")
     }
 
     private func file(at position: Int) -> SiteFile { SiteFile(files[position], at: position) }
 
     private func nearestNotFoundPage(to path: String) -> SiteFile? {
-        guard let longest = longestNotFoundDirectory else { return nil }
+        guard let maxLength = maxNotFoundDirectoryLength else { return nil }
         // Another spelling of a directory has up to three times its bytes.
-        var directory = path.utf8.prefix(equivalents.isEmpty ? longest : 3 * longest)
+        var directory = path.utf8.prefix(unicodePaths.isEmpty ? maxLength : 3 * maxLength)
         while true {
             let slash = directory.lastIndex(of: UInt8(ascii: "/"))
             directory = slash.map { directory[...$0] } ?? directory.prefix(0)
             let name = String(decoding: directory, as: UTF8.self)
-            if let position = page("404", in: name, positionByAnySpelling) { return file(at: position) }
+            if let position = findPage("404", in: name, positionIgnoringNormalization) { return file(at: position) }
             if directory.isEmpty { return nil }
             directory = directory.dropLast()
         }
     }
 
-    private static func longestNotFoundDirectory(in files: Manifest.Entries) -> Int? {
+    private static func maxNotFoundDirectoryLength(in files: Manifest.Entries) -> Int? {
         files.indices.lazy.compactMap { position -> Int? in
             let path = files.line(at: position).path
             let name = path[(path.lastIndex(of: UInt8(ascii: "/")).map { $0 + 1 } ?? path.startIndex)...]

@@ -126,7 +126,7 @@ struct Digest256: Hashable, Comparable, Sendable, CustomStringConvertible {
 struct StreamingHash {
     private var sha = SHA256()
 
-    mutating func update(_ piece: UnsafeRawBufferPointer) { sha.update(bufferPointer: piece) }
+    mutating func update(_ chunk: UnsafeRawBufferPointer) { sha.update(bufferPointer: chunk) }
 
     consuming func finish() -> Digest256 {
         sha.finalize().withUnsafeBytes { raw in

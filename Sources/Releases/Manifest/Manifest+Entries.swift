@@ -6,28 +6,30 @@ extension Manifest {
         /// The encoded manifest, which was checked.
         let text: [UInt8]
         /// Where in `text` each file's line begins.
-        private let starts: [UInt32]
+        private let lineOffsets: [UInt32]
         /// The lines that don't count.
-        private let leftOut: Range<Int>
+        private let excluded: Range<Int>
 
-        init(text: [UInt8], starts: [UInt32], without leftOut: Range<Int> = 0..<0) {
+        init(text: [UInt8], lineOffsets: [UInt32], excluding excluded: Range<Int> = 0..<0) {
             self.text = text
-            self.starts = starts
-            self.leftOut = leftOut
+            self.lineOffsets = lineOffsets
+            self.excluded = excluded
         }
 
         /// The same without some of the files, which are next to each other.
-        func without(_ range: Range<Int>) -> Entries { Entries(text: text, starts: starts, without: range) }
+        func excluding(_ range: Range<Int>) -> Entries {
+            Entries(text: text, lineOffsets: lineOffsets, excluding: range)
+        }
 
         /// Always 0.
         public var startIndex: Int { 0 }
         /// How many files there are.
-        public var endIndex: Int { starts.count - leftOut.count }
+        public var endIndex: Int { lineOffsets.count - excluded.count }
 
         /// The file at this place in the order.
         public subscript(position: Int) -> Entry {
             let line = line(at: position)
-            return Entry(path: EscapedPath.text(of: line.path), object: line.object, size: line.size)
+            return Entry(path: EscapedPath.decodedPath(of: line.path), object: line.object, size: line.size)
         }
 
         /// The file whose path has exactly these bytes; nil if there is none. A binary search: it costs a microsecond.
@@ -36,8 +38,8 @@ extension Manifest {
         /// The place of the file whose path has exactly these bytes.
         func position(ofPath path: String) -> Int? {
             let wanted = EscapedPath.escape(path)[...]
-            let place = partitionPoint(of: count) { EscapedPath.precedes(line(at: $0).path, wanted) }
-            return place < count && line(at: place).path == wanted ? place : nil
+            let index = partitionPoint(of: count) { EscapedPath.precedes(line(at: $0).path, wanted) }
+            return index < count && line(at: index).path == wanted ? index : nil
         }
 
         /// The sum of all sizes in bytes, saturated.
@@ -51,10 +53,10 @@ extension Manifest {
             return sum
         }
 
-        func line(at place: Int) -> ManifestLine {
-            let position = place < leftOut.lowerBound ? place : place + leftOut.count
-            let end = position + 1 < starts.count ? Int(starts[position + 1]) : text.count
-            return ManifestLine(text[Int(starts[position])..<(end - 1)])
+        func line(at index: Int) -> ManifestLine {
+            let position = index < excluded.lowerBound ? index : index + excluded.count
+            let end = position + 1 < lineOffsets.count ? Int(lineOffsets[position + 1]) : text.count
+            return ManifestLine(text[Int(lineOffsets[position])..<(end - 1)])
         }
     }
 }

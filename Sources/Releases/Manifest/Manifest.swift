@@ -41,7 +41,7 @@ public struct Manifest: Sendable, Equatable {
 
     /// All that belongs to the release, in the order of the bytes of the paths; each path once.
     public let entries: Entries
-    /// The site's own files: all entries but the ``PackedVersions`` of files.
+    /// The site's own files: all entries but the ``CompressedVariants`` of files.
     public let files: Entries
     /// The release's name: the SHA-256 of ``encoded``.
     public let id: ReleaseID
@@ -60,13 +60,13 @@ public struct Manifest: Sendable, Equatable {
     /// Reads what ``encoded`` gives, and nothing else: each manifest has one encoding.
     public init(decoding text: [UInt8]) throws(ManifestError) {
         var decoder = ManifestDecoder(text)
-        self.init(try decoder.entries())
+        self.init(try decoder.decodeEntries())
     }
 
     init(_ entries: Entries) {
         self.entries = entries
         id = ReleaseID(Digest256(hashing: entries.text))
-        files = entries.without(PackedVersions.places(in: entries))
+        files = entries.excluding(CompressedVariants.entryRange(in: entries))
         totalSize = files.totalSize
     }
 
@@ -79,7 +79,7 @@ public struct Manifest: Sendable, Equatable {
 
 extension Manifest {
     /// Why `path` can't be the path of an entry; nil if it can.
-    static func problem(withPath path: String) -> ManifestError.Reason? {
+    static func validationError(forPath path: String) -> ManifestError.Reason? {
         let bytes = path.utf8
         if bytes.count > maximumPathBytes { return .pathTooLong }
         if bytes.first == UInt8(ascii: "/") { return .absolutePath }

@@ -6,26 +6,28 @@
 struct ManifestBuilder {
     /// The lines of the files; the first line, which tells their number, comes at the end.
     private var text: [UInt8] = []
-    private var starts: [UInt32] = []
+    private var lineOffsets: [UInt32] = []
     private var isSorted = true
 
     /// The first line is shorter than this.
-    private static let headerRoom = 64
+    private static let maxHeaderLength = 64
 
     /// How many files there are so far.
-    var count: Int { starts.count }
+    var count: Int { lineOffsets.count }
 
     /// Adds a file. An error names the line that the file would have if it were the last.
     mutating func append(_ entry: Manifest.Entry) throws(ManifestError) {
         guard count < Manifest.maximumEntries else { throw ManifestError(line: 1, reason: .tooManyEntries) }
-        if let reason = Manifest.problem(withPath: entry.path) { throw ManifestError(line: count + 2, reason: reason) }
+        if let reason = Manifest.validationError(forPath: entry.path) {
+            throw ManifestError(line: count + 2, reason: reason)
+        }
         guard entry.size <= UInt64(Int64.max) else { throw ManifestError(line: count + 2, reason: .badSize) }
-        makeRoom(for: 3 * entry.path.utf8.count + 128)
+        ensureCapacity(for: 3 * entry.path.utf8.count + 128)
         let start = text.count
         ManifestLine.append(entry, to: &text)
         guard text.count <= Manifest.maximumEncodedBytes else { throw ManifestError(line: 1, reason: .tooLarge) }
-        if isSorted, let previous = starts.last { isSorted = precedes(previous, UInt32(start)) }
-        starts.append(UInt32(start))
+        if isSorted, let previous = lineOffsets.last { isSorted = precedes(previous, UInt32(start)) }
+        lineOffsets.append(UInt32(start))
     }
 
     /// The manifest of all these files. The builder is empty then.
@@ -37,27 +39,27 @@ struct ManifestBuilder {
             throw ManifestError(line: 1, reason: .tooLarge)
         }
         text.insert(contentsOf: header, at: 0)
-        for index in starts.indices { starts[index] += UInt32(header.count) }
-        return Manifest(Manifest.Entries(text: text, starts: starts))
+        for index in lineOffsets.indices { lineOffsets[index] += UInt32(header.count) }
+        return Manifest(Manifest.Entries(text: text, lineOffsets: lineOffsets))
     }
 
     /// An array doubles its room when it grows. What is locked in memory should fit more closely.
-    private mutating func makeRoom(for bytes: Int) {
-        let needed = text.count + bytes + Self.headerRoom
+    private mutating func ensureCapacity(for bytes: Int) {
+        let needed = text.count + bytes + Self.maxHeaderLength
         if needed > text.capacity { text.reserveCapacity(max(needed + needed / 8, 4096)) }
     }
 
     private mutating func sort() throws(ManifestError) {
-        starts = starts.sorted { precedes($0, $1) }
+        lineOffsets = lineOffsets.sorted { precedes($0, $1) }
         var sorted: [UInt8] = []
-        sorted.reserveCapacity(text.count + Self.headerRoom)
+        sorted.reserveCapacity(text.count + Self.maxHeaderLength)
         var previous: ArraySlice<UInt8>?
-        for index in starts.indices {
-            let line = line(at: starts[index])
+        for index in lineOffsets.indices {
+            let line = line(at: lineOffsets[index])
             let path = ManifestLine(line).path
             if path == previous { throw ManifestError(line: index + 2, reason: .duplicate) }
             previous = path
-            starts[index] = UInt32(sorted.count)
+            lineOffsets[index] = UInt32(sorted.count)
             sorted.append(contentsOf: line)
             sorted.append(UInt8(ascii: "\n"))
         }

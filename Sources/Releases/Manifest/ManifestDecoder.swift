@@ -3,38 +3,38 @@ struct ManifestDecoder {
     static let magic = "bramble-manifest"
 
     private let text: [UInt8]
-    private var rest: ArraySlice<UInt8>
-    private var line = 0
+    private var remaining: ArraySlice<UInt8>
+    private var lineNumber = 0
 
     init(_ text: [UInt8]) {
         self.text = text
-        rest = text[...]
+        remaining = text[...]
     }
 
-    mutating func entries() throws(ManifestError) -> Manifest.Entries {
-        guard rest.count <= Manifest.maximumEncodedBytes else { throw ManifestError(line: 1, reason: .tooLarge) }
-        let count = try header()
-        var starts: [UInt32] = []
-        starts.reserveCapacity(count)
+    mutating func decodeEntries() throws(ManifestError) -> Manifest.Entries {
+        guard remaining.count <= Manifest.maximumEncodedBytes else { throw ManifestError(line: 1, reason: .tooLarge) }
+        let count = try decodeHeader()
+        var lineOffsets: [UInt32] = []
+        lineOffsets.reserveCapacity(count)
         var previous: ArraySlice<UInt8>?
-        while !rest.isEmpty {
-            guard starts.count < count else { throw ManifestError(line: line + 1, reason: .wrongCount) }
-            starts.append(UInt32(rest.startIndex))
-            let path = try path()
+        while !remaining.isEmpty {
+            guard lineOffsets.count < count else { throw ManifestError(line: lineNumber + 1, reason: .wrongCount) }
+            lineOffsets.append(UInt32(remaining.startIndex))
+            let path = try decodeEntryLine()
             if let previous, !EscapedPath.precedes(previous, path) {
                 throw error(previous == path ? .duplicate : .unsorted)
             }
             previous = path
         }
-        guard starts.count == count else { throw error(.wrongCount) }
-        return Manifest.Entries(text: text, starts: starts)
+        guard lineOffsets.count == count else { throw error(.wrongCount) }
+        return Manifest.Entries(text: text, lineOffsets: lineOffsets)
     }
 
-    private mutating func header() throws(ManifestError) -> Int {
+    private mutating func decodeHeader() throws(ManifestError) -> Int {
         let fields = try nextLine().split(separator: UInt8(ascii: " "), omittingEmptySubsequences: false)
         guard let first = fields.first, first.elementsEqual(Self.magic.utf8) else { throw error(.badHeader) }
         guard fields.count >= 2, fields[1].elementsEqual("1".utf8) else { throw error(.unknownVersion) }
-        guard fields.count == 4, fields[2].elementsEqual("entries".utf8), let count = number(fields[3]) else {
+        guard fields.count == 4, fields[2].elementsEqual("entries".utf8), let count = parseDecimal(fields[3]) else {
             throw error(.badHeader)
         }
         guard count <= UInt64(Manifest.maximumEntries) else { throw error(.tooManyEntries) }
@@ -42,34 +42,36 @@ struct ManifestDecoder {
     }
 
     /// Checks the next line, and gives the path in it as it is spelt.
-    private mutating func path() throws(ManifestError) -> ArraySlice<UInt8> {
+    private mutating func decodeEntryLine() throws(ManifestError) -> ArraySlice<UInt8> {
         let fields = try nextLine().split(
             separator: UInt8(ascii: " "), maxSplits: 2, omittingEmptySubsequences: false)
         guard fields.count == 3 else { throw error(.badLine) }
         guard Digest256(hexadecimal: fields[0]) != nil else { throw error(.badHash) }
-        guard let size = number(fields[1]), size <= UInt64(Int64.max) else { throw error(.badSize) }
+        guard let size = parseDecimal(fields[1]), size <= UInt64(Int64.max) else { throw error(.badSize) }
         switch EscapedPath.unescape(fields[2]) {
-        case .success(let path): if let reason = Manifest.problem(withPath: path) { throw error(reason) }
+        case .success(let path): if let reason = Manifest.validationError(forPath: path) { throw error(reason) }
         case .failure(let problem): throw error(problem.reason)
         }
         return fields[2]
     }
 
     private mutating func nextLine() throws(ManifestError) -> ArraySlice<UInt8> {
-        line += 1
-        guard let end = rest.firstIndex(of: UInt8(ascii: "\n")) else {
-            throw error(line == 1 ? .badHeader : .badEnd)
+        lineNumber += 1
+        guard let end = remaining.firstIndex(of: UInt8(ascii: "\n")) else {
+            throw error(lineNumber == 1 ? .badHeader : .missingFinalNewline)
         }
-        defer { rest = rest[(end + 1)...] }
-        return rest[..<end]
+        defer { remaining = remaining[(end + 1)...] }
+        return remaining[..<end]
     }
 
     /// A decimal number in its one spelling: digits only, no leading zero.
-    private func number(_ digits: ArraySlice<UInt8>) -> UInt64? {
+    private func parseDecimal(_ digits: ArraySlice<UInt8>) -> UInt64? {
         guard digits.allSatisfy({ (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }) else { return nil }
         guard digits.count == 1 || digits.first != UInt8(ascii: "0") else { return nil }
         return UInt64(String(decoding: digits, as: UTF8.self))
     }
 
-    private func error(_ reason: ManifestError.Reason) -> ManifestError { ManifestError(line: line, reason: reason) }
+    private func error(_ reason: ManifestError.Reason) -> ManifestError {
+        ManifestError(line: lineNumber, reason: reason)
+    }
 }

@@ -13,7 +13,7 @@ public struct ManifestError: Error, Equatable, Sendable, CustomStringConvertible
         /// The header names another number of entries than there are.
         case wrongCount
         /// The last line does not end, or bytes follow it.
-        case badEnd
+        case missingFinalNewline
         /// A line is not a hash, a size and a path with one space between them.
         case badLine
         /// The hash is not 64 lower-case hexadecimal digits.
@@ -52,18 +52,18 @@ public struct ManifestError: Error, Equatable, Sendable, CustomStringConvertible
     }
 
     /// The line and what is wrong there, for people.
-    public var description: String { "manifest line \(line): \(reason.text)" }
+    public var description: String { "manifest line \(line): \(reason.message)" }
 }
 
 extension ManifestError.Reason {
-    fileprivate var text: String {
+    fileprivate var message: String {
         switch self {
         case .badHeader: "this isn't a Bramble manifest"
         case .unknownVersion: "this manifest was made by a newer version of Bramble; update this node"
         case .tooLarge: "the list of files is larger than \(Manifest.maximumEncodedBytes) bytes"
         case .tooManyEntries: "more than \(Manifest.maximumEntries) files"
         case .wrongCount: "the number of files doesn't match the first line"
-        case .badEnd: "the last line is cut off"
+        case .missingFinalNewline: "the last line is cut off"
         case .badLine: "expected a hash, a size and a path"
         case .badHash: "the hash isn't 64 lower-case hexadecimal digits"
         case .badSize: "the size isn't a decimal number"

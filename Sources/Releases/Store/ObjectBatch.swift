@@ -7,23 +7,23 @@ struct ObjectBatch {
     private let directory: StoreDirectory
     /// What is copied comes from the file system of this descriptor.
     private let source: Int32?
-    private let hold: ObjectHold?
+    private let pin: ObjectPin?
     private let buffer = ChunkBuffer()
     private var staged: [(temporary: String, id: ObjectID)] = []
-    private var names: [ObjectID: UInt64] = [:]
-    private var sources = 0
+    private var stagedSizes: [ObjectID: UInt64] = [:]
+    private var sourceFileCount = 0
     private var hasFailed = false
 
     /// Up to this many files are synced one by one; for more it pays to have the system write all out first.
-    private static let fewFiles = 4
+    private static let maxIndividualSyncs = 4
     /// So many are put in place together, then the next: a batch takes memory.
-    static let mostFiles = 8192
+    static let maxStagedFiles = 8192
 
     /// `source` stays open for as long as the batch is used. What is added or found to be known is held.
-    init(_ directory: StoreDirectory, source: Int32? = nil, hold: ObjectHold? = nil) {
+    init(_ directory: StoreDirectory, source: Int32? = nil, pin: ObjectPin? = nil) {
         self.directory = directory
         self.source = source
-        self.hold = hold
+        self.pin = pin
     }
 
     /// Adds these bytes, whose hash the caller knows.
@@ -31,7 +31,7 @@ struct ObjectBatch {
         let file = try directory.createTemporary()
         do throws(StoreError) {
             try directory.write(bytes, to: file)
-            keep(file, as: id, size: UInt64(bytes.count))
+            stage(file, as: id, size: UInt64(bytes.count))
         } catch {
             try? directory.remove(file.name)
             throw error
@@ -43,14 +43,14 @@ struct ObjectBatch {
 
     /// Adds what `descriptor` gives, at most `limit` bytes of it.
     mutating func add(contentsOf descriptor: Int32, limit: UInt64) throws(StoreError) -> (id: ObjectID, size: UInt64) {
-        if staged.count >= Self.mostFiles { try commit() }
+        if staged.count >= Self.maxStagedFiles { try commit() }
         let file = try directory.createTemporary()
         do throws(StoreError) {
             let copied = try copy(from: descriptor, limit: limit, to: file)
-            if try isKnown(copied.id, size: copied.size) {
+            if try pinAndCheckExists(copied.id, size: copied.size) {
                 try directory.remove(file.name)
             } else {
-                keep(file, as: copied.id, size: copied.size)
+                stage(file, as: copied.id, size: copied.size)
             }
             return copied
         } catch {
@@ -65,31 +65,35 @@ struct ObjectBatch {
     mutating func add(
         _ read: (UnsafeMutableRawBufferPointer) -> Int?
     ) throws(StoreError) -> (id: ObjectID, size: UInt64)? {
-        if staged.count >= Self.mostFiles { try commit() }
-        let room = buffer.bytes(atMost: .max)
-        guard var filled = Self.fill(room, read) else { return nil }
+        if staged.count >= Self.maxStagedFiles { try commit() }
+        let chunk = buffer.bytes(atMost: .max)
+        guard var filled = Self.fill(chunk, read) else { return nil }
         var hash = StreamingHash()
-        hash.update(UnsafeRawBufferPointer(rebasing: room[..<filled]))
+        hash.update(UnsafeRawBufferPointer(rebasing: chunk[..<filled]))
         var size = UInt64(filled)
-        if filled < room.count {
+        if filled < chunk.count {
             let id = ObjectID(hash.finish())
-            let isThere = try isKnown(id, size: size)
-            if !isThere { try add(UnsafeRawBufferPointer(rebasing: room[..<filled]), as: id) }
+            let exists = try pinAndCheckExists(id, size: size)
+            if !exists { try add(UnsafeRawBufferPointer(rebasing: chunk[..<filled]), as: id) }
             return (id, size)
         }
         let file = try directory.createTemporary()
         do throws(StoreError) {
             while filled > 0 {
-                try directory.write(UnsafeRawBufferPointer(rebasing: room[..<filled]), to: file)
-                guard let count = Self.fill(room, read) else {
+                try directory.write(UnsafeRawBufferPointer(rebasing: chunk[..<filled]), to: file)
+                guard let count = Self.fill(chunk, read) else {
                     try directory.remove(file.name)
                     return nil
                 }
-                hash.update(UnsafeRawBufferPointer(rebasing: room[..<count]))
+                hash.update(UnsafeRawBufferPointer(rebasing: chunk[..<count]))
                 (filled, size) = (count, size + UInt64(count))
             }
             let id = ObjectID(hash.finish())
-            if try isKnown(id, size: size) { try directory.remove(file.name) } else { keep(file, as: id, size: size) }
+            if try pinAndCheckExists(id, size: size) {
+                try directory.remove(file.name)
+            } else {
+                stage(file, as: id, size: size)
+            }
             return (id, size)
         } catch {
             try? directory.remove(file.name)
@@ -99,11 +103,11 @@ struct ObjectBatch {
 
     /// Fills the room, unless there is no more; says how much there was.
     private static func fill(
-        _ room: UnsafeMutableRawBufferPointer, _ read: (UnsafeMutableRawBufferPointer) -> Int?
+        _ chunk: UnsafeMutableRawBufferPointer, _ read: (UnsafeMutableRawBufferPointer) -> Int?
     ) -> Int? {
         var filled = 0
-        while filled < room.count {
-            guard let count = read(UnsafeMutableRawBufferPointer(rebasing: room[filled...])) else { return nil }
+        while filled < chunk.count {
+            guard let count = read(UnsafeMutableRawBufferPointer(rebasing: chunk[filled...])) else { return nil }
             if count == 0 { break }
             filled += count
         }
@@ -112,30 +116,30 @@ struct ObjectBatch {
 
     /// Has a file of the site last where it is, too, from the commit on: the next start reads it there, and a file that was not
     /// written out before the power failed is empty. So also one whose content the store has had for long.
-    mutating func keepSource(_ file: Int32) {
-        sources += 1
-        if sources <= Self.fewFiles { directory.syncSource(file) }
+    mutating func makeSourceDurable(_ file: Int32) {
+        sourceFileCount += 1
+        if sourceFileCount <= Self.maxIndividualSyncs { directory.syncSource(file) }
     }
 
     /// Whether an object of this size is in the store or in this batch. One of another size is damaged: it is replaced.
-    func isKnown(_ id: ObjectID, size: UInt64) throws(StoreError) -> Bool {
+    func pinAndCheckExists(_ id: ObjectID, size: UInt64) throws(StoreError) -> Bool {
         // Before it is looked for: what is found then stays.
-        hold?.add(id)
-        if names[id] == size { return true }
-        return try directory.size(of: ObjectStore.file(of: id)) == size
+        pin?.add(id)
+        if stagedSizes[id] == size { return true }
+        return try directory.size(of: ObjectStore.relativePath(of: id)) == size
     }
 
     /// The hash of what is in a file, at most `limit` bytes of it.
-    func hash(_ file: Int32, limit: UInt64) -> Result<ObjectID, SystemCode> {
+    func hash(_ file: Int32, limit: UInt64) -> Result<ObjectID, ErrnoError> {
         var hash = StreamingHash()
         var offset: UInt64 = 0
         while offset < limit {
-            let room = buffer.bytes(atMost: limit - offset)
-            switch uninterrupted({ pread(file, room.baseAddress, room.count, off_t(offset)) }) {
+            let chunk = buffer.bytes(atMost: limit - offset)
+            switch retryingOnEINTR({ pread(file, chunk.baseAddress, chunk.count, off_t(offset)) }) {
             case .failure(let code): return .failure(code)
             case .success(0): return .success(ObjectID(hash.finish()))
             case .success(let count):
-                hash.update(UnsafeRawBufferPointer(rebasing: room[..<count]))
+                hash.update(UnsafeRawBufferPointer(rebasing: chunk[..<count]))
                 offset += UInt64(count)
             }
         }
@@ -148,36 +152,36 @@ struct ObjectBatch {
         var hash = StreamingHash()
         var size: UInt64 = 0
         while size < limit {
-            let room = buffer.bytes(atMost: limit - size)
-            switch readPiece(descriptor, into: room) {
-            case .failure(let code): throw .sourceUnreadable(code: code.number)
+            let chunk = buffer.bytes(atMost: limit - size)
+            switch readChunk(descriptor, into: chunk) {
+            case .failure(let code): throw .sourceUnreadable(code: code.rawValue)
             case .success(0): return (ObjectID(hash.finish()), size)
             case .success(let count):
-                let piece = UnsafeRawBufferPointer(rebasing: room[..<count])
-                hash.update(piece)
-                try directory.write(piece, to: file)
+                let bytes = UnsafeRawBufferPointer(rebasing: chunk[..<count])
+                hash.update(bytes)
+                try directory.write(bytes, to: file)
                 size += UInt64(count)
             }
         }
         return (ObjectID(hash.finish()), size)
     }
 
-    private mutating func keep(_ file: borrowing TemporaryFile, as id: ObjectID, size: UInt64) {
+    private mutating func stage(_ file: borrowing TemporaryFile, as id: ObjectID, size: UInt64) {
         staged.append((file.name, id))
-        names[id] = size
+        stagedSizes[id] = size
     }
 
     /// Makes all of it durable and puts it in place. The batch is empty then.
     mutating func commit() throws(StoreError) {
         // An error of the disk is told once: whoever tries again after it would take for durable what is not.
         hasFailed = true
-        if max(staged.count, sources) > Self.fewFiles { directory.writeOut(with: source) }
+        if max(staged.count, sourceFileCount) > Self.maxIndividualSyncs { directory.syncFileSystems(with: source) }
         for (temporary, _) in staged { try directory.sync(temporary) }
-        let shards = Set(staged.map { ObjectStore.shard(of: $0.id) }).sorted()
+        let shards = Set(staged.map { ObjectStore.shardPath(of: $0.id) }).sorted()
         for shard in shards { try directory.makeDirectory(shard, in: "objects") }
-        for (temporary, id) in staged { try directory.rename(temporary, to: ObjectStore.file(of: id)) }
+        for (temporary, id) in staged { try directory.rename(temporary, to: ObjectStore.relativePath(of: id)) }
         for shard in shards { try directory.syncDirectory(shard) }
-        (staged, names, sources, hasFailed) = ([], [:], 0, false)
+        (staged, stagedSizes, sourceFileCount, hasFailed) = ([], [:], 0, false)
     }
 
     /// Puts in place what is whole, if that goes well, and forgets the rest.
@@ -189,7 +193,7 @@ struct ObjectBatch {
     /// Forgets all that is not in place yet. What can't be removed now is removed when the store is next opened.
     mutating func discard() {
         for (temporary, _) in staged { try? directory.remove(temporary) }
-        (staged, names) = ([], [:])
+        (staged, stagedSizes) = ([], [:])
     }
 }
 

@@ -1,8 +1,8 @@
 extension ObjectStore {
     /// How many bytes of the disk each of these releases takes beside `others` and those before it: so many are free when it goes
     /// together with all after it. One that is not there takes nothing.
-    public func sizes(of releases: [ReleaseID], beside others: [ReleaseID]) -> [UInt64] {
-        var known = ObjectList()
+    public func diskUsage(of releases: [ReleaseID], excluding others: [ReleaseID]) -> [UInt64] {
+        var known = ReferencedObjects()
         for id in others { if let manifest = try? manifest(id) { known.add(manifest) } }
         return releases.map { id in
             guard let manifest = try? manifest(id) else { return 0 }

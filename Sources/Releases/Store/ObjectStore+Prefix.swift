@@ -1,10 +1,10 @@
 extension ObjectStore {
     /// The first `count` bytes of an object, or all if it has fewer. They are not checked against its name.
-    public func beginning(of id: ObjectID, count: Int) throws(StoreError) -> [UInt8] {
+    public func readPrefix(of id: ObjectID, count: Int) throws(StoreError) -> [UInt8] {
         let object = try open(id)
         switch readBytes(object.descriptor, count: min(count, Int(object.size))) {
         case .success(let bytes): return bytes
-        case .failure(let code): throw directory.error("read", Self.file(of: id), code)
+        case .failure(let code): throw directory.error("read", Self.relativePath(of: id), code)
         }
     }
 }

@@ -4,15 +4,15 @@ internal import Synchronization
 
 // Releases: which there are, which is active, which may go.
 extension ObjectStore {
-    static let activeLimit = UInt64(rememberedReleases * 65)
+    static let maxActiveFileBytes = UInt64(maxHistoryLength * 65)
 
     /// Stores a manifest, unless it is there already. Its objects should be in the store by now.
     @discardableResult
-    public func keep(_ manifest: Manifest) throws(StoreError) -> ReleaseID {
+    public func save(_ manifest: Manifest) throws(StoreError) -> ReleaseID {
         let file = "releases/\(manifest.id)"
         // One that can't be read is written anew.
-        if (try? check(manifest.id)) != nil { return manifest.id }
-        try directory.replace(file, in: "releases", with: manifest.encoded)
+        if (try? verifyManifest(manifest.id)) != nil { return manifest.id }
+        try directory.writeAtomically(file, in: "releases", with: manifest.encoded)
         return manifest.id
     }
 
@@ -21,12 +21,12 @@ extension ObjectStore {
         guard let text = try directory.read("releases/\(id)", limit: UInt64(Manifest.maximumEncodedBytes)) else {
             throw .releaseMissing(id)
         }
-        guard let manifest = try? Manifest(decoding: text), manifest.id == id else { throw .releaseDamaged(id) }
+        guard let manifest = try? Manifest(decoding: text), manifest.id == id else { throw .releaseCorrupt(id) }
         return manifest
     }
 
     /// When a release came into the store, in seconds of the wall clock as it was then; nil if it is not there.
-    public func keptSince(_ id: ReleaseID) throws(StoreError) -> UInt64? {
+    public func savedAt(_ id: ReleaseID) throws(StoreError) -> UInt64? {
         let name = "releases/\(id)"
         guard let file = try directory.open(name) else { return nil }
         switch file.status() {
@@ -37,11 +37,11 @@ extension ObjectStore {
 
     /// Whether the manifest of a release is there and is what its name stands for: an error if not. Nothing of it is kept in
     /// memory.
-    func check(_ id: ReleaseID) throws(StoreError) {
+    func verifyManifest(_ id: ReleaseID) throws(StoreError) {
         let name = "releases/\(id)"
         guard let file = try directory.open(name) else { throw .releaseMissing(id) }
-        switch ObjectBatch(directory).hash(file.number, limit: UInt64(Manifest.maximumEncodedBytes) + 1) {
-        case .success(let hash): if hash.digest != id.digest { throw .releaseDamaged(id) }
+        switch ObjectBatch(directory).hash(file.fd, limit: UInt64(Manifest.maximumEncodedBytes) + 1) {
+        case .success(let hash): if hash.digest != id.digest { throw .releaseCorrupt(id) }
         case .failure(let code): throw directory.error("read", name, code)
         }
     }
@@ -59,14 +59,14 @@ extension ObjectStore {
     /// The active release and those that were active before it, the latest first, each once.
     public var history: [ReleaseID] {
         get throws(StoreError) {
-            guard let text = try directory.read("active", limit: Self.activeLimit) else { return [] }
+            guard let text = try directory.read("active", limit: Self.maxActiveFileBytes) else { return [] }
             var releases: [ReleaseID] = []
             for line in text.split(separator: UInt8(ascii: "\n")) {
-                guard let digest = Digest256(hexadecimal: line) else { throw .fileDamaged(path: path + "/active") }
+                guard let digest = Digest256(hexadecimal: line) else { throw .fileCorrupt(path: path + "/active") }
                 releases.append(ReleaseID(digest))
             }
             guard !releases.isEmpty, text.last == UInt8(ascii: "\n") else {
-                throw .fileDamaged(path: path + "/active")
+                throw .fileCorrupt(path: path + "/active")
             }
             return releases
         }
@@ -74,26 +74,26 @@ extension ObjectStore {
 
     /// Makes a release in the store the active one. Does nothing if it is.
     public func activate(_ id: ReleaseID) throws(StoreError) {
-        try directory.activation.withLock { _ throws(StoreError) in
-            try check(id)
-            let history = try intactHistory()
+        try directory.activationLock.withLock { _ throws(StoreError) in
+            try verifyManifest(id)
+            let history = try historyOrEmpty()
             guard history.first != id else { return }
-            let remembered = ([id] + history.filter { $0 != id }).prefix(Self.rememberedReleases)
-            try directory.replace("active", in: ".", with: Array(remembered.map { "\($0)\n" }.joined().utf8))
+            let remembered = ([id] + history.filter { $0 != id }).prefix(Self.maxHistoryLength)
+            try directory.writeAtomically("active", in: ".", with: Array(remembered.map { "\($0)\n" }.joined().utf8))
         }
     }
 
     /// The history; empty if its file is damaged, for then a new activation must repair it.
-    func intactHistory() throws(StoreError) -> [ReleaseID] {
+    func historyOrEmpty() throws(StoreError) -> [ReleaseID] {
         do { return try history } catch {
-            if case .fileDamaged = error { return [] }
+            if case .fileCorrupt = error { return [] }
             throw error
         }
     }
 }
 
 /// What ``ObjectStore/removeUnreferenced(keeping:)`` removed.
-public struct RemovedContent: Sendable, Equatable {
+public struct GarbageCollectionStats: Sendable, Equatable {
     /// How many manifests.
     public var releases = 0
     /// How many objects.
@@ -106,37 +106,37 @@ public struct RemovedContent: Sendable, Equatable {
 extension ObjectStore {
     /// Removes all releases but these and the active one, and all objects that none of those that stay names.
     ///
-    /// What a ``Delivery`` is bringing stays, too, and so does the release that such a one brought last.
+    /// What a ``ReleaseTransfer`` is bringing stays, too, and so does the release that such a one brought last.
     ///
     /// If the manifest of one that stays is damaged, nothing is removed. Descriptors that are open stay readable.
     /// Objects that were put but are in no kept manifest yet go, too: keep the manifest first, or use
     /// ``importAndActivate(_:keepingPrevious:and:while:prepare:)``, which can't meet with this.
     @discardableResult
-    public func removeUnreferenced(keeping releases: [ReleaseID]) throws(StoreError) -> RemovedContent {
+    public func removeUnreferenced(keeping releases: [ReleaseID]) throws(StoreError) -> GarbageCollectionStats {
         try directory.releasesLock.withLock { _ throws(StoreError) in try removeUnreferencedLocked(keeping: releases) }
     }
 
     /// The same for a caller that holds the lock on releases.
-    func removeUnreferencedLocked(keeping wanted: [ReleaseID]) throws(StoreError) -> RemovedContent {
-        try directory.activation.withLock { _ throws(StoreError) in try removeAll(but: wanted) }
+    func removeUnreferencedLocked(keeping wanted: [ReleaseID]) throws(StoreError) -> GarbageCollectionStats {
+        try directory.activationLock.withLock { _ throws(StoreError) in try removeAll(except: wanted) }
     }
 
-    private func removeAll(but wanted: [ReleaseID]) throws(StoreError) -> RemovedContent {
+    private func removeAll(except wanted: [ReleaseID]) throws(StoreError) -> GarbageCollectionStats {
         let present = try releases
         var kept = Set(wanted)
         if let active = try active { kept.insert(active) }
-        kept.formUnion(directory.heldReleases.withLock { $0 })
-        var referenced = ObjectList()
-        let arrivals = directory.arrivals.withLock { $0 }
-        if let latest = arrivals.latest, (try? check(latest)) != nil { kept.insert(latest) }
-        for delivery in arrivals.deliveries { referenced.add(delivery.manifest) }
+        kept.formUnion(directory.pinnedReleases.withLock { $0 })
+        var referenced = ReferencedObjects()
+        let transfers = directory.transfers.withLock { $0 }
+        if let latest = transfers.lastCompleted, (try? verifyManifest(latest)) != nil { kept.insert(latest) }
+        for transfer in transfers.active { referenced.add(transfer.manifest) }
         for id in present where kept.contains(id) { referenced.add(try manifest(id)) }
-        var removed = RemovedContent()
-        let unfinished = directory.arrivals.withLock { arrivals in
-            defer { arrivals.unfinished = [:] }
-            return arrivals.unfinished.values
+        var removed = GarbageCollectionStats()
+        let partialObjects = directory.transfers.withLock { transfers in
+            defer { transfers.partialObjects = [:] }
+            return transfers.partialObjects.values
         }
-        for object in unfinished { try directory.remove(object.file.name) }
+        for object in partialObjects { try directory.remove(object.file.name) }
         // Manifests first: a crash in between leaves objects too many, never a release with objects missing.
         for id in present where !kept.contains(id) {
             try directory.remove("releases/\(id)")
@@ -147,8 +147,8 @@ extension ObjectStore {
             for rest in try directory.names(in: "objects/" + shard) {
                 guard let id = ObjectID(shard + rest), !referenced.contains(id) else { continue }
                 let size = try size(of: id) ?? 0
-                let isRemoved = try directory.held.unlessHeld(id) { () throws(StoreError) in
-                    try directory.remove(Self.file(of: id))
+                let isRemoved = try directory.pinnedObjects.removeUnlessPinned(id) { () throws(StoreError) in
+                    try directory.remove(Self.relativePath(of: id))
                 }
                 guard isRemoved else { continue }
                 removed.bytes += size
@@ -160,26 +160,26 @@ extension ObjectStore {
 }
 
 /// The objects that some releases name, eight bytes for each: a set of whole hashes takes many times as much.
-struct ObjectList {
+struct ReferencedObjects {
     /// The first words of the hashes, each once, in order.
-    private var words: [UInt64] = []
+    private var prefixes: [UInt64] = []
 
     mutating func add(_ manifest: Manifest) {
-        words += manifest.entries.lazy.map(\.object.digest.words.0)
-        words.sort()
+        prefixes += manifest.entries.lazy.map(\.object.digest.words.0)
+        prefixes.sort()
         var count = 0
-        for word in words where count == 0 || words[count - 1] != word {
-            words[count] = word
+        for word in prefixes where count == 0 || prefixes[count - 1] != word {
+            prefixes[count] = word
             count += 1
         }
-        words.removeSubrange(count...)
+        prefixes.removeSubrange(count...)
     }
 
     /// Whether one of the releases names the object. It may say yes to another object, once in a million million years; that
     /// one then stays for nothing.
     func contains(_ id: ObjectID) -> Bool {
         let wanted = id.digest.words.0
-        let place = partitionPoint(of: words.count) { words[$0] < wanted }
-        return place < words.count && words[place] == wanted
+        let index = partitionPoint(of: prefixes.count) { prefixes[$0] < wanted }
+        return index < prefixes.count && prefixes[index] == wanted
     }
 }

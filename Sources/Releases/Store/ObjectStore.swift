@@ -15,19 +15,21 @@ internal import Glibc
 public struct ObjectStore: Sendable {
     let directory: StoreDirectory
 
-    static let format = Array("bramble-store 1\n".utf8)
+    static let formatMarker = Array("bramble-store 1\n".utf8)
     /// How many releases `active` remembers.
-    static let rememberedReleases = 32
+    static let maxHistoryLength = 32
 
     /// Opens the store in this directory and makes it if need be. What an earlier crash left half-written is removed.
-    public init(directory path: String) throws(StoreError) { try self.init(directory: path, fault: nil) }
+    public init(directory path: String) throws(StoreError) { try self.init(directory: path, faultInjector: nil) }
 
-    init(directory path: String, fault: StoreFault?) throws(StoreError) {
-        directory = try StoreDirectory(path, fault: fault)
+    init(directory path: String, faultInjector: StoreFaultInjector?) throws(StoreError) {
+        directory = try StoreDirectory(path, faultInjector: faultInjector)
         try checkFormat()
         for name in ["tmp", "objects", "releases"] { try directory.makeDirectory(name, in: ".") }
-        if directory.isAlone() { try removeTemporaryFiles() }
-        if try directory.size(of: "format") == nil { try directory.replace("format", in: ".", with: Self.format) }
+        if directory.lockAndCheckSoleUser() { try removeTemporaryFiles() }
+        if try directory.size(of: "format") == nil {
+            try directory.writeAtomically("format", in: ".", with: Self.formatMarker)
+        }
     }
 
     /// A store that is there already, for reading alone: nothing in it changes. Nil where there is none.
@@ -40,8 +42,8 @@ public struct ObjectStore: Sendable {
     public var path: String { directory.path }
 
     private func checkFormat() throws(StoreError) {
-        guard let found = try directory.read("format", limit: 1024), found != Self.format else { return }
-        guard found.starts(with: "bramble-store ".utf8) else { throw .fileDamaged(path: path + "/format") }
+        guard let found = try directory.read("format", limit: 1024), found != Self.formatMarker else { return }
+        guard found.starts(with: "bramble-store ".utf8) else { throw .fileCorrupt(path: path + "/format") }
         throw .unknownFormat(path: path)
     }
 
@@ -55,8 +57,8 @@ public struct ObjectStore: Sendable {
     /// It blocks for as long as the disk does.
     public func probe() throws(StoreError) {
         let format = try directory.read("format", limit: 1024, fromDisk: true)
-        guard format == Self.format else { throw .fileDamaged(path: path + "/format") }
-        _ = try directory.read("active", limit: Self.activeLimit, fromDisk: true)
+        guard format == Self.formatMarker else { throw .fileCorrupt(path: path + "/format") }
+        _ = try directory.read("active", limit: Self.maxActiveFileBytes, fromDisk: true)
     }
 }
 
@@ -99,16 +101,18 @@ extension ObjectStore {
     public func contains(_ id: ObjectID) throws(StoreError) -> Bool { try size(of: id) != nil }
 
     /// The size of an object in bytes; nil if the store does not have it.
-    public func size(of id: ObjectID) throws(StoreError) -> UInt64? { try directory.size(of: Self.file(of: id)) }
+    public func size(of id: ObjectID) throws(StoreError) -> UInt64? {
+        try directory.size(of: Self.relativePath(of: id))
+    }
 
     /// Where an object lies, for a program that reads it.
-    public func place(of id: ObjectID) -> String { path + "/" + Self.file(of: id) }
+    public func filePath(of id: ObjectID) -> String { path + "/" + Self.relativePath(of: id) }
 
     /// Opens an object for sending. The file stays readable until the descriptor is closed, also when it is removed.
     ///
     /// The bytes are not checked against the hash; the size should be compared with the manifest's.
     public func open(_ id: ObjectID) throws(StoreError) -> OpenObject {
-        let file = Self.file(of: id)
+        let file = Self.relativePath(of: id)
         guard let descriptor = try directory.open(file) else { throw .objectMissing(id) }
         switch descriptor.status() {
         case .success(let status): return OpenObject(descriptor: descriptor, size: UInt64(status.st_size))
@@ -120,7 +124,7 @@ extension ObjectStore {
     ///
     /// A damaged object is removed, so that the next import of its file restores it.
     public func read(_ id: ObjectID) throws(StoreError) -> [UInt8] {
-        let file = Self.file(of: id)
+        let file = Self.relativePath(of: id)
         // What is wrong in memory may be right on the disk: only the disk's word condemns an object.
         for fromDisk in [false, true] {
             guard let bytes = try directory.read(file, limit: UInt64(Int32.max), fromDisk: fromDisk) else {
@@ -129,12 +133,12 @@ extension ObjectStore {
             if ObjectID(hashing: bytes) == id { return bytes }
         }
         try? directory.remove(file)
-        throw .objectDamaged(id)
+        throw .objectCorrupt(id)
     }
 
-    static func shard(of id: ObjectID) -> String { "objects/" + id.description.prefix(2) }
+    static func shardPath(of id: ObjectID) -> String { "objects/" + id.description.prefix(2) }
 
-    static func file(of id: ObjectID) -> String {
+    static func relativePath(of id: ObjectID) -> String {
         let digits = id.description
         return "objects/\(digits.prefix(2))/\(digits.dropFirst(2))"
     }
@@ -152,8 +156,8 @@ public struct OpenObject: ~Copyable, Sendable {
     }
 
     /// The descriptor, which still belongs to this value.
-    public var descriptor: Int32 { file.number }
+    public var descriptor: Int32 { file.fd }
 
     /// Hands the descriptor over: from here on the caller closes it.
-    public consuming func takeDescriptor() -> Int32 { file.take() }
+    public consuming func takeDescriptor() -> Int32 { file.takeDescriptor() }
 }

@@ -3,12 +3,12 @@ internal import Glibc
 internal import Synchronization
 
 /// A step of a write. A test may make any of them fail.
-enum StoreStep: Equatable, Sendable {
+enum StoreOperation: Equatable, Sendable {
     case create, write, sync, rename, syncDirectory, remove, makeDirectory, read, syncSource, writeOut
 }
 
 /// Answers with the number of the error that a step on a path is to fail with; nil lets it happen.
-typealias StoreFault = @Sendable (StoreStep, String) -> Int32?
+typealias StoreFaultInjector = @Sendable (StoreOperation, String) -> Int32?
 
 /// The store's directory, held open, and the few ways in which files in it change. Paths are relative to it.
 ///
@@ -17,26 +17,26 @@ typealias StoreFault = @Sendable (StoreStep, String) -> Int32?
 final class StoreDirectory: Sendable {
     let path: String
     private let root: Int32
-    private let fault: StoreFault?
+    private let faultInjector: StoreFaultInjector?
     /// Held by whoever puts together or removes a release, so that one does not remove what another builds upon.
     let releasesLock = Mutex<Void>(())
     /// Held while the active release is chosen, so that none is removed in the moment in which it becomes active. Whoever
     /// holds both locks took `releasesLock` first.
-    let activation = Mutex<Void>(())
+    let activationLock = Mutex<Void>(())
     /// Releases that stay although nobody has listed them yet: somebody is about to publish them.
-    let heldReleases = Mutex<Set<ReleaseID>>([])
+    let pinnedReleases = Mutex<Set<ReleaseID>>([])
     /// What must not be removed, although no release names it yet.
-    let held = HeldObjects()
+    let pinnedObjects = PinnedObjects()
     /// What is on its way in from other nodes.
-    let arrivals = Mutex(Arrivals())
+    let transfers = Mutex(TransferRegistry())
 
     /// Several stores of one process may be open on one directory.
-    private static let temporaryFiles = Atomic<UInt64>(0)
+    private static let temporaryFileCounter = Atomic<UInt64>(0)
 
-    init(_ path: String, fault: StoreFault?) throws(StoreError) {
+    init(_ path: String, faultInjector: StoreFaultInjector?) throws(StoreError) {
         self.path = path
-        self.fault = fault
-        try Self.makePath(path)
+        self.faultInjector = faultInjector
+        try Self.createDirectories(path)
         root = Glibc.open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard root >= 0 else { throw StoreError("open", path, code: errno) }
     }
@@ -44,7 +44,7 @@ final class StoreDirectory: Sendable {
     /// Opens the directory of a store for reading alone; nil where there is none.
     init?(existing path: String) {
         self.path = path
-        fault = nil
+        faultInjector = nil
         root = Glibc.open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         if root < 0 { return nil }
     }
@@ -55,32 +55,32 @@ final class StoreDirectory: Sendable {
         close(root)
     }
 
-    private static func makePath(_ path: String) throws(StoreError) {
-        var made = path.hasPrefix("/") ? "" : "."
+    private static func createDirectories(_ path: String) throws(StoreError) {
+        var partialPath = path.hasPrefix("/") ? "" : "."
         for component in path.split(separator: "/") {
-            made += "/" + component
-            if mkdir(made, 0o755) != 0, errno != EEXIST {
+            partialPath += "/" + component
+            if mkdir(partialPath, 0o755) != 0, errno != EEXIST {
                 // An existing parent may refuse: only the last component decides.
                 let code = errno
-                if access(made, F_OK) != 0 { throw StoreError("create the directory", made, code: code) }
+                if access(partialPath, F_OK) != 0 { throw StoreError("create the directory", partialPath, code: code) }
             }
         }
     }
 
     /// Whether no one else has this store open. From now on, we have.
-    func isAlone() -> Bool {
-        let isAlone = flock(root, LOCK_EX | LOCK_NB) == 0
+    func lockAndCheckSoleUser() -> Bool {
+        let isSoleUser = flock(root, LOCK_EX | LOCK_NB) == 0
         // Whoever has it for himself has it for a moment.
         _ = flock(root, LOCK_SH)
-        return isAlone
+        return isSoleUser
     }
 
-    func error(_ operation: String, _ name: String, _ code: SystemCode) -> StoreError {
-        StoreError(operation, path + "/" + name, code: code.number)
+    func error(_ operation: String, _ name: String, _ code: ErrnoError) -> StoreError {
+        StoreError(operation, path + "/" + name, code: code.rawValue)
     }
 
-    private func check(_ step: StoreStep, _ name: String) throws(StoreError) {
-        if let code = fault?(step, name) { throw error("\(step)", name, SystemCode(code)) }
+    private func injectFault(_ operation: StoreOperation, _ name: String) throws(StoreError) {
+        if let code = faultInjector?(operation, name) { throw error("\(operation)", name, ErrnoError(code)) }
     }
 }
 
@@ -88,11 +88,11 @@ final class StoreDirectory: Sendable {
 extension StoreDirectory {
     /// Opens a file; nil when there is none.
     func open(_ name: String) throws(StoreError) -> OwnedFile? {
-        try check(.read, name)
-        let number = openat(root, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
-        if number >= 0 { return OwnedFile(number) }
+        try injectFault(.read, name)
+        let fd = openat(root, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
+        if fd >= 0 { return OwnedFile(fd) }
         if errno == ENOENT { return nil }
-        throw error("open", name, SystemCode(errno))
+        throw error("open", name, ErrnoError(errno))
     }
 
     /// The size of a regular file in bytes; nil when there is none.
@@ -105,7 +105,7 @@ extension StoreDirectory {
             return status.st_mode & S_IFMT == S_IFREG ? UInt64(status.st_size) : nil
         }
         if errno == ENOENT { return nil }
-        let code = SystemCode(errno)
+        let code = ErrnoError(errno)
         throw error("check", String(decoding: name.dropLast().map(UInt8.init(bitPattern:)), as: UTF8.self), code)
     }
 
@@ -117,9 +117,9 @@ extension StoreDirectory {
         case .success(let status): size = UInt64(status.st_size)
         case .failure(let code): throw error("check", name, code)
         }
-        guard size <= limit else { throw .fileDamaged(path: path + "/" + name) }
-        if fromDisk { _ = posix_fadvise(file.number, 0, 0, POSIX_FADV_DONTNEED) }
-        switch readBytes(file.number, count: Int(size)) {
+        guard size <= limit else { throw .fileCorrupt(path: path + "/" + name) }
+        if fromDisk { _ = posix_fadvise(file.fd, 0, 0, POSIX_FADV_DONTNEED) }
+        switch readBytes(file.fd, count: Int(size)) {
         case .success(let bytes): return bytes
         case .failure(let code): throw error("read", name, code)
         }
@@ -127,13 +127,13 @@ extension StoreDirectory {
 
     /// The names in a directory, in order; empty when there is no such directory.
     func names(in directory: String) throws(StoreError) -> [String] {
-        let number = openat(root, directory, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-        guard number >= 0 else {
+        let fd = openat(root, directory, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+        guard fd >= 0 else {
             if errno == ENOENT { return [] }
-            throw error("open", directory, SystemCode(errno))
+            throw error("open", directory, ErrnoError(errno))
         }
-        let opened = OwnedFile(number)
-        switch NameList.read(opened) {
+        let opened = OwnedFile(fd)
+        switch DirectoryListing.read(opened) {
         // Whatever is not UTF-8 is not ours.
         case .success(let names): return (0..<names.count).compactMap { names[$0] }
         case .failure(let code): throw error("list", directory, code)
@@ -145,47 +145,47 @@ extension StoreDirectory {
 extension StoreDirectory {
     /// Makes a directory of the store, durably. Does nothing if it is there.
     func makeDirectory(_ name: String, in parent: String) throws(StoreError) {
-        try check(.makeDirectory, name)
+        try injectFault(.makeDirectory, name)
         if mkdirat(root, name, 0o755) == 0 { return try syncDirectory(parent) }
-        if errno != EEXIST { throw error("create the directory", name, SystemCode(errno)) }
+        if errno != EEXIST { throw error("create the directory", name, ErrnoError(errno)) }
     }
 
     /// Makes an empty temporary file.
     func createTemporary() throws(StoreError) -> TemporaryFile {
-        let number = Self.temporaryFiles.add(1, ordering: .relaxed).newValue
+        let number = Self.temporaryFileCounter.add(1, ordering: .relaxed).newValue
         let name = "tmp/\(getpid())-\(number)"
-        try check(.create, name)
+        try injectFault(.create, name)
         let descriptor = openat(root, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o644)
-        guard descriptor >= 0 else { throw error("create", name, SystemCode(errno)) }
+        guard descriptor >= 0 else { throw error("create", name, ErrnoError(errno)) }
         return TemporaryFile(name: name, descriptor: OwnedFile(descriptor))
     }
 
     func write(_ bytes: UnsafeRawBufferPointer, to file: borrowing TemporaryFile) throws(StoreError) {
-        try check(.write, file.name)
-        if case .failure(let code) = writeAll(file.descriptor.number, bytes) { throw error("write", file.name, code) }
+        try injectFault(.write, file.name)
+        if case .failure(let code) = writeAll(file.descriptor.fd, bytes) { throw error("write", file.name, code) }
     }
 
     /// Writes at this place of a file that is written in parts, in any order.
     func write(_ bytes: UnsafeRawBufferPointer, to file: borrowing TemporaryFile, at offset: UInt64) throws(StoreError)
     {
-        try check(.write, file.name)
-        if case .failure(let code) = writeAll(file.descriptor.number, bytes, at: offset) {
+        try injectFault(.write, file.name)
+        if case .failure(let code) = writeAll(file.descriptor.fd, bytes, at: offset) {
             throw error("write", file.name, code)
         }
     }
 
     /// Makes a temporary file's bytes durable, also when it is closed by now.
     func sync(_ name: String) throws(StoreError) {
-        guard let file = try open(name) else { throw error("sync", name, SystemCode(ENOENT)) }
-        try check(.sync, name)
-        guard fsync(file.number) == 0 else { throw error("sync", name, SystemCode(errno)) }
+        guard let file = try open(name) else { throw error("sync", name, ErrnoError(ENOENT)) }
+        try injectFault(.sync, name)
+        guard fsync(file.fd) == 0 else { throw error("sync", name, ErrnoError(errno)) }
     }
 
     /// Has the system write out all that it holds back for the store's file system, in the order it likes best, and for that
     /// of `source`. Others are left alone: somebody else may be writing gigabytes there. Each file is to be synced by itself
     /// after that, for only so are errors reported, but then has nothing left to write.
-    func writeOut(with source: Int32?) {
-        _ = fault?(.writeOut, ".")
+    func syncFileSystems(with source: Int32?) {
+        _ = faultInjector?(.writeOut, ".")
         _ = bramble_sync_file_system(root)
         var (own, other) = (stat(), stat())
         if let source, fstat(root, &own) == 0, fstat(source, &other) == 0, own.st_dev != other.st_dev {
@@ -195,32 +195,32 @@ extension StoreDirectory {
 
     /// Makes a file durable that is not the store's own. That some file systems can't is no reason not to read it.
     func syncSource(_ file: Int32) {
-        _ = fault?(.syncSource, "")
+        _ = faultInjector?(.syncSource, "")
         fsync(file)
     }
 
     /// Moves a synced temporary file to where it belongs. The directory is still to be synced.
     func rename(_ temporary: String, to name: String) throws(StoreError) {
-        try check(.rename, name)
-        guard renameat(root, temporary, root, name) == 0 else { throw error("rename", name, SystemCode(errno)) }
+        try injectFault(.rename, name)
+        guard renameat(root, temporary, root, name) == 0 else { throw error("rename", name, ErrnoError(errno)) }
     }
 
     func syncDirectory(_ name: String) throws(StoreError) {
-        try check(.syncDirectory, name)
-        let number = openat(root, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-        guard number >= 0 else { throw error("open", name, SystemCode(errno)) }
-        let directory = OwnedFile(number)
-        guard fsync(directory.number) == 0 else { throw error("sync", name, SystemCode(errno)) }
+        try injectFault(.syncDirectory, name)
+        let fd = openat(root, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+        guard fd >= 0 else { throw error("open", name, ErrnoError(errno)) }
+        let directory = OwnedFile(fd)
+        guard fsync(directory.fd) == 0 else { throw error("sync", name, ErrnoError(errno)) }
     }
 
     /// Removes a file. Does nothing if there is none.
     func remove(_ name: String) throws(StoreError) {
-        try check(.remove, name)
-        if unlinkat(root, name, 0) != 0, errno != ENOENT { throw error("remove", name, SystemCode(errno)) }
+        try injectFault(.remove, name)
+        if unlinkat(root, name, 0) != 0, errno != ENOENT { throw error("remove", name, ErrnoError(errno)) }
     }
 
     /// Writes a whole file in place of an earlier one, if any; old or new, never a mixture.
-    func replace(_ name: String, in directory: String, with bytes: [UInt8]) throws(StoreError) {
+    func writeAtomically(_ name: String, in directory: String, with bytes: [UInt8]) throws(StoreError) {
         let file = try createTemporary()
         do throws(StoreError) {
             try bytes.withUnsafeBufferPointer { bytes throws(StoreError) in

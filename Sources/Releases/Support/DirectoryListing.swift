@@ -4,7 +4,7 @@ internal import Glibc
 /// The names in a directory in one block of memory: a folder may have a hundred thousand.
 ///
 /// Their order is that of the paths below them: by bytes, with a slash at the end of the names that lead to directories.
-struct NameList {
+struct DirectoryListing {
     private struct Item {
         var start: UInt32
         var count: UInt16
@@ -17,23 +17,23 @@ struct NameList {
     var count: Int { items.count }
 
     /// Reads a directory; `.` and `..` are left out.
-    static func read(_ directory: borrowing OwnedFile) -> Result<NameList, SystemCode> {
+    static func read(_ directory: borrowing OwnedFile) -> Result<DirectoryListing, ErrnoError> {
         // A descriptor of its own: fdopendir takes it over, and where it stands is its own.
-        let copy = openat(directory.number, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard copy >= 0 else { return .failure(SystemCode(errno)) }
+        let copy = openat(directory.fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard copy >= 0 else { return .failure(ErrnoError(errno)) }
         guard let stream = fdopendir(copy) else {
             let code = errno
             close(copy)
-            return .failure(SystemCode(code))
+            return .failure(ErrnoError(code))
         }
         defer { closedir(stream) }
-        var list = NameList()
+        var list = DirectoryListing()
         while true {
             errno = 0
             guard let entry = readdir(stream) else {
                 let code = errno
                 list.sort()
-                return code == 0 ? .success(list) : .failure(SystemCode(code))
+                return code == 0 ? .success(list) : .failure(ErrnoError(code))
             }
             list.add(entry, in: copy)
         }
@@ -43,7 +43,7 @@ struct NameList {
     subscript(index: Int) -> String? { String(validating: name(at: index), as: UTF8.self) }
 
     /// The name at this place for people: what is not UTF-8 is shown as �.
-    func shown(at index: Int) -> String { String(decoding: name(at: index), as: UTF8.self) }
+    func displayName(at index: Int) -> String { String(decoding: name(at: index), as: UTF8.self) }
 
     private func name(at index: Int) -> ArraySlice<UInt8> {
         let name = slice(items[index])
@@ -57,14 +57,14 @@ struct NameList {
         if found.elementsEqual(".".utf8) || found.elementsEqual("..".utf8) { return }
         let start = bytes.count
         bytes.append(contentsOf: found)
-        if Self.leadsToDirectory(name, type: Int(entry.pointee.d_type), in: directory) {
+        if Self.resolvesToDirectory(name, type: Int(entry.pointee.d_type), in: directory) {
             bytes.append(UInt8(ascii: "/"))
         }
         items.append(Item(start: UInt32(start), count: UInt16(bytes.count - start)))
     }
 
     /// What a link leads to decides where its paths belong in the order. Some file systems don't tell the type.
-    private static func leadsToDirectory(_ name: UnsafePointer<CChar>, type: Int, in directory: Int32) -> Bool {
+    private static func resolvesToDirectory(_ name: UnsafePointer<CChar>, type: Int, in directory: Int32) -> Bool {
         guard type == Int(DT_LNK) || type == Int(DT_UNKNOWN) else { return type == Int(DT_DIR) }
         var status = stat()
         return fstatat(directory, name, &status, 0) == 0 && status.st_mode & S_IFMT == S_IFDIR

@@ -6,7 +6,7 @@ internal import Wire
 /// ```
 /// lines to take (4)   lines to leave out (4)   count of new bytes (4)   new bytes
 /// ```
-public struct ManifestDifference: Sendable, Equatable {
+public struct ManifestDelta: Sendable, Equatable {
     /// The steps, encoded.
     public let bytes: [UInt8]
 
@@ -17,22 +17,22 @@ public struct ManifestDifference: Sendable, Equatable {
 
     /// What turns `old` into `new`. It is never much longer than the text of `new`.
     public init(from old: Manifest, to new: Manifest) {
-        var steps = Steps()
+        var steps = StepEncoder()
         // The first line tells the number of files.
-        steps.leaveOut()
-        steps.add(new.encoded.prefix(through: new.encoded.firstIndex(of: Self.lineEnd) ?? 0))
+        steps.skipLine()
+        steps.insert(new.encoded.prefix(through: new.encoded.firstIndex(of: Self.newline) ?? 0))
         var position = 0
         for line in new.entries.indices.lazy.map(new.entries.line) {
             while position < old.entries.count, EscapedPath.precedes(old.entries.line(at: position).path, line.path) {
-                steps.leaveOut()
+                steps.skipLine()
                 position += 1
             }
             if position < old.entries.count, old.entries.line(at: position).text == line.text {
-                steps.take()
+                steps.copyLine()
                 position += 1
             } else {
-                steps.add(line.text)
-                steps.add([Self.lineEnd])
+                steps.insert(line.text)
+                steps.insert([Self.newline])
             }
         }
         bytes = steps.finish()
@@ -43,14 +43,14 @@ public struct ManifestDifference: Sendable, Equatable {
         let (source, limit) = (old.encoded, Manifest.maximumEncodedBytes)
         var text: [UInt8] = []
         text.reserveCapacity(min(source.count + bytes.count, limit))
-        var (reader, place) = (ByteReader(bytes), 0)
+        var (reader, offset) = (ByteReader(bytes), 0)
         do {
-            while reader.count > 0 {
-                let taken = try Self.end(of: try reader.integer(), linesFrom: place, in: source)
-                guard text.count + taken - place <= limit else { return nil }
-                text += source[place..<taken]
-                place = try Self.end(of: try reader.integer(), linesFrom: taken, in: source)
-                let added = try reader.bytes(Int(try reader.integer(UInt32.self)))
+            while reader.readableBytes > 0 {
+                let copyEnd = try Self.endOffset(of: try reader.readInteger(), linesFrom: offset, in: source)
+                guard text.count + copyEnd - offset <= limit else { return nil }
+                text += source[offset..<copyEnd]
+                offset = try Self.endOffset(of: try reader.readInteger(), linesFrom: copyEnd, in: source)
+                let added = try reader.readBytes(Int(try reader.readInteger(UInt32.self)))
                 guard text.count + added.count <= limit else { return nil }
                 text += added
             }
@@ -60,45 +60,45 @@ public struct ManifestDifference: Sendable, Equatable {
         }
     }
 
-    private static let lineEnd = UInt8(ascii: "\n")
+    private static let newline = UInt8(ascii: "\n")
 
     /// Where the next `count` lines end.
-    private static func end(of count: UInt32, linesFrom start: Int, in text: [UInt8]) throws(DecodeError) -> Int {
-        var place = start
+    private static func endOffset(of count: UInt32, linesFrom start: Int, in text: [UInt8]) throws(DecodeError) -> Int {
+        var offset = start
         for _ in 0..<count {
-            guard let end = text[place...].firstIndex(of: lineEnd) else { throw .truncated }
-            place = end + 1
+            guard let end = text[offset...].firstIndex(of: newline) else { throw .truncated }
+            offset = end + 1
         }
-        return place
+        return offset
     }
 
     /// Steps in the making: as few as there can be.
-    private struct Steps {
+    private struct StepEncoder {
         private var writer = ByteWriter()
-        private var (taken, leftOut): (UInt32, UInt32) = (0, 0)
-        private var added: [UInt8] = []
+        private var (copiedLines, skippedLines): (UInt32, UInt32) = (0, 0)
+        private var insertedBytes: [UInt8] = []
 
-        mutating func take() {
-            if leftOut > 0 || !added.isEmpty { end() }
-            taken += 1
+        mutating func copyLine() {
+            if skippedLines > 0 || !insertedBytes.isEmpty { flushStep() }
+            copiedLines += 1
         }
 
-        mutating func leaveOut() { leftOut += 1 }
+        mutating func skipLine() { skippedLines += 1 }
 
-        mutating func add(_ bytes: some Sequence<UInt8>) { added.append(contentsOf: bytes) }
+        mutating func insert(_ bytes: some Sequence<UInt8>) { insertedBytes.append(contentsOf: bytes) }
 
         mutating func finish() -> [UInt8] {
-            end()
+            flushStep()
             return writer.bytes
         }
 
-        private mutating func end() {
-            writer.integer(taken)
-            writer.integer(leftOut)
-            writer.integer(UInt32(added.count))
-            writer.append(added)
-            (taken, leftOut) = (0, 0)
-            added.removeAll(keepingCapacity: true)
+        private mutating func flushStep() {
+            writer.writeInteger(copiedLines)
+            writer.writeInteger(skippedLines)
+            writer.writeInteger(UInt32(insertedBytes.count))
+            writer.writeBytes(insertedBytes)
+            (copiedLines, skippedLines) = (0, 0)
+            insertedBytes.removeAll(keepingCapacity: true)
         }
     }
 }
@@ -108,16 +108,16 @@ extension ObjectStore {
     ///
     /// Its text has the hash that is its name, so it is the one that was checked before it was kept. Not to check each line of it
     /// again takes a tenth of the time.
-    public func manifestToCompare(_ id: ReleaseID) throws(StoreError) -> Manifest {
+    public func manifestSkippingValidation(_ id: ReleaseID) throws(StoreError) -> Manifest {
         guard let text = try directory.read("releases/\(id)", limit: UInt64(Manifest.maximumEncodedBytes)) else {
             throw .releaseMissing(id)
         }
-        guard Digest256(hashing: text) == id.digest else { throw .releaseDamaged(id) }
-        var starts: [UInt32] = []
+        guard Digest256(hashing: text) == id.digest else { throw .releaseCorrupt(id) }
+        var lineOffsets: [UInt32] = []
         text.withUnsafeBufferPointer { text in
-            for place in text.indices where text[place] == UInt8(ascii: "\n") { starts.append(UInt32(place + 1)) }
+            for index in text.indices where text[index] == UInt8(ascii: "\n") { lineOffsets.append(UInt32(index + 1)) }
         }
         // No file begins after the last line.
-        return Manifest(Manifest.Entries(text: text, starts: Array(starts.dropLast())))
+        return Manifest(Manifest.Entries(text: text, lineOffsets: Array(lineOffsets.dropLast())))
     }
 }

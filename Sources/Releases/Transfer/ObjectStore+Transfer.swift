@@ -12,39 +12,45 @@ extension ObjectStore {
 
     /// Begins to bring a release into the store: finds out what of it is missing, and holds on to what is there.
     ///
-    /// ``Delivery/end(keepingObjects:)`` must be called in the end. Throws ``StoreError/noSpace(path:)`` if the disk has less
+    /// ``ReleaseTransfer/close(keepingObjects:)`` must be called in the end. Throws ``StoreError/noSpace(path:)`` if the disk has less
     /// room than is needed, or more than `limit` bytes are.
-    public func beginDelivery(of manifest: Manifest, atMost limit: UInt64 = .max) throws(StoreError) -> Delivery {
+    public func startTransfer(of manifest: Manifest, maxBytes limit: UInt64 = .max) throws(StoreError)
+        -> ReleaseTransfer
+    {
         // Under this lock nothing is removed: what is seen to be there stays.
-        try directory.activation.withLock { _ throws(StoreError) in
+        try directory.activationLock.withLock { _ throws(StoreError) in
             let missing = try missingObjects(of: manifest)
-            return try directory.arrivals.withLock { arrivals throws(StoreError) in
-                let begun = arrivals.unfinished
-                let rest = missing.map {
-                    Delivery.Item(id: $0.id, size: $0.size - min($0.size, begun[$0.id]?.count ?? 0))
+            return try directory.transfers.withLock { transfers throws(StoreError) in
+                let resumable = transfers.partialObjects
+                let remaining = missing.map {
+                    ReleaseTransfer.MissingObject(
+                        id: $0.id, size: $0.size - min($0.size, resumable[$0.id]?.receivedBytes ?? 0))
                 }
-                if !Self.fit(rest, into: min(freeBytes ?? .max, limit)) { throw .noSpace(path: path) }
-                let delivery = Delivery(manifest, missing: missing, begun: begun, directory: directory)
-                for item in missing { arrivals.unfinished[item.id] = nil }
-                arrivals.deliveries.append(delivery)
-                return delivery
+                if !Self.canFit(remaining, into: min(freeBytes ?? .max, limit)) { throw .noSpace(path: path) }
+                let transfer = ReleaseTransfer(
+                    manifest, missing: missing, partialObjects: resumable, directory: directory)
+                for item in missing { transfers.partialObjects[item.id] = nil }
+                transfers.active.append(transfer)
+                return transfer
             }
         }
     }
 
-    func missingObjects(of manifest: Manifest) throws(StoreError) -> [Delivery.Item] {
-        var missing: [Delivery.Item] = []
+    func missingObjects(of manifest: Manifest) throws(StoreError) -> [ReleaseTransfer.MissingObject] {
+        var missing: [ReleaseTransfer.MissingObject] = []
         // The digits are copied from the text into one path: there may be a hundred thousand files, and most are here.
         var file = Array("objects/00/".utf8CString.dropLast()) + Array(repeating: 0, count: 63)
         for line in manifest.entries.indices.lazy.map(manifest.entries.line) {
-            for (place, digit) in line.text.prefix(64).enumerated() {
-                file[place < 2 ? 8 + place : 9 + place] = CChar(bitPattern: digit)
+            for (index, digit) in line.text.prefix(64).enumerated() {
+                file[index < 2 ? 8 + index : 9 + index] = CChar(bitPattern: digit)
             }
             let size = line.size
-            if try directory.size(ofFile: file) != size { missing.append(Delivery.Item(id: line.object, size: size)) }
+            if try directory.size(ofFile: file) != size {
+                missing.append(ReleaseTransfer.MissingObject(id: line.object, size: size))
+            }
         }
         missing.sort { $0.id == $1.id ? $0.size < $1.size : $0.id < $1.id }
-        var last: Delivery.Item?
+        var last: ReleaseTransfer.MissingObject?
         missing.removeAll { item in
             defer { last = item }
             return item == last
@@ -52,14 +58,14 @@ extension ObjectStore {
         return missing
     }
 
-    private static func fit(_ items: [Delivery.Item], into free: UInt64) -> Bool {
-        var room = free
+    private static func canFit(_ items: [ReleaseTransfer.MissingObject], into free: UInt64) -> Bool {
+        var remaining = free
         for item in items {
             // A disk gives out whole blocks, and a name for each file.
             let needed = item.size.addingReportingOverflow(2 * 4096 - 1)
             let blocks = needed.overflow ? .max : needed.partialValue / 4096 * 4096
-            guard blocks <= room else { return false }
-            room -= blocks
+            guard blocks <= remaining else { return false }
+            remaining -= blocks
         }
         return true
     }
@@ -72,13 +78,13 @@ extension ObjectStore {
     }
 
     /// What came of reading a part of an object.
-    public enum Reading: Sendable {
+    public enum ReadResult: Sendable {
         /// The part was read.
-        case read
+        case success
         /// It is not here, but it is being brought.
-        case expected
+        case pending
         /// It is not here.
-        case absent
+        case missing
     }
 
     /// Reads a part of an object that is in the store or has just come: as many bytes as the buffer has room for.
@@ -86,28 +92,28 @@ extension ObjectStore {
     /// The bytes are not checked against the object's name. An object of another size is damaged, and as good as absent.
     public func read(
         _ id: ObjectID, size: UInt64, at offset: UInt64, into buffer: UnsafeMutableRawBufferPointer
-    ) throws(StoreError) -> Reading {
-        var (name, isExpected, isStored) = (Self.file(of: id), false, false)
+    ) throws(StoreError) -> ReadResult {
+        var (name, isPending, isStored) = (Self.relativePath(of: id), false, false)
         let end = offset.addingReportingOverflow(UInt64(buffer.count))
-        guard !end.overflow, end.partialValue <= size else { return .absent }
-        for delivery in directory.arrivals.withLock({ $0.deliveries }) {
-            switch delivery.standing(of: id, offset..<end.partialValue) {
-            case .unknown: break
+        guard !end.overflow, end.partialValue <= size else { return .missing }
+        for transfer in directory.transfers.withLock({ $0.active }) {
+            switch transfer.status(of: id, offset..<end.partialValue) {
+            case .notIncluded: break
             case .stored: isStored = true
-            case .expected: isExpected = true
-            case .temporary(let temporary): name = temporary
+            case .pending: isPending = true
+            case .temporaryFile(let temporary): name = temporary
             }
         }
         // No look at the disk for what is known to be on its way: it is asked for again and again.
-        if isExpected, !isStored, name.hasPrefix("objects/") { return .expected }
+        if isPending, !isStored, name.hasPrefix("objects/") { return .pending }
         // A temporary file that is gone has just been put in its place.
         if name.hasPrefix("tmp/"), let file = try directory.open(name) {
-            return try read(file, at: offset, into: buffer) ? .read : .absent
+            return try read(file, at: offset, into: buffer) ? .success : .missing
         }
-        guard let file = try directory.open(Self.file(of: id)), case .success(let status) = file.status(),
+        guard let file = try directory.open(Self.relativePath(of: id)), case .success(let status) = file.status(),
             UInt64(status.st_size) == size
-        else { return .absent }
-        return try read(file, at: offset, into: buffer) ? .read : .absent
+        else { return .missing }
+        return try read(file, at: offset, into: buffer) ? .success : .missing
     }
 
     private func read(
@@ -116,8 +122,8 @@ extension ObjectStore {
         var filled = 0
         while filled < buffer.count {
             let rest = UnsafeMutableRawBufferPointer(rebasing: buffer[filled...])
-            let place = off_t(offset) + off_t(filled)
-            switch uninterrupted({ pread(file.number, rest.baseAddress, rest.count, place) }) {
+            let fileOffset = off_t(offset) + off_t(filled)
+            switch retryingOnEINTR({ pread(file.fd, rest.baseAddress, rest.count, fileOffset) }) {
             case .success(0): return false
             case .success(let count): filled += count
             case .failure(let code): throw directory.error("read", "objects", code)

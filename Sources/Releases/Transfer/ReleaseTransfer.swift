@@ -5,9 +5,9 @@ internal import Synchronization
 /// While there is a delivery, nothing that its release names is removed from the store. What has come can be read at once by
 /// ``ObjectStore/read(_:size:at:into:)``, also while it is not durable yet, so that others need not wait for this node's disk.
 /// Large files come in parts, in any order. Calls block on the disk; any thread may make them.
-public final class Delivery: Sendable {
+public final class ReleaseTransfer: Sendable {
     /// An object that the store lacks.
-    public struct Item: Hashable, Sendable {
+    public struct MissingObject: Hashable, Sendable {
         /// Its name.
         public let id: ObjectID
         /// Its size in bytes.
@@ -23,18 +23,18 @@ public final class Delivery: Sendable {
     /// The release that is brought.
     public let manifest: Manifest
     /// What the store lacked when the delivery began, each object once, in the order of their names.
-    public let missing: [Item]
+    public let missing: [MissingObject]
     let directory: StoreDirectory
     private let state: Mutex<State>
 
     /// What has become of an object.
-    enum Standing: Equatable {
+    enum ObjectStatus: Equatable {
         /// This delivery does not bring it.
-        case unknown
+        case notIncluded
         /// It, or this part of it, has not come yet.
-        case expected
+        case pending
         /// It can be read from this temporary file.
-        case temporary(String)
+        case temporaryFile(String)
         /// It is in the store.
         case stored
     }
@@ -45,62 +45,65 @@ public final class Delivery: Sendable {
         /// Whole and checked, but not durable yet: the temporary files by the objects' places in the list.
         var staged: [Int: String] = [:]
         /// Those of them that no commit is about yet, and their size.
-        var waiting: [Int] = []
-        var waitingBytes: UInt64 = 0
+        var uncommitted: [Int] = []
+        var uncommittedBytes: UInt64 = 0
         var partial: [Int: PartialObject] = [:]
     }
 
     /// `begun` are objects of which an earlier delivery has brought parts.
-    init(_ manifest: Manifest, missing: [Item], begun: [ObjectID: PartialObject], directory: StoreDirectory) {
+    init(
+        _ manifest: Manifest, missing: [MissingObject], partialObjects: [ObjectID: PartialObject],
+        directory: StoreDirectory
+    ) {
         self.manifest = manifest
         self.missing = missing
         self.directory = directory
         var state = State(stored: Array(repeating: false, count: missing.count))
-        for (place, item) in missing.enumerated() { state.partial[place] = begun[item.id] }
+        for (index, item) in missing.enumerated() { state.partial[index] = partialObjects[item.id] }
         self.state = Mutex(state)
     }
 
     /// Whether this part of an object that comes in parts is here already.
     public func hasPart(of id: ObjectID, at offset: UInt64, count: UInt64) -> Bool {
-        guard let place = place(of: id) else { return false }
-        return state.withLock { $0.partial[place] }?.has(offset..<(offset + count)) ?? false
+        guard let index = index(of: id) else { return false }
+        return state.withLock { $0.partial[index] }?.hasReceived(offset..<(offset + count)) ?? false
     }
 
     /// How much has come that no commit is about yet.
     public var uncommitted: (objects: Int, bytes: UInt64) {
-        state.withLock { ($0.waiting.count, $0.waitingBytes) }
+        state.withLock { ($0.uncommitted.count, $0.uncommittedBytes) }
     }
 
     /// Takes a whole object. False if these are not the bytes that the name stands for: then nothing is kept.
     public func add(_ bytes: UnsafeRawBufferPointer, as id: ObjectID) throws(StoreError) -> Bool {
         var hash = StreamingHash()
         hash.update(bytes)
-        guard hash.finish() == id.digest, let place = place(of: id) else { return false }
+        guard hash.finish() == id.digest, let index = index(of: id) else { return false }
         let file = try directory.createTemporary()
         do throws(StoreError) { try directory.write(bytes, to: file) } catch {
             try? directory.remove(file.name)
             throw error
         }
-        try stage(file.name, at: place)
+        try stage(file.name, at: index)
         return true
     }
 
     /// Takes some bytes of an object that comes in parts. Those of one that is whole by now are dropped.
     public func write(_ bytes: UnsafeRawBufferPointer, of id: ObjectID, at offset: UInt64) throws(StoreError) {
-        guard let place = place(of: id), offset + UInt64(bytes.count) <= missing[place].size else { return }
-        try partialObject(at: place)?.write(bytes, at: offset, in: directory)
+        guard let index = index(of: id), offset + UInt64(bytes.count) <= missing[index].size else { return }
+        try partialObject(at: index)?.write(bytes, at: offset, in: directory)
     }
 
     /// The object at this place of the list, begun if need be; nil if it is whole.
-    private func partialObject(at place: Int) throws(StoreError) -> PartialObject? {
-        let known = state.withLock { ($0.partial[place], isWhole: $0.stored[place] || $0.staged[place] != nil) }
+    private func partialObject(at index: Int) throws(StoreError) -> PartialObject? {
+        let known = state.withLock { ($0.partial[index], isWhole: $0.stored[index] || $0.staged[index] != nil) }
         if known.0 != nil || known.isWhole { return known.0 }
         let fresh = PartialObject(try directory.createTemporary())
         let object: PartialObject? = state.withLock { state in
-            if state.partial[place] == nil, !state.stored[place], state.staged[place] == nil {
-                state.partial[place] = fresh
+            if state.partial[index] == nil, !state.stored[index], state.staged[index] == nil {
+                state.partial[index] = fresh
             }
-            return state.partial[place]
+            return state.partial[index]
         }
         if object !== fresh { try directory.remove(fresh.file.name) }
         return object
@@ -108,46 +111,46 @@ public final class Delivery: Sendable {
 
     /// All of this part has been written: others may have it. Nobody can check a part, only the whole.
     public func finishPart(of id: ObjectID, at offset: UInt64, count: UInt64) {
-        guard let place = place(of: id) else { return }
-        state.withLock { $0.partial[place] }?.add(offset..<(offset + count))
+        guard let index = index(of: id) else { return }
+        state.withLock { $0.partial[index] }?.markReceived(offset..<(offset + count))
     }
 
     /// What came of checking an object that came in parts.
-    public enum Verdict: Sendable {
+    public enum VerificationResult: Sendable {
         /// It is what its name stands for.
-        case right
+        case valid
         /// It is not, and nothing of it is kept.
-        case damaged
+        case corrupt
         /// Another call checks it, or did.
-        case decidedElsewhere
+        case alreadyHandled
     }
 
     /// All parts of an object have come: checks it.
-    public func finish(_ id: ObjectID) throws(StoreError) -> Verdict {
-        guard let place = place(of: id), let object = state.withLock({ $0.partial[place] }), object.close() else {
-            return .decidedElsewhere
+    public func finishObject(_ id: ObjectID) throws(StoreError) -> VerificationResult {
+        guard let index = index(of: id), let object = state.withLock({ $0.partial[index] }), object.close() else {
+            return .alreadyHandled
         }
         let name = object.file.name
         guard let file = try directory.open(name) else { throw .objectMissing(id) }
-        switch ObjectBatch(directory).hash(file.number, limit: missing[place].size + 1) {
+        switch ObjectBatch(directory).hash(file.fd, limit: missing[index].size + 1) {
         case .failure(let code): throw directory.error("read", name, code)
         case .success(id):
-            try stage(name, at: place)
-            return .right
+            try stage(name, at: index)
+            return .valid
         case .success:
-            state.withLock { _ = $0.partial.removeValue(forKey: place) }
+            state.withLock { _ = $0.partial.removeValue(forKey: index) }
             try directory.remove(name)
-            return .damaged
+            return .corrupt
         }
     }
 
-    private func stage(_ name: String, at place: Int) throws(StoreError) {
+    private func stage(_ name: String, at index: Int) throws(StoreError) {
         let isFirst = state.withLock { state in
-            guard !state.stored[place], state.staged[place] == nil else { return false }
-            state.staged[place] = name
-            state.waiting.append(place)
-            state.waitingBytes += missing[place].size
-            state.partial[place] = nil
+            guard !state.stored[index], state.staged[index] == nil else { return false }
+            state.staged[index] = name
+            state.uncommitted.append(index)
+            state.uncommittedBytes += missing[index].size
+            state.partial[index] = nil
             return true
         }
         if !isFirst { try directory.remove(name) }
@@ -156,8 +159,8 @@ public final class Delivery: Sendable {
     /// Makes durable what is whole, and puts it in its place.
     public func commit() throws(StoreError) {
         let staged = state.withLock { state in
-            defer { (state.waiting, state.waitingBytes) = ([], 0) }
-            return state.waiting.compactMap { place in state.staged[place].map { (place: place, file: $0) } }
+            defer { (state.uncommitted, state.uncommittedBytes) = ([], 0) }
+            return state.uncommitted.compactMap { place in state.staged[place].map { (place: place, file: $0) } }
         }
         var batch = ObjectBatch(directory)
         for object in staged { batch.add(object.file, as: missing[object.place].id) }
@@ -176,53 +179,53 @@ public final class Delivery: Sendable {
     /// Makes all of it durable and keeps the release. Everything must have come.
     public func complete() throws(StoreError) {
         try commit()
-        if let lacking = state.withLock({ $0.stored.firstIndex(of: false) }) {
-            throw .objectMissing(missing[lacking].id)
+        if let firstMissing = state.withLock({ $0.stored.firstIndex(of: false) }) {
+            throw .objectMissing(missing[firstMissing].id)
         }
         // Who removes releases has this lock, too: it sees this one as a delivery or as the latest.
-        try directory.activation.withLock { _ throws(StoreError) in
-            directory.arrivals.withLock { $0.latest = manifest.id }
-            try ObjectStore(directory).keep(manifest)
+        try directory.activationLock.withLock { _ throws(StoreError) in
+            directory.transfers.withLock { $0.lastCompleted = manifest.id }
+            try ObjectStore(directory).save(manifest)
         }
     }
 
     /// Ends the delivery, complete or not. What has come stays, so that it need not come again, unless the disk is full: the parts of
     /// large objects until the next delivery, or until old releases are removed.
-    public func end(keepingObjects: Bool = true) {
+    public func close(keepingObjects: Bool = true) {
         if keepingObjects { try? commit() }
         let (staged, partial) = state.withLock { state in
             defer { (state.staged, state.partial) = ([:], [:]) }
             return (state.staged.values, state.partial)
         }
-        var left = Array(staged)
-        directory.arrivals.withLock { arrivals in
-            for (place, object) in partial {
-                let item = missing[place]
-                if keepingObjects, object.canGoOn(to: item.size), arrivals.unfinished[item.id] == nil {
-                    arrivals.unfinished[item.id] = object
+        var obsoleteFiles = Array(staged)
+        directory.transfers.withLock { transfers in
+            for (index, object) in partial {
+                let item = missing[index]
+                if keepingObjects, object.isResumable(totalSize: item.size), transfers.partialObjects[item.id] == nil {
+                    transfers.partialObjects[item.id] = object
                 } else {
-                    left.append(object.file.name)
+                    obsoleteFiles.append(object.file.name)
                 }
             }
-            arrivals.deliveries.removeAll { $0 === self }
+            transfers.active.removeAll { $0 === self }
         }
-        for name in left { try? directory.remove(name) }
+        for name in obsoleteFiles { try? directory.remove(name) }
     }
 
     /// What has become of a part of an object, or of all of it.
-    func standing(of id: ObjectID, _ range: Range<UInt64>) -> Standing {
-        guard let place = place(of: id) else { return .unknown }
+    func status(of id: ObjectID, _ range: Range<UInt64>) -> ObjectStatus {
+        guard let index = index(of: id) else { return .notIncluded }
         return state.withLock { state in
-            if state.stored[place] { return .stored }
-            if let name = state.staged[place] { return .temporary(name) }
-            guard let object = state.partial[place], object.has(range) else { return .expected }
-            return .temporary(object.file.name)
+            if state.stored[index] { return .stored }
+            if let name = state.staged[index] { return .temporaryFile(name) }
+            guard let object = state.partial[index], object.hasReceived(range) else { return .pending }
+            return .temporaryFile(object.file.name)
         }
     }
 
-    private func place(of id: ObjectID) -> Int? {
-        let place = partitionPoint(of: missing.count) { missing[$0].id < id }
-        return place < missing.count && missing[place].id == id ? place : nil
+    private func index(of id: ObjectID) -> Int? {
+        let index = partitionPoint(of: missing.count) { missing[$0].id < id }
+        return index < missing.count && missing[index].id == id ? index : nil
     }
 }
 
@@ -255,23 +258,25 @@ final class PartialObject: Sendable {
         }
     }
 
-    func add(_ part: Range<UInt64>) { state.withLock { $0.parts.append(part) } }
+    func markReceived(_ part: Range<UInt64>) { state.withLock { $0.parts.append(part) } }
 
     /// How many bytes of it have come, in whole parts.
-    var count: UInt64 { state.withLock { $0.parts.reduce(0) { $0 + UInt64($1.count) } } }
+    var receivedBytes: UInt64 { state.withLock { $0.parts.reduce(0) { $0 + UInt64($1.count) } } }
 
     /// Whether some of its bytes are here, and others can be added.
-    func canGoOn(to size: UInt64) -> Bool { state.withLock { !$0.isClosed } && (1..<size).contains(count) }
+    func isResumable(totalSize size: UInt64) -> Bool {
+        state.withLock { !$0.isClosed } && (1..<size).contains(receivedBytes)
+    }
 
     /// Whether this is all in one part that has come.
-    func has(_ range: Range<UInt64>) -> Bool { state.withLock { $0.parts.contains { $0.contains(range) } } }
+    func hasReceived(_ range: Range<UInt64>) -> Bool { state.withLock { $0.parts.contains { $0.contains(range) } } }
 }
 
 /// What is on its way into a store.
-struct Arrivals {
-    var deliveries: [Delivery] = []
+struct TransferRegistry {
+    var active: [ReleaseTransfer] = []
     /// The release that came last: it is about to become the active one.
-    var latest: ReleaseID?
+    var lastCompleted: ReleaseID?
     /// Large objects of which deliveries that broke off have brought parts.
-    var unfinished: [ObjectID: PartialObject] = [:]
+    var partialObjects: [ObjectID: PartialObject] = [:]
 }

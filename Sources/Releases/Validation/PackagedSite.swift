@@ -1,7 +1,7 @@
 /// The page that comes with Bramble, which every new node has in its site folder. Any site that a person has made goes before it.
 public enum PackagedSite {
     /// The first page's content in every version that cards were made with.
-    public static let firstPages = Set(
+    public static let indexPageHashes = Set(
         [
             "7997205f603523c5c1664bab0b898046ed293616529e438dd72d38cd0fe7ad42",
             "9d6ae1d9ab977edc79ca402f41283e41e60d5f019d38b37abf66589369a549ed",
@@ -17,13 +17,13 @@ public enum PackagedSite {
     public static let files: Set = ["404.html", "bramble.svg", "index.html", "live.js", "style.css"]
 
     /// Whether a release is nothing but that page.
-    public static func isAll(of manifest: Manifest) -> Bool {
-        hasFirstPage(manifest) && manifest.files.count <= files.count
+    public static func isEntireContent(of manifest: Manifest) -> Bool {
+        matchesIndexPage(manifest) && manifest.files.count <= files.count
             && manifest.files.allSatisfy { files.contains($0.path) }
     }
 
     /// Whether that page is the first one of a release.
-    public static func hasFirstPage(_ manifest: Manifest) -> Bool {
-        manifest.files["index.html"].map { firstPages.contains($0.object) } ?? false
+    public static func matchesIndexPage(_ manifest: Manifest) -> Bool {
+        manifest.files["index.html"].map { indexPageHashes.contains($0.object) } ?? false
     }
 }

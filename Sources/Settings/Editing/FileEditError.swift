@@ -1,5 +1,5 @@
 /// Why a file that a person wanted changed was left alone.
-public struct FileRefusal: Error, Hashable, Sendable, CustomStringConvertible {
+public struct FileEditError: Error, Hashable, Sendable, CustomStringConvertible {
     /// What is wrong, and what to do.
     public let description: String
 
@@ -7,7 +7,7 @@ public struct FileRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     public init(_ description: String) { self.description = description }
 
     /// The same refusal, with these sentences behind it.
-    public func adding(_ sentences: String?...) -> FileRefusal {
-        FileRefusal(([description] + sentences.compactMap { $0 }).joined(separator: " "))
+    public func appending(_ sentences: String?...) -> FileEditError {
+        FileEditError(([description] + sentences.compactMap { $0 }).joined(separator: " "))
     }
 }

@@ -2,7 +2,7 @@ internal import NodeCore
 public import Wire
 
 /// What `bramble key` says.
-public enum KeyAdvice {
+public enum KeyCommandSupport {
     /// A key that was just made.
     public struct NewKey: Sendable {
         private let key: ClusterKey
@@ -19,10 +19,10 @@ public enum KeyAdvice {
         public var fingerprint: String { key.fingerprint }
 
         /// The lines for bramble.toml. A secret.
-        public var lines: String { "[cluster]\nkey = \"\(key.text)\"\n" }
+        public var tomlSnippet: String { "[cluster]\nkey = \"\(key.text)\"\n" }
 
         /// Puts the key into the file at `path`: see `KeyInsertion`.
-        public func write(toFileAt path: String) throws(KeyInsertion.Refusal) {
+        public func write(toFileAt path: String) throws(KeyInsertion.Failure) {
             try KeyInsertion.insert(key, intoFileAt: path)
         }
     }
@@ -36,7 +36,7 @@ public enum KeyAdvice {
         /// The key in force on the node of this configuration; nil without one. Throws if the node's own files cannot be
         /// read.
         public init?(of configuration: Configuration) throws {
-            guard let ring = try KeyAdvice.ring(of: configuration) else { return nil }
+            guard let ring = try KeyCommandSupport.loadKeyRing(of: configuration) else { return nil }
             key = ring.newest.key
             isInFile = key == configuration.cluster.sealingKeys?.newest
         }
@@ -48,22 +48,23 @@ public enum KeyAdvice {
         public var fingerprint: String { key.fingerprint }
 
         /// The lines for bramble.toml. A secret.
-        public var lines: String { "[cluster]\nkey = \"\(key.text)\"\n" }
+        public var tomlSnippet: String { "[cluster]\nkey = \"\(key.text)\"\n" }
     }
 
     /// The fingerprints of the keys that the node of this configuration has, newest first; empty without a key. Throws if
     /// the node's own files cannot be read.
     public static func fingerprints(of configuration: Configuration) throws -> [String] {
-        try ring(of: configuration)?.entries.map(\.key.fingerprint) ?? []
+        try loadKeyRing(of: configuration)?.entries.map(\.key.fingerprint) ?? []
     }
 
     /// What was read; where the user may not, the error says so.
-    private static func ring(of configuration: Configuration) throws -> KeyRing? {
-        guard configuration.cluster.sealingKeys != nil || configuration.cluster.pairing else { return nil }
+    private static func loadKeyRing(of configuration: Configuration) throws -> KeyRing? {
+        guard configuration.cluster.sealingKeys != nil || configuration.cluster.allowsPairing else { return nil }
         do throws(NodeFilesError) {
-            return try NodeFiles(directory: configuration.node.data).keys(besides: configuration.cluster.sealingKeys)
+            return try NodeFiles(directory: configuration.node.dataDirectory).effectiveKeys(
+                configured: configuration.cluster.sealingKeys)
         } catch {
-            if let forbidden = ForbiddenFile(error) { throw forbidden }
+            if let permissionError = NodeFilePermissionError(error) { throw permissionError }
             throw error
         }
     }

@@ -4,14 +4,14 @@ internal import Wire
 /// Puts a cluster key into a `bramble.toml`, and leaves everything else in it as it is.
 public enum KeyInsertion {
     /// Why a file was left alone.
-    public typealias Refusal = FileRefusal
+    public typealias Failure = FileEditError
 
     /// The text with the key under `[cluster]`; throws if it has a key already, or is no good otherwise.
-    static func insert(_ key: ClusterKey, into text: String, file: String) throws(Refusal) -> String {
+    static func insert(_ key: ClusterKey, into text: String, file: String) throws(Failure) -> String {
         var editor = SettingEditor(text, file: file)
         for name in ["key", "keys"] where try editor.has("cluster", name) {
             let line = (try? TOMLDocument(text))?.locator.line(of: "cluster.\(name)").map { ":\($0)" } ?? ""
-            throw Refusal(
+            throw Failure(
                 "\(file)\(line): there is already a cluster key, so it wasn't replaced. "
                     + "`bramble key rotate` changes the key while the cluster runs.")
         }
@@ -19,21 +19,21 @@ public enum KeyInsertion {
         return editor.text
     }
 
-    /// Inserts the key into the file at `path`, making the file if there is none: see `FileReplacement`.
-    static func insert(_ key: ClusterKey, intoFileAt path: String) throws(Refusal) {
-        var saved = SavedText("")
+    /// Inserts the key into the file at `path`, making the file if there is none: see `AtomicFileReplacement`.
+    static func insert(_ key: ClusterKey, intoFileAt path: String) throws(Failure) {
+        var saved = EncodedText("")
         if access(path, F_OK) == 0 || errno != ENOENT {
             do throws(ConfigurationProblem) {
                 saved = try ConfigurationFile(path).contents().saved
             } catch {
-                throw Refusal("\(error)")
+                throw Failure("\(error)")
             }
         }
         saved.text = try insert(key, into: saved.text, file: path)
-        do throws(Refusal) {
-            try FileReplacement(of: path, with: saved.bytes).commit()
+        do throws(Failure) {
+            try AtomicFileReplacement(of: path, with: saved.bytes).commit()
         } catch {
-            throw error.adding("Nothing was changed.")
+            throw error.appending("Nothing was changed.")
         }
     }
 }

@@ -15,73 +15,78 @@ public struct SettingEditor {
     }
 
     /// Whether the text has this setting; throws if it is no TOML.
-    public func has(_ table: String, _ key: String) throws(FileRefusal) -> Bool {
+    public func has(_ table: String, _ key: String) throws(FileEditError) -> Bool {
         Self.values(table, in: try parsed().root)?[key] != nil
     }
 
     /// Gives the setting this value, which is TOML: in place of the one that it has, else below the comment that shows
     /// it (`#key = …`), else at the head of its table.
-    public mutating func set(_ table: String, _ key: String, to value: String) throws(FileRefusal) {
+    public mutating func set(_ table: String, _ key: String, to value: String) throws(FileEditError) {
         let document = try parsed()
         let setting = "\(key) = \(value)"
-        guard let node = (try? TOMLDocument(setting))?.root[key] else { throw refusal(document, table, setting) }
-        var wanted = document.root
-        var values = Self.values(table, in: wanted) ?? [:]
-        let isThere = values[key] != nil
-        values[key] = node
-        if let other = wanted[table], Self.values(table, in: wanted) == nil {
-            throw FileRefusal("\(file): \(table) is \(other.kind), not a section. Write [\(table)] on its own line.")
+        guard let node = (try? TOMLDocument(setting))?.root[key] else {
+            throw unsupportedSyntaxError(document, table, setting)
         }
-        let isNewTable = wanted[table] == nil
-        wanted[table] = .table(values)
+        var expected = document.root
+        var values = Self.values(table, in: expected) ?? [:]
+        let keyExists = values[key] != nil
+        values[key] = node
+        if let other = expected[table], Self.values(table, in: expected) == nil {
+            throw FileEditError(
+                "\(file): \(table) is \(other.typeDescription), not a section. Write [\(table)] on its own line.")
+        }
+        let isNewTable = expected[table] == nil
+        expected[table] = .table(values)
         if isNewTable { return text = Self.appending(table, setting, to: text) }
         let candidates =
-            isThere
+            keyExists
             ? replacements(of: "\(table).\(key)", by: setting, in: document)
             : insertions(of: setting, key: key, table: table, in: document)
-        guard let fit = Self.fit(candidates, meaning: wanted) else { throw refusal(document, table, setting) }
-        text = fit
+        guard let edited = Self.firstCandidate(candidates, parsingTo: expected) else {
+            throw unsupportedSyntaxError(document, table, setting)
+        }
+        text = edited
     }
 
     /// Takes the setting out; without it nothing changes.
-    public mutating func remove(_ table: String, _ key: String) throws(FileRefusal) {
+    public mutating func remove(_ table: String, _ key: String) throws(FileEditError) {
         let document = try parsed()
         guard var values = Self.values(table, in: document.root), values[key] != nil else { return }
-        var wanted = document.root
+        var expected = document.root
         values[key] = nil
-        wanted[table] = .table(values)
+        expected[table] = .table(values)
         let candidates = replacements(of: "\(table).\(key)", by: nil, in: document)
-        guard let fit = Self.fit(candidates, meaning: wanted) else {
-            throw FileRefusal(
-                "\(file)\(Self.place(table, key, in: document)): \(key) is written in a way that "
+        guard let edited = Self.firstCandidate(candidates, parsingTo: expected) else {
+            throw FileEditError(
+                "\(file)\(Self.lineSuffix(table, key, in: document)): \(key) is written in a way that "
                     + "bramble can't change. Remove it from [\(table)] yourself.")
         }
-        text = fit
+        text = edited
     }
 
-    private func parsed() throws(FileRefusal) -> TOMLDocument {
+    private func parsed() throws(FileEditError) -> TOMLDocument {
         do throws(TOMLDocument.SyntaxError) {
             return try TOMLDocument(text)
         } catch {
             let line = error.line.map { ":\($0)" } ?? ""
-            throw FileRefusal("\(file)\(line): \(error.reason). Fix that first.")
+            throw FileEditError("\(file)\(line): \(error.reason). Fix that first.")
         }
     }
 
-    private static func fit(_ candidates: [String], meaning wanted: [String: TOMLNode]) -> String? {
-        candidates.first { (try? TOMLDocument($0))?.root == wanted }
+    private static func firstCandidate(_ candidates: [String], parsingTo expected: [String: TOMLNode]) -> String? {
+        candidates.first { (try? TOMLDocument($0))?.root == expected }
     }
 
-    private func refusal(_ document: TOMLDocument, _ table: String, _ setting: String) -> FileRefusal {
+    private func unsupportedSyntaxError(_ document: TOMLDocument, _ table: String, _ setting: String) -> FileEditError {
         let key = setting.prefix { $0 != " " }
-        let place = Self.place(table, String(key), in: document)
+        let location = Self.lineSuffix(table, String(key), in: document)
         // The value may be a secret.
-        return FileRefusal(
-            "\(file)\(place): [\(table)] isn't on its own line here, so bramble can't set \(key). "
+        return FileEditError(
+            "\(file)\(location): [\(table)] isn't on its own line here, so bramble can't set \(key). "
                 + "Write [\(table)] and each of its settings on its own line.")
     }
 
-    private static func place(_ table: String, _ key: String, in document: TOMLDocument) -> String {
+    private static func lineSuffix(_ table: String, _ key: String, in document: TOMLDocument) -> String {
         document.locator.line(of: "\(table).\(key)").map { ":\($0)" } ?? ""
     }
 
@@ -94,13 +99,13 @@ public struct SettingEditor {
 extension SettingEditor {
     private static let newline = UInt8(ascii: "\n")
     /// How many lines a list may have.
-    private static let longest = 64
+    private static let maxValueLines = 64
 
     private static func appending(_ table: String, _ setting: String, to text: String) -> String {
         // As the lines before it end; Swift takes CR LF for one character.
-        let end = text.contains("\r\n") ? "\r\n" : "\n"
-        let gap = text.isEmpty ? "" : (text.utf8.last == newline ? end : end + end)
-        return text + gap + "[\(table)]\(end)\(setting)\(end)"
+        let lineEnding = text.contains("\r\n") ? "\r\n" : "\n"
+        let separator = text.isEmpty ? "" : (text.utf8.last == newline ? lineEnding : lineEnding + lineEnding)
+        return text + separator + "[\(table)]\(lineEnding)\(setting)\(lineEnding)"
     }
 
     private var lines: [[UInt8]] {
@@ -111,8 +116,8 @@ extension SettingEditor {
     private func replacements(of path: String, by setting: String?, in document: TOMLDocument) -> [String] {
         let lines = lines
         guard let line = document.locator.line(of: path), line <= lines.count else { return [] }
-        return (line...min(line + Self.longest, lines.count)).map { end in
-            let new = setting.map { [Self.line($0, like: lines[line - 1])] } ?? []
+        return (line...min(line + Self.maxValueLines, lines.count)).map { end in
+            let new = setting.map { [Self.makeLine($0, matchingEndingOf: lines[line - 1])] } ?? []
             return Self.joined(lines[..<(line - 1)] + new + lines[end...])
         }
     }
@@ -121,16 +126,16 @@ extension SettingEditor {
     private func insertions(of setting: String, key: String, table: String, in document: TOMLDocument) -> [String] {
         let lines = lines
         guard let header = document.locator.line(of: table), header <= lines.count else { return [] }
-        let shown = lines[header...].prefix { $0.first != UInt8(ascii: "[") }
+        let exampleIndex = lines[header...].prefix { $0.first != UInt8(ascii: "[") }
             .firstIndex { $0.starts(with: "#\(key) = ".utf8) }
-        return [shown.map { $0 + 1 }, header].compactMap { $0 }.map { index in
+        return [exampleIndex.map { $0 + 1 }, header].compactMap { $0 }.map { index in
             var rest = Array(lines[index...])
             if rest.isEmpty { rest = [[]] }
-            return Self.joined(lines[..<index] + [Self.line(setting, like: lines[index - 1])] + rest)
+            return Self.joined(lines[..<index] + [Self.makeLine(setting, matchingEndingOf: lines[index - 1])] + rest)
         }
     }
 
-    private static func line(_ setting: String, like other: [UInt8]) -> [UInt8] {
+    private static func makeLine(_ setting: String, matchingEndingOf other: [UInt8]) -> [UInt8] {
         Array(setting.utf8) + (other.last == 13 ? [13] : [])
     }
 

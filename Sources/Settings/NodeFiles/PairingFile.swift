@@ -24,22 +24,22 @@ public struct PairingFile: Hashable, Sendable {
 
     /// Reads the text that `text` writes; nil for anything else.
     init?(text: String) {
-        var words: [Substring: Substring] = [:]
+        var fields: [Substring: Substring] = [:]
         for line in text.split(separator: "\n") where !line.hasPrefix("#") {
             let parts = line.split(separator: " ")
-            if parts.count == 2 { words[parts[0]] = parts[1] }
+            if parts.count == 2 { fields[parts[0]] = parts[1] }
         }
-        guard let secret = words["secret"].flatMap({ Self.bytes(hexadecimal: $0) }),
+        guard let secret = fields["secret"].flatMap({ Self.bytes(hexadecimal: $0) }),
             PairingIdentity(bytes: secret) != nil,
-            let group = words["group"].flatMap({ UInt64($0, radix: 16) }),
-            let key = words["key"].flatMap({ try? ClusterKey(String($0)) }),
-            let standing = words["standing"].flatMap({ PairingRecord.Standing(rawValue: String($0)) })
+            let group = fields["group"].flatMap({ UInt64($0, radix: 16) }),
+            let key = fields["key"].flatMap({ try? ClusterKey(String($0)) }),
+            let status = fields["standing"].flatMap({ PairingRecord.State(rawValue: String($0)) })
         else { return nil }
         self.secret = secret
         record = PairingRecord(
-            group: group, key: key, standing: standing, isEstablished: words["established"] == "true")
-        record.hasMetOthers = words["met"] == "true"
-        record.isConfigured = words["configured"] == "true"
+            group: group, key: key, state: status, isEstablished: fields["established"] == "true")
+        record.hasMetOthers = fields["met"] == "true"
+        record.isConfigured = fields["configured"] == "true"
     }
 
     /// The text as a file keeps it. A secret.
@@ -49,7 +49,7 @@ public struct PairingFile: Hashable, Sendable {
         secret \(secret.map(\.hexadecimal).joined())
         group \(String(record.group, radix: 16))
         key \(record.key.text)
-        standing \(record.standing.rawValue)
+        standing \(record.state.rawValue)
         established \(record.isEstablished)
         met \(record.hasMetOthers)
         configured \(record.isConfigured)

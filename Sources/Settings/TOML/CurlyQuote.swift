@@ -1,24 +1,24 @@
 /// A quote that word processors, chats and web pages put in place of a straight one. To TOML it is a letter like any other.
 struct CurlyQuote {
     /// The quote as it stands in the file.
-    let sign: Character
+    let character: Character
 
     /// In the order of Unicode: those of English, German and French, accents and primes that look like one, and those of
     /// East Asia.
-    private static let signs: [(sign: Character, bytes: [UInt8])] =
+    private static let knownQuotes: [(sign: Character, bytes: [UInt8])] =
         "`«´»‘’‚‛“”„‟′″‹›「」『』〝〞〟＂＇｀".map { ($0, Array(String($0).utf8)) }
 
     /// The one that begins these bytes, if one does.
-    init?(beginning bytes: ArraySlice<UInt8>) {
+    init?(atStartOf bytes: ArraySlice<UInt8>) {
         guard let first = bytes.first, first >= 0x80 || first == UInt8(ascii: "`"),
-            let match = Self.signs.first(where: { bytes.starts(with: $0.bytes) })
+            let match = Self.knownQuotes.first(where: { bytes.starts(with: $0.bytes) })
         else { return nil }
-        sign = match.sign
+        character = match.sign
     }
 
     /// The first one among these bytes.
     init?(in bytes: ArraySlice<UInt8>) {
-        let found = bytes.indices.lazy.compactMap { CurlyQuote(beginning: bytes[$0...]) }.first
+        let found = bytes.indices.lazy.compactMap { CurlyQuote(atStartOf: bytes[$0...]) }.first
         guard let found else { return nil }
         self = found
     }
@@ -27,23 +27,23 @@ struct CurlyQuote {
     init?(around text: String) {
         let isSingle: (Character) -> Bool = { "‘’‚‛`´′‹›＇｀".contains($0) }
         let ends = [text.first, text.last].compactMap { $0 }
-        let sign = ends.first { Self.isOne($0) } ?? text.first { Self.isOne($0) && !isSingle($0) }
-        guard let sign else { return nil }
-        self.sign = sign
+        let character = ends.first { Self.isKnownQuote($0) } ?? text.first { Self.isKnownQuote($0) && !isSingle($0) }
+        guard let character else { return nil }
+        self.character = character
     }
 
-    private static func isOne(_ sign: Character) -> Bool { signs.contains { $0.sign == sign } }
+    private static func isKnownQuote(_ character: Character) -> Bool { knownQuotes.contains { $0.sign == character } }
 
     /// What is wrong: a sentence without its full stop.
-    var complaint: String {
-        let isCurly = "‘’‚‛“”„‟".contains(sign)
+    var message: String {
+        let isCurly = "‘’‚‛“”„‟".contains(character)
         return isCurly
-            ? "\(sign) is a curly quote; use a straight one (\")"
-            : "\(sign) isn't a straight quote (\")"
+            ? "\(character) is a curly quote; use a straight one (\")"
+            : "\(character) isn't a straight quote (\")"
     }
 
     /// What to do.
     var advice: String {
-        "Word processors and chat apps insert \(sign) automatically. Replace it, and all others like it, with \"."
+        "Word processors and chat apps insert \(character) automatically. Replace it, and all others like it, with \"."
     }
 }

@@ -1,9 +1,9 @@
 /// A text as somebody's editor has saved it: in UTF-8, or in the UTF-16 that Windows calls Unicode.
 ///
 /// What is changed in it is written in the same form, so that the editor finds its file as it was.
-public struct SavedText: Hashable, Sendable {
+public struct EncodedText: Hashable, Sendable {
     /// How the text stands in the file.
-    enum Form: Hashable, Sendable {
+    enum Encoding: Hashable, Sendable {
         case utf8
         case utf16(isLittleEndian: Bool)
     }
@@ -11,54 +11,54 @@ public struct SavedText: Hashable, Sendable {
     /// The text, without the mark that may stand before it.
     public var text: String
     /// How it stands in the file.
-    var form = Form.utf8
+    var encoding = Encoding.utf8
     /// Whether a byte-order mark stands before it (U+FEFF).
-    var hasMark = false
+    var hasByteOrderMark = false
 
     /// A new text.
     public init(_ text: String) { self.text = text }
 
     /// Reads the bytes of a file; nil if they are no text in a form that is certain.
     public init?(_ bytes: [UInt8]) {
-        let form: Form
+        let encoding: Encoding
         if bytes.starts(with: [0xFF, 0xFE]) {
-            form = .utf16(isLittleEndian: true)
+            encoding = .utf16(isLittleEndian: true)
         } else if bytes.starts(with: [0xFE, 0xFF]) {
-            form = .utf16(isLittleEndian: false)
+            encoding = .utf16(isLittleEndian: false)
         } else {
-            form = Self.unmarked(bytes)
+            encoding = Self.detectEncoding(bytes)
         }
-        guard let text = Self.text(of: bytes, in: form) else { return nil }
-        self.form = form
-        hasMark = text.unicodeScalars.first == Self.mark
-        self.text = hasMark ? String(text.unicodeScalars.dropFirst()) : text
+        guard let text = Self.decode(of: bytes, in: encoding) else { return nil }
+        self.encoding = encoding
+        hasByteOrderMark = text.unicodeScalars.first == Self.byteOrderMark
+        self.text = hasByteOrderMark ? String(text.unicodeScalars.dropFirst()) : text
     }
 
     /// The file's bytes with this text.
     public var bytes: [UInt8] {
-        let marked = hasMark ? String(Self.mark) + text : text
-        guard case .utf16(let isLittleEndian) = form else { return Array(marked.utf8) }
+        let marked = hasByteOrderMark ? String(Self.byteOrderMark) + text : text
+        guard case .utf16(let isLittleEndian) = encoding else { return Array(marked.utf8) }
         return marked.utf16.flatMap { unit in
             let (high, low) = (UInt8(unit >> 8), UInt8(truncatingIfNeeded: unit))
             return isLittleEndian ? [low, high] : [high, low]
         }
     }
 
-    private static let mark: Unicode.Scalar = "\u{FEFF}"
+    private static let byteOrderMark: Unicode.Scalar = "\u{FEFF}"
 
     /// Without a mark UTF-16 shows by its zero bytes, which no text in UTF-8 has: read in the right order it has lines, or
     /// what every setting has, and no zero; in the wrong one it has neither.
-    private static func unmarked(_ bytes: [UInt8]) -> Form {
+    private static func detectEncoding(_ bytes: [UInt8]) -> Encoding {
         guard bytes.contains(0) else { return .utf8 }
-        let fit = [true, false].map(Form.utf16).filter { form in
-            guard let text = text(of: bytes, in: form) else { return false }
+        let matches = [true, false].map(Encoding.utf16).filter { encoding in
+            guard let text = decode(of: bytes, in: encoding) else { return false }
             return !text.utf16.contains(0) && text.utf16.contains { [0x0A, 0x3D].contains($0) }
         }
-        return fit.count == 1 ? fit[0] : .utf8
+        return matches.count == 1 ? matches[0] : .utf8
     }
 
-    private static func text(of bytes: [UInt8], in form: Form) -> String? {
-        guard case .utf16(let isLittleEndian) = form else { return String(validating: bytes, as: UTF8.self) }
+    private static func decode(of bytes: [UInt8], in encoding: Encoding) -> String? {
+        guard case .utf16(let isLittleEndian) = encoding else { return String(validating: bytes, as: UTF8.self) }
         guard bytes.count.isMultiple(of: 2) else { return nil }
         let units = stride(from: 0, to: bytes.count, by: 2).map { index in
             let (first, second) = (UInt16(bytes[index]), UInt16(bytes[index + 1]))

@@ -6,13 +6,13 @@ struct KeyLocator {
     private let bytes: [UInt8]
     private var position = 0
     private var line = 1
-    private var lines: [String: Int] = [:]
+    private var lineByPath: [String: Int] = [:]
     /// How many sections of each name were written as `[[name]]`.
-    private var repeated: [String: Int] = [:]
+    private var arrayTableCounts: [String: Int] = [:]
 
     /// Where the name begins, in bytes, in each `[section]` header that was there before.
     private(set) var reopenedHeaders: [Int] = []
-    private var headers: Set<[String]> = []
+    private var seenHeaders: Set<[String]> = []
     /// The last line that sets each key.
     private(set) var lastLines: [String: Int] = [:]
 
@@ -28,9 +28,9 @@ struct KeyLocator {
         // The names of sections for hosts are in quotes.
         var path = path.filter { $0 != "\"" }[...]
         // Where only a section below it was written.
-        let below = lines.filter { $0.key.hasPrefix(path + ".") }.values.min()
+        let firstChildLine = lineByPath.filter { $0.key.hasPrefix(path + ".") }.values.min()
         while true {
-            if let line = lines[String(path)] ?? below { return line }
+            if let line = lineByPath[String(path)] ?? firstChildLine { return line }
             guard let end = path.lastIndex(where: { $0 == "." || $0 == "[" }) else { return nil }
             path = path[..<end]
         }
@@ -38,47 +38,47 @@ struct KeyLocator {
 
     private mutating func readDocument() {
         var table: [String] = []
-        skipBlank(withLines: true)
+        skipWhitespaceAndComments(acrossLines: true)
         while let byte = current {
             if byte == UInt8(ascii: "[") {
-                let before = position
+                let startPosition = position
                 while current == UInt8(ascii: "[") { advance() }
-                let (start, isRepeated) = (line, position > before + 1)
+                let (start, isRepeated) = (line, position > startPosition + 1)
                 let (nameOffset, name) = (position, readKey())
-                table = numbered(name, isRepeated, at: start)
-                if !isRepeated, table == name, !headers.insert(name).inserted { reopenedHeaders.append(nameOffset) }
-                note(table, at: start)
+                table = indexedPath(name, isRepeated, at: start)
+                if !isRepeated, table == name, !seenHeaders.insert(name).inserted { reopenedHeaders.append(nameOffset) }
+                record(table, at: start)
                 skipLine()
             } else {
                 readPair(in: table)
             }
-            skipBlank(withLines: true)
+            skipWhitespaceAndComments(acrossLines: true)
         }
     }
 
     /// The path of a section whose name may be there again: the second `[[protect]]` is `protect[1]`, and so is what follows in it.
-    private mutating func numbered(_ table: [String], _ isRepeated: Bool, at start: Int) -> [String] {
+    private mutating func indexedPath(_ table: [String], _ isRepeated: Bool, at start: Int) -> [String] {
         guard let name = table.first else { return table }
         if isRepeated, table.count == 1 {
-            note(name, at: start)
-            repeated[name, default: 0] += 1
+            record(name, at: start)
+            arrayTableCounts[name, default: 0] += 1
         }
-        guard let count = repeated[name] else { return table }
+        guard let count = arrayTableCounts[name] else { return table }
         return ["\(name)[\(count - 1)]"] + table.dropFirst()
     }
 
     /// Reads `key = value`; always moves on by at least a byte.
     private mutating func readPair(in table: [String]) {
         let start = line
-        let before = position
+        let startPosition = position
         let path = table + readKey()
-        for count in table.count..<path.count { note(Array(path[...count]), at: start) }
+        for count in table.count..<path.count { record(Array(path[...count]), at: start) }
         lastLines[path.joined(separator: ".")] = start
-        skipBlank(withLines: false)
+        skipWhitespaceAndComments(acrossLines: false)
         if current == UInt8(ascii: "=") { advance() }
-        skipBlank(withLines: false)
+        skipWhitespaceAndComments(acrossLines: false)
         readValue(at: path.joined(separator: "."))
-        if position == before { advance() }
+        if position == startPosition { advance() }
     }
 
     private mutating func readValue(at path: String) {
@@ -94,15 +94,15 @@ struct KeyLocator {
     private mutating func readArray(at path: String) {
         advance()
         var index = 0
-        skipBlank(withLines: true)
+        skipWhitespaceAndComments(acrossLines: true)
         while let byte = current, byte != UInt8(ascii: "]") {
-            let before = position
-            note("\(path)[\(index)]", at: line)
+            let startPosition = position
+            record("\(path)[\(index)]", at: line)
             readValue(at: "\(path)[\(index)]")
-            skipBlank(withLines: true)
+            skipWhitespaceAndComments(acrossLines: true)
             if current == UInt8(ascii: ",") { advance() }
-            skipBlank(withLines: true)
-            if position == before { advance() }
+            skipWhitespaceAndComments(acrossLines: true)
+            if position == startPosition { advance() }
             index += 1
         }
         advance()
@@ -110,12 +110,12 @@ struct KeyLocator {
 
     private mutating func readInlineTable(at path: String) {
         advance()
-        skipBlank(withLines: true)
+        skipWhitespaceAndComments(acrossLines: true)
         while let byte = current, byte != UInt8(ascii: "}") {
             readPair(in: [path])
-            skipBlank(withLines: true)
+            skipWhitespaceAndComments(acrossLines: true)
             if current == UInt8(ascii: ",") { advance() }
-            skipBlank(withLines: true)
+            skipWhitespaceAndComments(acrossLines: true)
         }
         advance()
     }
@@ -124,7 +124,7 @@ struct KeyLocator {
     private mutating func readKey() -> [String] {
         var parts: [String] = []
         while true {
-            skipBlank(withLines: false)
+            skipWhitespaceAndComments(acrossLines: false)
             let start = position
             if current == UInt8(ascii: "\"") || current == UInt8(ascii: "'") {
                 skipString()
@@ -133,7 +133,7 @@ struct KeyLocator {
                 while let byte = current, Self.isBareKey(byte) { advance() }
                 parts.append(String(decoding: bytes[start..<position], as: UTF8.self))
             }
-            skipBlank(withLines: false)
+            skipWhitespaceAndComments(acrossLines: false)
             guard current == UInt8(ascii: ".") else { return parts }
             advance()
         }
@@ -142,17 +142,17 @@ struct KeyLocator {
     /// Skips a string of one line or of several.
     private mutating func skipString() {
         guard let quote = current else { return }
-        let isEscaping = quote == UInt8(ascii: "\"")
-        let isLong = position + 2 < bytes.count && bytes[position + 1] == quote && bytes[position + 2] == quote
-        for _ in 0..<(isLong ? 3 : 1) { advance() }
+        let allowsEscapes = quote == UInt8(ascii: "\"")
+        let isMultiline = position + 2 < bytes.count && bytes[position + 1] == quote && bytes[position + 2] == quote
+        for _ in 0..<(isMultiline ? 3 : 1) { advance() }
         while let byte = current {
-            if byte == UInt8(ascii: "\\"), isEscaping {
+            if byte == UInt8(ascii: "\\"), allowsEscapes {
                 advance()
                 advance()
-            } else if byte == quote, !isLong || isEndOfLongString(quote) {
-                for _ in 0..<(isLong ? 3 : 1) { advance() }
+            } else if byte == quote, !isMultiline || isEndOfMultilineString(quote) {
+                for _ in 0..<(isMultiline ? 3 : 1) { advance() }
                 // A long string may end in up to two quotes of its own.
-                while isLong, current == quote { advance() }
+                while isMultiline, current == quote { advance() }
                 return
             } else {
                 advance()
@@ -160,15 +160,15 @@ struct KeyLocator {
         }
     }
 
-    private func isEndOfLongString(_ quote: UInt8) -> Bool {
+    private func isEndOfMultilineString(_ quote: UInt8) -> Bool {
         position + 2 < bytes.count && bytes[position + 1] == quote && bytes[position + 2] == quote
     }
 
-    private mutating func skipBlank(withLines: Bool) {
+    private mutating func skipWhitespaceAndComments(acrossLines: Bool) {
         while let byte = current {
             switch byte {
             case UInt8(ascii: " "), UInt8(ascii: "\t"), UInt8(ascii: "\r"): advance()
-            case UInt8(ascii: "\n") where withLines: advance()
+            case UInt8(ascii: "\n") where acrossLines: advance()
             case UInt8(ascii: "#"): while let byte = current, byte != UInt8(ascii: "\n") { advance() }
             default: return
             }
@@ -187,10 +187,10 @@ struct KeyLocator {
         position += 1
     }
 
-    private mutating func note(_ path: [String], at line: Int) { note(path.joined(separator: "."), at: line) }
+    private mutating func record(_ path: [String], at line: Int) { record(path.joined(separator: "."), at: line) }
 
-    private mutating func note(_ path: String, at line: Int) {
-        if lines[path] == nil { lines[path] = line }
+    private mutating func record(_ path: String, at line: Int) {
+        if lineByPath[path] == nil { lineByPath[path] = line }
     }
 
     static func isBareKey(_ byte: UInt8) -> Bool {

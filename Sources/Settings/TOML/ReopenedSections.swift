@@ -7,13 +7,13 @@ struct ReopenedSections {
     let text: String
     private let locator: KeyLocator
 
-    private static func key(_ index: Int) -> String { "reopened section \(index)" }
+    private static func placeholderKey(_ index: Int) -> String { "reopened section \(index)" }
 
     init(_ original: String, _ locator: KeyLocator) {
         var (bytes, start): ([UInt8], Int) = ([], 0)
         let source = Array(original.utf8)
         for (index, offset) in locator.reopenedHeaders.enumerated() {
-            bytes += source[start..<offset] + "\"\(Self.key(index))\".".utf8
+            bytes += source[start..<offset] + "\"\(Self.placeholderKey(index))\".".utf8
             start = offset
         }
         (text, self.locator) = (String(decoding: bytes + source[start...], as: UTF8.self), locator)
@@ -23,7 +23,7 @@ struct ReopenedSections {
     func merged(_ parsed: [String: TOMLNode]) throws(TOMLDocument.SyntaxError) -> [String: TOMLNode] {
         var root = parsed
         for index in locator.reopenedHeaders.indices {
-            guard case .table(let later) = root.removeValue(forKey: Self.key(index)) else { continue }
+            guard case .table(let later) = root.removeValue(forKey: Self.placeholderKey(index)) else { continue }
             root = try merge(later, into: root, at: [])
         }
         return root
@@ -40,7 +40,7 @@ struct ReopenedSections {
             default:
                 throw TOMLDocument.SyntaxError(
                     line: locator.lastLines[(path + [key]).joined(separator: ".")],
-                    reason: "\(VisibleText.of(key)) is set twice", advice: "Delete one of the two lines.")
+                    reason: "\(TerminalText.escape(key)) is set twice", advice: "Delete one of the two lines.")
             }
         }
         return table

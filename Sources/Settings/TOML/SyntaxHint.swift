@@ -1,7 +1,7 @@
 internal import Wire
 
 /// What people get wrong most often on a line that the parser refuses.
-enum LineMistake {
+enum SyntaxHint {
     /// What to do about it; nil if it is none of these mistakes. `reason` is the parser's.
     static func advice(for line: Substring, _ reason: String) -> String? {
         let code = line.prefix { $0 != "#" }

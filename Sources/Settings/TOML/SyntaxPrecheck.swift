@@ -5,14 +5,14 @@
 /// none, such as an IPv6 address without quotes. No setting is a date: all of them are refused here. Beside that, in every valid TOML text the brackets outside
 /// of strings and comments match and names begin so; in an invalid one this reads as the parser does up to the first
 /// error, which is as far as the parser gets.
-struct SyntaxGuard {
+struct SyntaxPrecheck {
     private let bytes: [UInt8]
     private var position = 0
     private var line = 1
 
     /// The first place that must not get to the parser; nil if there is none.
     static func firstError(in text: String) -> TOMLDocument.SyntaxError? {
-        var check = SyntaxGuard(bytes: Array(text.utf8))
+        var check = SyntaxPrecheck(bytes: Array(text.utf8))
         return check.firstError()
     }
 
@@ -22,28 +22,30 @@ struct SyntaxGuard {
     }
 
     private mutating func firstError() -> TOMLDocument.SyntaxError? {
-        var open: [UInt8] = []
+        var openBrackets: [UInt8] = []
         var isHeader = false
         var isLineStart = true
         var isValueNext = false
         while let byte = current {
-            if isValueNext, Self.beginsNumber(byte), isTime { return error("a date, time or address needs quotes") }
-            if let copied = copied(isLineStart: isLineStart) { return copied }
-            if let quote = CurlyQuote(beginning: bytes[position...]) { return error(quote) }
+            if isValueNext, Self.isNumberStart(byte), looksLikeDateOrTime {
+                return error("a date, time or address needs quotes")
+            }
+            if let pasteError = pasteArtifactError(isLineStart: isLineStart) { return pasteError }
+            if let quote = CurlyQuote(atStartOf: bytes[position...]) { return error(quote) }
             switch byte {
             case UInt8(ascii: "["):
-                if isLineStart, open.isEmpty {
-                    guard isHeaderGood else {
+                if isLineStart, openBrackets.isEmpty {
+                    guard isHeaderSafe else {
                         return CurlyQuote(in: restOfLine).map(error)
                             ?? error("the brackets need the name of a section, such as [http]")
                     }
                     isHeader = true
                 }
-                open.append(byte)
-            case UInt8(ascii: "{"): open.append(byte)
+                openBrackets.append(byte)
+            case UInt8(ascii: "{"): openBrackets.append(byte)
             case UInt8(ascii: "]"), UInt8(ascii: "}"):
                 // The closing brackets stand two after the opening ones in ASCII.
-                if let last = open.popLast(), last != byte - 2 {
+                if let last = openBrackets.popLast(), last != byte - 2 {
                     return error("the brackets don't match: [ needs ], and { needs }")
                 }
             case UInt8(ascii: "#"): skipComment()
@@ -59,16 +61,16 @@ struct SyntaxGuard {
             default: break
             }
             isValueNext = Self.isValueNext(
-                after: byte, isValueNext, isInList: !isHeader && open.last == UInt8(ascii: "["))
+                after: byte, isValueNext, isInList: !isHeader && openBrackets.last == UInt8(ascii: "["))
             isHeader = isHeader && byte != UInt8(ascii: "\n")
             isLineStart = byte == UInt8(ascii: "\n") || (isLineStart && Self.isBlank(byte))
-            if !Self.isSkipped(byte) { advance() }
+            if !Self.startsCommentOrString(byte) { advance() }
         }
         return nil
     }
 
     /// Whether what follows `[` or `[[` here begins a name, or is an error that the parser refuses itself.
-    private var isHeaderGood: Bool {
+    private var isHeaderSafe: Bool {
         var rest = bytes[(position + 1)...]
         if rest.first == UInt8(ascii: "[") { rest = rest.dropFirst() }
         guard let byte = rest.first(where: { !Self.isBlank($0) }) else { return true }
@@ -76,9 +78,9 @@ struct SyntaxGuard {
     }
 
     /// Whether the bare value that begins here is a date or time, or begins like one.
-    private var isTime: Bool {
-        let ends = Array(" \t\r\n,]}#".utf8)
-        let value = bytes[position...].prefix { !ends.contains($0) }
+    private var looksLikeDateOrTime: Bool {
+        let terminators = Array(" \t\r\n,]}#".utf8)
+        let value = bytes[position...].prefix { !terminators.contains($0) }
         if value.contains(UInt8(ascii: ":")) { return true }
         // A hyphen belongs to a number at its beginning and after the e of an exponent.
         return value.indices.dropFirst().contains { index in
@@ -95,7 +97,7 @@ struct SyntaxGuard {
         }
     }
 
-    private static func beginsNumber(_ byte: UInt8) -> Bool {
+    private static func isNumberStart(_ byte: UInt8) -> Bool {
         byte == UInt8(ascii: "+") || byte == UInt8(ascii: "-") || (0x30...0x39).contains(byte)
     }
 
@@ -104,24 +106,24 @@ struct SyntaxGuard {
     }
 
     /// Spaces that pages and word processors have, and that look like none or like any other.
-    private static let otherSpaces = ["\u{A0}", "\u{2007}", "\u{200B}", "\u{202F}", "\u{FEFF}"].map { Array($0.utf8) }
+    private static let specialSpaces = ["\u{A0}", "\u{2007}", "\u{200B}", "\u{202F}", "\u{FEFF}"].map { Array($0.utf8) }
 
     /// What stands here and was copied along with the text.
-    private func copied(isLineStart: Bool) -> TOMLDocument.SyntaxError? {
+    private func pasteArtifactError(isLineStart: Bool) -> TOMLDocument.SyntaxError? {
         let rest = bytes[position...]
         if isLineStart, rest.starts(with: "```".utf8) {
             return TOMLDocument.SyntaxError(
                 line: line, reason: "``` comes from the page that you copied this from, and isn't a setting",
                 advice: "Delete this line, and the other one like it.")
         }
-        guard current ?? 0 >= 0x80, Self.otherSpaces.contains(where: { rest.starts(with: $0) }) else { return nil }
+        guard current ?? 0 >= 0x80, Self.specialSpaces.contains(where: { rest.starts(with: $0) }) else { return nil }
         return TOMLDocument.SyntaxError(
             line: line, reason: "there is a special space in this line, copied from a web page or a word processor",
             advice: "Delete the spaces in this line, and type them again.")
     }
 
     private func error(_ quote: CurlyQuote) -> TOMLDocument.SyntaxError {
-        TOMLDocument.SyntaxError(line: line, reason: quote.complaint, advice: quote.advice)
+        TOMLDocument.SyntaxError(line: line, reason: quote.message, advice: quote.advice)
     }
 
     private var restOfLine: ArraySlice<UInt8> { bytes[position...].prefix { $0 != UInt8(ascii: "\n") } }
@@ -129,7 +131,7 @@ struct SyntaxGuard {
     private static func isBlank(_ byte: UInt8) -> Bool { byte == UInt8(ascii: " ") || byte == UInt8(ascii: "\t") }
 
     /// Whether reading what this begins has moved on already.
-    private static func isSkipped(_ byte: UInt8) -> Bool {
+    private static func startsCommentOrString(_ byte: UInt8) -> Bool {
         byte == UInt8(ascii: "#") || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "'")
     }
 
@@ -139,29 +141,29 @@ struct SyntaxGuard {
 
     /// False if the string is to end on its line, and does not.
     private mutating func skipString(_ quote: UInt8) -> Bool {
-        let isLong = isTriple(quote)
-        advance(isLong ? 3 : 1)
+        let isMultiline = isTripleQuote(quote)
+        advance(isMultiline ? 3 : 1)
         while let byte = current {
             if byte == UInt8(ascii: "\\"), quote == UInt8(ascii: "\"") {
                 advance(2)
-            } else if byte == quote, !isLong {
+            } else if byte == quote, !isMultiline {
                 advance()
                 return true
-            } else if byte == quote, isTriple(quote) {
+            } else if byte == quote, isTripleQuote(quote) {
                 advance(3)
                 // Up to two quotes may belong to the text, right before the end.
                 for _ in 0..<2 where current == quote { advance() }
                 return true
-            } else if byte == UInt8(ascii: "\n"), !isLong {
+            } else if byte == UInt8(ascii: "\n"), !isMultiline {
                 return false
             } else {
                 advance()
             }
         }
-        return isLong
+        return isMultiline
     }
 
-    private func isTriple(_ quote: UInt8) -> Bool {
+    private func isTripleQuote(_ quote: UInt8) -> Bool {
         position + 2 < bytes.count && bytes[position...(position + 2)].allSatisfy { $0 == quote }
     }
 

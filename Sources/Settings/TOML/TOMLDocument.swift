@@ -4,39 +4,39 @@ internal import TOMLKit
 public indirect enum TOMLNode: Hashable, Sendable {
     case string(String)
     case integer(Int64)
-    case number(Double)
+    case float(Double)
     case boolean(Bool)
-    case time
+    case dateTime
     case array([TOMLNode])
     case table([String: TOMLNode])
 
     /// Its kind, for people.
-    var kind: String {
+    var typeDescription: String {
         switch self {
         case .string: "text"
         case .integer: "a whole number"
-        case .number: "a decimal number"
+        case .float: "a decimal number"
         case .boolean: "a true/false value"
-        case .time: "a date or time"
+        case .dateTime: "a date or time"
         case .array: "a list"
         case .table: "a section"
         }
     }
 
     /// The value as it may stand in the file; cut if it is long. Nil for tables and times.
-    var text: String? {
+    var displayText: String? {
         switch self {
         case .string(let text): Self.quoted(text)
         case .integer(let number): String(number)
-        case .number(let number): String(number)
+        case .float(let number): String(number)
         case .boolean(let flag): String(flag)
-        case .array(let elements): Self.list(elements)
-        case .time, .table: nil
+        case .array(let elements): Self.listText(elements)
+        case .dateTime, .table: nil
         }
     }
 
-    private static func list(_ elements: [TOMLNode]) -> String? {
-        let texts = elements.compactMap(\.text)
+    private static func listText(_ elements: [TOMLNode]) -> String? {
+        let texts = elements.compactMap(\.displayText)
         guard texts.count == elements.count else { return nil }
         let text = "[\(texts.joined(separator: ", "))]"
         return text.count <= 60 ? text : "[…]"
@@ -47,7 +47,7 @@ public indirect enum TOMLNode: Hashable, Sendable {
         var quoted = "\""
         for scalar in text.unicodeScalars.prefix(limit) {
             if scalar == "\"" || scalar == "\\" { quoted += "\\" }
-            quoted += VisibleText.of(String(scalar))
+            quoted += TerminalText.escape(String(scalar))
         }
         return quoted + (text.unicodeScalars.count > limit ? "…\"" : "\"")
     }
@@ -74,7 +74,7 @@ struct TOMLDocument {
                 line: line, reason: "there is a zero byte here, so this isn't a text file",
                 advice: "Save it as plain text.")
         }
-        if let error = SyntaxGuard.firstError(in: text) { throw error }
+        if let error = SyntaxPrecheck.firstError(in: text) { throw error }
         locator = KeyLocator(text)
         let sections = ReopenedSections(text, locator)
         let table: TOMLTable
@@ -82,7 +82,7 @@ struct TOMLDocument {
             table = try TOMLTable(string: sections.text)
         } catch let error as TOMLParseError {
             let line = error.source.begin.line
-            let (reason, advice) = Self.plain(error.description, at: line, in: text)
+            let (reason, advice) = Self.explain(error.description, at: line, in: text)
             throw SyntaxError(line: line, reason: reason, advice: advice)
         } catch {
             throw SyntaxError(line: nil, reason: "\(error)")
@@ -92,15 +92,15 @@ struct TOMLDocument {
 
     /// What people do wrong most often, and what else the parser says, in plain words on one line; and what to do about it, where
     /// that is known.
-    private static func plain(
+    private static func explain(
         _ reason: String, at line: Int, in text: String
     ) -> (reason: String, advice: String?) {
         let reason = reason.split { $0.isNewline }.joined(separator: " ")
-        if let twins = twins(reason, in: text) { return twins }
-        let words = text.split(omittingEmptySubsequences: false) { $0.isNewline }.dropFirst(line - 1).first ?? ""
-        let advice = LineMistake.advice(for: words, reason)
-        let values = ["value: could not", "boolean", "floating-point", "decimal integer"]
-        if values.contains(where: { reason.hasPrefix("Error while parsing \($0)") }) {
+        if let explanation = explainRedefinition(reason, in: text) { return explanation }
+        let sourceLine = text.split(omittingEmptySubsequences: false) { $0.isNewline }.dropFirst(line - 1).first ?? ""
+        let advice = SyntaxHint.advice(for: sourceLine, reason)
+        let valueErrorPrefixes = ["value: could not", "boolean", "floating-point", "decimal integer"]
+        if valueErrorPrefixes.contains(where: { reason.hasPrefix("Error while parsing \($0)") }) {
             return (
                 "this value can't be read",
                 advice
@@ -108,13 +108,13 @@ struct TOMLDocument {
                     + "and true and false in small letters."
             )
         }
-        let what = reason.firstRange(of: ": ").map { String(reason[$0.upperBound...]) } ?? reason
-        return ("this isn't TOML: " + what.replacing("saw '\\n'", with: "but the line ends"), advice)
+        let detail = reason.firstRange(of: ": ").map { String(reason[$0.upperBound...]) } ?? reason
+        return ("this isn't TOML: " + detail.replacing("saw '\\n'", with: "but the line ends"), advice)
     }
 
     /// Something that is there twice: a key, or a table that was also written with dotted keys or braces. Nil for any other
     /// reason.
-    private static func twins(_ reason: String, in text: String) -> (reason: String, advice: String?)? {
+    private static func explainRedefinition(_ reason: String, in text: String) -> (reason: String, advice: String?)? {
         let words = reason.split(separator: "'", omittingEmptySubsequences: false)
         guard reason.contains("cannot redefine existing"), words.count > 1 else { return nil }
         guard reason.contains("existing table") else {
@@ -129,20 +129,20 @@ struct TOMLDocument {
     private static func table(_ table: TOMLTable) -> [String: TOMLNode] {
         var nodes: [String: TOMLNode] = [:]
         for key in table.keys {
-            if let value = table[key] { nodes[key] = node(value) }
+            if let value = table[key] { nodes[key] = convertValue(value) }
         }
         return nodes
     }
 
-    private static func node(_ value: any TOMLValueConvertible) -> TOMLNode {
+    private static func convertValue(_ value: any TOMLValueConvertible) -> TOMLNode {
         switch value.type {
-        case .string: value.string.map(TOMLNode.string) ?? .time
-        case .int: value.int.map { .integer(Int64($0)) } ?? .time
-        case .double: value.double.map(TOMLNode.number) ?? .time
-        case .bool: value.bool.map(TOMLNode.boolean) ?? .time
-        case .table: value.table.map { .table(table($0)) } ?? .time
-        case .array: value.array.map { array in .array(array.map { node($0) }) } ?? .time
-        case .date, .time, .dateTime: .time
+        case .string: value.string.map(TOMLNode.string) ?? .dateTime
+        case .int: value.int.map { .integer(Int64($0)) } ?? .dateTime
+        case .double: value.double.map(TOMLNode.float) ?? .dateTime
+        case .bool: value.bool.map(TOMLNode.boolean) ?? .dateTime
+        case .table: value.table.map { .table(table($0)) } ?? .dateTime
+        case .array: value.array.map { array in .array(array.map { convertValue($0) }) } ?? .dateTime
+        case .date, .time, .dateTime: .dateTime
         }
     }
 }

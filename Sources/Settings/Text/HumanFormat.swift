@@ -1,12 +1,12 @@
 /// Numbers as people say them.
-public enum PlainNumbers {
+public enum HumanFormat {
     /// `45 s`, `3 min 20 s`, `2 h 5 min`, `4 d 3 h`.
     public static func duration(seconds: UInt64) -> String {
         switch seconds {
         case ..<60: "\(seconds) s"
-        case ..<3600: pair(seconds / 60, "min", seconds % 60, "s")
-        case ..<86400: pair(seconds / 3600, "h", seconds % 3600 / 60, "min")
-        default: pair(seconds / 86400, "d", seconds % 86400 / 3600, "h")
+        case ..<3600: twoUnits(seconds / 60, "min", seconds % 60, "s")
+        case ..<86400: twoUnits(seconds / 3600, "h", seconds % 3600 / 60, "min")
+        default: twoUnits(seconds / 86400, "d", seconds % 86400 / 3600, "h")
         }
     }
 
@@ -24,8 +24,8 @@ public enum PlainNumbers {
     }
 
     /// `1 node`, `3 nodes`.
-    public static func count(_ number: some BinaryInteger, _ word: String) -> String {
-        number == 1 ? "1 \(word)" : "\(number) \(word)s"
+    public static func count(_ number: some BinaryInteger, _ noun: String) -> String {
+        number == 1 ? "1 \(noun)" : "\(number) \(noun)s"
     }
 
     /// `a`, `a and b`, `a, b and c`; or with another word before the last.
@@ -34,7 +34,7 @@ public enum PlainNumbers {
         return words.dropLast().joined(separator: ", ") + " \(conjunction) " + last
     }
 
-    private static func pair(_ large: UInt64, _ unit: String, _ small: UInt64, _ smallUnit: String) -> String {
+    private static func twoUnits(_ large: UInt64, _ unit: String, _ small: UInt64, _ smallUnit: String) -> String {
         small == 0 ? "\(large) \(unit)" : "\(large) \(unit) \(small) \(smallUnit)"
     }
 }

@@ -1,15 +1,15 @@
 /// Text from outside, made fit for a terminal.
-public enum VisibleText {
+public enum TerminalText {
     /// The text with whatever a terminal might obey made visible.
-    public static func of(_ text: String) -> String {
-        var visible = ""
+    public static func escape(_ text: String) -> String {
+        var escaped = ""
         for scalar in text.unicodeScalars {
             switch scalar.properties.generalCategory {
             case .control, .format, .lineSeparator, .paragraphSeparator:
-                visible += scalar == "\n" ? "\\n" : "\\u{\(String(scalar.value, radix: 16))}"
-            default: visible.unicodeScalars.append(scalar)
+                escaped += scalar == "\n" ? "\\n" : "\\u{\(String(scalar.value, radix: 16))}"
+            default: escaped.unicodeScalars.append(scalar)
             }
         }
-        return visible
+        return escaped
     }
 }

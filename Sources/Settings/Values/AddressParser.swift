@@ -1,11 +1,11 @@
 internal import Wire
 
 /// The kinds of settings that are addresses.
-enum AddressKinds {
+enum AddressParser {
     /// A floating address, or how one comes about.
-    enum FloatingChoice: Hashable {
+    enum FloatingAddressSource: Hashable {
         /// The LAN's DHCP server is asked for one.
-        case automatic
+        case dhcp
         case fixed(IPAddress)
     }
 
@@ -13,18 +13,20 @@ enum AddressKinds {
     ///
     /// A link-local address only in standard mode: there the first address of an IPv6 virtual router is one
     /// (RFC 9568 §5.2.9).
-    static func floating(_ node: TOMLNode, _ mode: Configuration.Floating.Mode) throws(Complaint) -> FloatingChoice {
-        if case .string("auto") = node { return .automatic }
-        return .fixed(try fixed(node, allowsLinkLocal: mode == .standard))
+    static func floating(_ node: TOMLNode, _ mode: Configuration.Floating.Mode) throws(SettingProblem)
+        -> FloatingAddressSource
+    {
+        if case .string("auto") = node { return .dhcp }
+        return .fixed(try staticAddress(node, allowsLinkLocal: mode == .standard))
     }
 
-    private static func fixed(_ node: TOMLNode, allowsLinkLocal: Bool) throws(Complaint) -> IPAddress {
-        let ip = try address(node, such: "\"192.168.1.250\"")
-        if let use = use(of: ip) {
-            throw Complaint("must be a free address on your network; this is \(use)")
+    private static func staticAddress(_ node: TOMLNode, allowsLinkLocal: Bool) throws(SettingProblem) -> IPAddress {
+        let ip = try address(node, example: "\"192.168.1.250\"")
+        if let purpose = specialPurpose(of: ip) {
+            throw SettingProblem("must be a free address on your network; this is \(purpose)")
         }
         if ip.isLinkLocal, !allowsLinkLocal {
-            throw Complaint(
+            throw SettingProblem(
                 "must be an address that every device on your network can open; a link-local one (fe80::) won't work",
                 advice: "Use one with your network's own prefix, or one from fd00::/8.")
         }
@@ -32,16 +34,20 @@ enum AddressKinds {
     }
 
     /// Where a node elsewhere listens.
-    static func peer(_ node: TOMLNode, defaultPort: UInt16) throws(Complaint) -> SocketAddress {
-        let allowed = "must be an address, such as \"192.168.1.20\" or \"192.168.1.20:7373\""
-        guard case .string(let text) = node else { throw Complaint("\(allowed); this is \(node.kind)") }
-        guard let peer = SocketAddress(text, defaultPort: defaultPort) else {
-            throw Complaint(allowed, advice: advice(for: text))
+    static func peer(_ node: TOMLNode, defaultPort: UInt16) throws(SettingProblem) -> SocketAddress {
+        let requirement = "must be an address, such as \"192.168.1.20\" or \"192.168.1.20:7373\""
+        guard case .string(let text) = node else {
+            throw SettingProblem("\(requirement); this is \(node.typeDescription)")
         }
-        guard peer.port != 0 else { throw Complaint("must have a port from 1 to 65535") }
-        if let use = use(of: peer.ip) { throw Complaint("must be the address of one node; this is \(use)") }
+        guard let peer = SocketAddress(text, defaultPort: defaultPort) else {
+            throw SettingProblem(requirement, advice: advice(for: text))
+        }
+        guard peer.port != 0 else { throw SettingProblem("must have a port from 1 to 65535") }
+        if let purpose = specialPurpose(of: peer.ip) {
+            throw SettingProblem("must be the address of one node; this is \(purpose)")
+        }
         if peer.ip.isLinkLocal {
-            throw Complaint(
+            throw SettingProblem(
                 "must be an address that works on every interface; a link-local one (fe80::) only works on one",
                 advice: "Nodes on the same network find each other without it.")
         }
@@ -49,31 +55,37 @@ enum AddressKinds {
     }
 
     /// A proxy, or a network of them.
-    static func proxy(_ node: TOMLNode) throws(Complaint) -> IPNetwork {
-        let allowed =
+    static func proxy(_ node: TOMLNode) throws(SettingProblem) -> IPNetwork {
+        let requirement =
             "must be the address of a proxy, such as \"192.168.1.5\", or a network of them, such as \"10.0.0.0/8\""
-        guard case .string(let text) = node else { throw Complaint("\(allowed); this is \(node.kind)") }
-        guard let network = IPNetwork(text), network.first.unmapped == network.first else { throw Complaint(allowed) }
+        guard case .string(let text) = node else {
+            throw SettingProblem("\(requirement); this is \(node.typeDescription)")
+        }
+        guard let network = IPNetwork(text), network.networkAddress.unmapped == network.networkAddress else {
+            throw SettingProblem(requirement)
+        }
         return network
     }
 
     /// An address to listen on.
-    static func listening(_ node: TOMLNode) throws(Complaint) -> IPAddress {
-        let ip = try address(node, such: "\"192.168.1.20\" or \"::1\"")
+    static func listenAddress(_ node: TOMLNode) throws(SettingProblem) -> IPAddress {
+        let ip = try address(node, example: "\"192.168.1.20\" or \"::1\"")
         if case .v4(let number) = ip, number >= 0xE000_0000 {
-            throw Complaint("must be an address that a node can have; this is \(use(of: ip) ?? "none")")
+            throw SettingProblem("must be an address that a node can have; this is \(specialPurpose(of: ip) ?? "none")")
         }
         if case .v6(let high, _) = ip, high >> 56 == 0xFF {
-            throw Complaint("must be an address that a node can have; this is a multicast address")
+            throw SettingProblem("must be an address that a node can have; this is a multicast address")
         }
         return ip
     }
 
-    private static func address(_ node: TOMLNode, such example: String) throws(Complaint) -> IPAddress {
-        let allowed = "must be an IPv4 or IPv6 address, such as \(example)"
-        guard case .string(let text) = node else { throw Complaint("\(allowed); this is \(node.kind)") }
+    private static func address(_ node: TOMLNode, example: String) throws(SettingProblem) -> IPAddress {
+        let requirement = "must be an IPv4 or IPv6 address, such as \(example)"
+        guard case .string(let text) = node else {
+            throw SettingProblem("\(requirement); this is \(node.typeDescription)")
+        }
         if let ip = IPAddress(text) { return ip }
-        throw Complaint(allowed, advice: advice(for: text))
+        throw SettingProblem(requirement, advice: advice(for: text))
     }
 
     /// What people write most often in place of an address.
@@ -90,7 +102,7 @@ enum AddressKinds {
     }
 
     /// What an address that no single node can have is there for; nil for any other.
-    private static func use(of ip: IPAddress) -> String? {
+    private static func specialPurpose(of ip: IPAddress) -> String? {
         switch ip {
         case .v4(0), .v6(0, 0): "the address that means \"any\""
         case .v4(.max): "the broadcast address"

@@ -2,19 +2,19 @@ extension Configuration.HTTP {
     /// How much visitors may ask of this node. The defaults suit a Pi with 512 MB.
     public struct Limits: Hashable, Sendable {
         /// How many connections may be open.
-        public var connections = 2048
+        public var maxConnections = 2048
         /// How many of them one visitor may have.
-        public var connectionsPerVisitor = 256
+        public var maxConnectionsPerClient = 256
         /// How long the head of a request may take to arrive.
         public var requestTimeout = Duration.seconds(10)
         /// How long a connection may stay open without a request.
         public var idleTimeout = Duration.seconds(60)
         /// How long a visitor may take next to nothing of an answer.
-        public var answerTimeout = Duration.seconds(30)
+        public var writeTimeout = Duration.seconds(30)
         /// How much of their answers visitors may leave in this node's memory, all together (bytes).
-        public var unread = 64 << 20
+        public var maxBufferedBytes = 64 << 20
         /// The largest upload (bytes).
-        public var upload = 4 << 30
+        public var maxUploadSize = 4 << 30
         /// How long the next piece of an upload may take to arrive.
         public var uploadTimeout = Duration.seconds(60)
     }
@@ -23,62 +23,65 @@ extension Configuration.HTTP {
 extension Configuration.HTTP.Limits {
     /// Reads what `[http]` says of them.
     mutating func read(_ reader: inout SettingReader) {
-        reader.read("http", "max_connections", into: &connections) { node throws(Complaint) in
-            try SettingKinds.integer(node, in: 16...32000)
+        reader.read("http", "max_connections", into: &maxConnections) { node throws(SettingProblem) in
+            try SettingParser.integer(node, in: 16...32000)
         }
-        reader.read("http", "max_connections_per_visitor", into: &connectionsPerVisitor) { node throws(Complaint) in
-            try SettingKinds.integer(node, in: 8...32000)
+        reader.read("http", "max_connections_per_visitor", into: &maxConnectionsPerClient) {
+            node throws(SettingProblem) in
+            try SettingParser.integer(node, in: 8...32000)
         }
-        reader.read("http", "request_timeout", into: &requestTimeout, Self.time)
-        reader.read("http", "idle_timeout", into: &idleTimeout, Self.time)
-        reader.read("http", "answer_timeout", into: &answerTimeout, Self.time)
-        reader.read("http", "max_unread", into: &unread) { node throws(Complaint) in
-            try SizeText.read(node, in: 1 << 20...16 << 30)
+        reader.read("http", "request_timeout", into: &requestTimeout, Self.parseTimeout)
+        reader.read("http", "idle_timeout", into: &idleTimeout, Self.parseTimeout)
+        reader.read("http", "answer_timeout", into: &writeTimeout, Self.parseTimeout)
+        reader.read("http", "max_unread", into: &maxBufferedBytes) { node throws(SettingProblem) in
+            try SizeFormat.parse(node, in: 1 << 20...16 << 30)
         }
-        reader.read("http", "max_upload", into: &upload) { node throws(Complaint) in
-            try SizeText.read(node, in: 1 << 10...1024 << 30)
+        reader.read("http", "max_upload", into: &maxUploadSize) { node throws(SettingProblem) in
+            try SizeFormat.parse(node, in: 1 << 10...1024 << 30)
         }
-        reader.read("http", "upload_timeout", into: &uploadTimeout, Self.time)
+        reader.read("http", "upload_timeout", into: &uploadTimeout, Self.parseTimeout)
     }
 
-    private static func time(_ node: TOMLNode) throws(Complaint) -> Duration {
-        try SettingKinds.duration(node, in: .seconds(1) ... .seconds(3600))
+    private static func parseTimeout(_ node: TOMLNode) throws(SettingProblem) -> Duration {
+        try SettingParser.duration(node, in: .seconds(1) ... .seconds(3600))
     }
 
     /// Each with its key, and its value as it stands in the file.
     var settings: [(key: String, value: String)] {
         [
-            ("max_connections", "\(connections)"),
-            ("max_connections_per_visitor", "\(connectionsPerVisitor)"),
-            ("request_timeout", "\"\(DurationText.write(requestTimeout))\""),
-            ("idle_timeout", "\"\(DurationText.write(idleTimeout))\""),
-            ("answer_timeout", "\"\(DurationText.write(answerTimeout))\""),
-            ("max_unread", "\"\(SizeText.write(unread))\""),
-            ("max_upload", "\"\(SizeText.write(upload))\""),
-            ("upload_timeout", "\"\(DurationText.write(uploadTimeout))\""),
+            ("max_connections", "\(maxConnections)"),
+            ("max_connections_per_visitor", "\(maxConnectionsPerClient)"),
+            ("request_timeout", "\"\(DurationFormat.format(requestTimeout))\""),
+            ("idle_timeout", "\"\(DurationFormat.format(idleTimeout))\""),
+            ("answer_timeout", "\"\(DurationFormat.format(writeTimeout))\""),
+            ("max_unread", "\"\(SizeFormat.format(maxBufferedBytes))\""),
+            ("max_upload", "\"\(SizeFormat.format(maxUploadSize))\""),
+            ("upload_timeout", "\"\(DurationFormat.format(uploadTimeout))\""),
         ]
     }
 }
 
 /// Sizes as people write them: `512KB`, `64MB`, `4GB`. A kilobyte has 1024 bytes here.
-enum SizeText {
+enum SizeFormat {
     private static let units = [("GB", 30), ("MB", 20), ("KB", 10)]
 
-    static func read(_ node: TOMLNode, in range: ClosedRange<Int>) throws(Complaint) -> Int {
-        let allowed =
-            "must be a size from \(write(range.lowerBound)) to \(write(range.upperBound)), such as \"64MB\" or \"2GB\""
-        guard case .string(let text) = node else { throw Complaint("\(allowed); this is \(node.kind)") }
+    static func parse(_ node: TOMLNode, in range: ClosedRange<Int>) throws(SettingProblem) -> Int {
+        let requirement =
+            "must be a size from \(format(range.lowerBound)) to \(format(range.upperBound)), such as \"64MB\" or \"2GB\""
+        guard case .string(let text) = node else {
+            throw SettingProblem("\(requirement); this is \(node.typeDescription)")
+        }
         let digits = text.prefix { $0.isASCII && $0.isNumber }
         let name = text[digits.endIndex...].drop { $0 == " " }.uppercased()
         guard let unit = units.first(where: { $0.0 == name }), digits.count < 10, let number = Int(digits) else {
-            throw Complaint("\(allowed); this isn't a whole number with a unit (KB, MB or GB)")
+            throw SettingProblem("\(requirement); this isn't a whole number with a unit (KB, MB or GB)")
         }
-        guard range.contains(number << unit.1) else { throw Complaint(allowed) }
+        guard range.contains(number << unit.1) else { throw SettingProblem(requirement) }
         return number << unit.1
     }
 
     /// In the largest unit of which it is a whole number.
-    static func write(_ bytes: Int) -> String {
+    static func format(_ bytes: Int) -> String {
         let unit = units.first { bytes % (1 << $0.1) == 0 } ?? ("KB", 10)
         return "\(bytes >> unit.1)\(unit.0)"
     }

@@ -1,21 +1,21 @@
 extension Configuration {
     /// Reads each `[[protect]]`.
-    mutating func readProtect(_ reader: inout SettingReader) {
-        var areas: [PrivateArea] = []
-        reader.readEach("protect", keys: ["path", "users"]) { reader, section in
-            var area = PrivateArea()
-            reader.read(section, "path", into: &area.path, PrivateArea.readPath)
-            reader.read(section, "users", into: &area.users, isSecret: true) { node throws(Complaint) in
-                try PrivateArea.readUsers(node)
+    mutating func readProtectedAreas(_ reader: inout SettingReader) {
+        var areas: [ProtectedArea] = []
+        reader.forEachArrayTable("protect", keys: ["path", "users"]) { reader, section in
+            var area = ProtectedArea()
+            reader.read(section, "path", into: &area.path, ProtectedArea.parsePath)
+            reader.read(section, "users", into: &area.users, isSecret: true) { node throws(SettingProblem) in
+                try ProtectedArea.parseUsers(node)
             }
             for (key, example) in [("path", "path = \"/private\""), ("users", "users = { ann = \"$2b$10$…\" }")]
             where !reader.has(section, key) {
-                let complaint = Complaint("is missing", advice: "Add it, such as \(example).")
-                reader.report("\(section).\(key)", nil, complaint)
+                let problem = SettingProblem("is missing", advice: "Add it, such as \(example).")
+                reader.report("\(section).\(key)", nil, problem)
             }
             if areas.contains(where: { $0.path.lowercased() == area.path.lowercased() && !area.path.isEmpty }) {
-                let complaint = Complaint("is there twice", advice: "Put all users into one [[protect]].")
-                reader.report("\(section).path", .string(area.path), complaint)
+                let problem = SettingProblem("is there twice", advice: "Put all users into one [[protect]].")
+                reader.report("\(section).path", .string(area.path), problem)
             }
             areas.append(area)
         }
@@ -25,7 +25,7 @@ extension Configuration {
 
 extension Configuration {
     /// Stands for the private pages and who may see them, in whatever order they are written; nil if there are none.
-    public var privacy: UInt32? {
+    public var privatePagesFingerprint: UInt32? {
         guard !protect.isEmpty else { return nil }
         let areas = protect.map { area in
             area.path + " "
@@ -37,25 +37,25 @@ extension Configuration {
     }
 }
 
-extension Configuration.PrivateArea {
+extension Configuration.ProtectedArea {
     /// A path as people read it, without a slash at its end unless it is the whole site.
-    fileprivate static func readPath(_ node: TOMLNode) throws(Complaint) -> String {
-        let path = try SettingKinds.text(node)
-        guard path.hasPrefix("/") else { throw Complaint("must start with /, such as \"/private\"") }
+    fileprivate static func parsePath(_ node: TOMLNode) throws(SettingProblem) -> String {
+        let path = try SettingParser.string(node)
+        guard path.hasPrefix("/") else { throw SettingProblem("must start with /, such as \"/private\"") }
         guard !path.contains("*") else {
-            throw Complaint("can't have a *", advice: "Leave it out: everything below the path is private, too.")
+            throw SettingProblem("can't have a *", advice: "Leave it out: everything below the path is private, too.")
         }
         guard !path.contains("?"), !path.contains("#"), !path.contains("%") else {
-            throw Complaint(
+            throw SettingProblem(
                 "must be a plain path, without %, ? or #", advice: "Write spaces and accents as they are: \"/my page\"."
             )
         }
         let parts = path.split(separator: "/")
         guard path.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }), !parts.contains("."), !parts.contains("..") else {
-            throw Complaint("must be a path in your site, such as \"/private\"")
+            throw SettingProblem("must be a path in your site, such as \"/private\"")
         }
         guard parts.first != ".bramble" else {
-            throw Complaint(
+            throw SettingProblem(
                 "can't be below /.bramble, which belongs to the node",
                 advice: "Use show_status_to under [http] for these pages.")
         }
@@ -63,43 +63,48 @@ extension Configuration.PrivateArea {
     }
 
     /// Names with their hashes, which no message repeats.
-    fileprivate static func readUsers(_ node: TOMLNode) throws(Complaint) -> [String: String] {
+    fileprivate static func parseUsers(_ node: TOMLNode) throws(SettingProblem) -> [String: String] {
         guard case .table(let users) = node else {
-            throw Complaint(
-                "must be names with hashes of their passwords, such as { ann = \"$2b$10$…\" }; this is \(node.kind)",
-                advice: howToHash)
+            throw SettingProblem(
+                "must be names with hashes of their passwords, such as { ann = \"$2b$10$…\" }; this is \(node.typeDescription)",
+                advice: hashAdvice)
         }
-        guard !users.isEmpty else { throw Complaint("is empty, so nobody could see these pages", advice: howToHash) }
+        guard !users.isEmpty else {
+            throw SettingProblem("is empty, so nobody could see these pages", advice: hashAdvice)
+        }
         var hashes: [String: String] = [:]
         for (name, node) in users.sorted(by: { $0.key < $1.key }) {
             guard !name.isEmpty, !name.contains(":"), name.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
-                throw Complaint("has a name that no browser can send, \(TOMLNode.quoted(name)): it can't have a colon")
+                throw SettingProblem(
+                    "has a name that no browser can send, \(TOMLNode.quoted(name)): it can't have a colon")
             }
             guard case .string(let hash) = node else {
-                throw Complaint(
-                    "has no text in quotes for \(TOMLNode.quoted(name)), but \(node.kind)", advice: howToHash)
+                throw SettingProblem(
+                    "has no text in quotes for \(TOMLNode.quoted(name)), but \(node.typeDescription)",
+                    advice: hashAdvice)
             }
-            if let problem = problem(with: hash) {
-                throw Complaint("has no hash of a password for \(TOMLNode.quoted(name)): \(problem)", advice: howToHash)
+            if let problem = validationError(forHash: hash) {
+                throw SettingProblem(
+                    "has no hash of a password for \(TOMLNode.quoted(name)): \(problem)", advice: hashAdvice)
             }
             hashes[name] = hash
         }
         return hashes
     }
 
-    private static let howToHash = "`bramble password` makes the hash."
+    private static let hashAdvice = "`bramble password` makes the hash."
 
     /// A higher cost would take a Pi seconds for each visitor.
-    private static let costs = 4...14
+    private static let allowedCosts = 4...14
 
     /// What is wrong with a text as a bcrypt hash: `$2b$10$` and 53 characters.
-    private static func problem(with hash: String) -> String? {
+    private static func validationError(forHash hash: String) -> String? {
         let parts = hash.split(separator: "$", omittingEmptySubsequences: false)
         guard parts.count == 4, parts[0].isEmpty, ["2a", "2b", "2y"].contains(parts[1]), parts[2].utf8.count == 2,
             let cost = Int(parts[2])
         else { return "it must begin like $2b$10$" }
-        let letters = parts[3].utf8
-        let isWhole = letters.allSatisfy { byte in
+        let saltAndHash = parts[3].utf8
+        let hasValidCharacters = saltAndHash.allSatisfy { byte in
             switch byte {
             case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
                 UInt8(ascii: "."), UInt8(ascii: "/"), UInt8(ascii: "0")...UInt8(ascii: "9"):
@@ -107,9 +112,11 @@ extension Configuration.PrivateArea {
             default: false
             }
         }
-        guard isWhole, letters.count == 53 else { return "a part of it is missing, or too much is there" }
-        guard costs.contains(cost) else {
-            return "its cost is \(cost), and must be from \(costs.lowerBound) to \(costs.upperBound)"
+        guard hasValidCharacters, saltAndHash.count == 53 else {
+            return "a part of it is missing, or too much is there"
+        }
+        guard allowedCosts.contains(cost) else {
+            return "its cost is \(cost), and must be from \(allowedCosts.lowerBound) to \(allowedCosts.upperBound)"
         }
         return nil
     }

@@ -8,7 +8,7 @@ extension Configuration {
         /// Its port at the floating addresses.
         public var port: UInt16 = 0
         /// Its port on the nodes.
-        public var target: UInt16 = 0
+        public var targetPort: UInt16 = 0
         /// The port of the web server on the same node that tells whether it is there; 0 if it is enough that its own port accepts
         /// connections.
         public var checkPort: UInt16 = 0
@@ -22,47 +22,50 @@ extension Configuration {
     /// Reads each `[[service]]`.
     mutating func readServices(_ reader: inout SettingReader) {
         var services: [Service] = []
-        reader.readEach("service", keys: ["port", "to", "check"]) { reader, section in
+        reader.forEachArrayTable("service", keys: ["port", "to", "check"]) { reader, section in
             var service = Service()
-            reader.read(section, "port", into: &service.port, Self.port)
-            service.target = service.port
-            reader.read(section, "to", into: &service.target, Self.port)
-            reader.read(section, "check", into: &service) { [service] node throws(Complaint) in
-                try service.checked(by: node)
+            reader.read(section, "port", into: &service.port, Self.parsePort)
+            service.targetPort = service.port
+            reader.read(section, "to", into: &service.targetPort, Self.parsePort)
+            reader.read(section, "check", into: &service) { [service] node throws(SettingProblem) in
+                try service.withHealthCheck(from: node)
             }
-            report(service, section, among: services, &reader)
+            validateService(service, section, among: services, &reader)
             services.append(service)
         }
-        if !services.isEmpty, floating.mode == .standard || floating.virtualMAC {
+        if !services.isEmpty, floating.mode == .standard || floating.usesVirtualMAC {
             let setting = floating.mode == .standard ? "mode = \"standard\"" : "virtual_mac = true"
-            let complaint = Complaint("does nothing with [floating] \(setting)", advice: "Remove one of them.")
-            reader.report("service[0]", nil, complaint, severity: .warning)
+            let problem = SettingProblem("does nothing with [floating] \(setting)", advice: "Remove one of them.")
+            reader.report("service[0]", nil, problem, severity: .warning)
         }
         if !services.isEmpty, !http.addresses.isEmpty {
-            let complaint = Complaint("does nothing with [http] addresses", advice: "Remove one of them.")
-            reader.report("service[0]", nil, complaint, severity: .warning)
+            let problem = SettingProblem("does nothing with [http] addresses", advice: "Remove one of them.")
+            reader.report("service[0]", nil, problem, severity: .warning)
         }
-        if services.count > ShareNote.mostServices {
-            let complaint = Complaint("is there \(services.count) times, and \(ShareNote.mostServices) are the most")
-            reader.report("service[\(ShareNote.mostServices)]", nil, complaint)
+        if services.count > ShareAnnouncement.maxServices {
+            let problem = SettingProblem(
+                "is there \(services.count) times, and \(ShareAnnouncement.maxServices) are the most")
+            reader.report("service[\(ShareAnnouncement.maxServices)]", nil, problem)
         }
         self.services = services
     }
 
-    private func report(_ service: Service, _ section: String, among others: [Service], _ reader: inout SettingReader) {
+    private func validateService(
+        _ service: Service, _ section: String, among others: [Service], _ reader: inout SettingReader
+    ) {
         guard reader.has(section, "port") else {
-            let complaint = Complaint("is missing", advice: "Add it, such as port = 5432.")
-            return reader.report("\(section).port", nil, complaint)
+            let problem = SettingProblem("is missing", advice: "Add it, such as port = 5432.")
+            return reader.report("\(section).port", nil, problem)
         }
         guard service.port > 0 else { return }
         if [http.port, https.port, cluster.port, cluster.port &+ 1].contains(service.port) {
-            let complaint = Complaint("is Bramble's own port", advice: "Use another port for the service.")
-            reader.report("\(section).port", .integer(Int64(service.port)), complaint)
+            let problem = SettingProblem("is Bramble's own port", advice: "Use another port for the service.")
+            reader.report("\(section).port", .integer(Int64(service.port)), problem)
         }
         if others.contains(where: { $0.port == service.port }) {
-            let complaint = Complaint(
+            let problem = SettingProblem(
                 "belongs to another service already", advice: "Give each service a port of its own.")
-            reader.report("\(section).port", .integer(Int64(service.port)), complaint)
+            reader.report("\(section).port", .integer(Int64(service.port)), problem)
         }
     }
 }
@@ -70,25 +73,25 @@ extension Configuration {
 extension Configuration.Service: CustomStringConvertible {
     /// All that the settings say of it, in a line.
     public var description: String {
-        "port \(port)" + (target == port ? "" : " to \(target)") + (checkPort == 0 ? "" : ", check \(check)")
+        "port \(port)" + (targetPort == port ? "" : " to \(targetPort)") + (checkPort == 0 ? "" : ", check \(checkURL)")
     }
 
     /// The check as people write it.
-    public var check: String { checkPort == 0 ? "" : "http://:\(checkPort)\(checkPath)" }
+    public var checkURL: String { checkPort == 0 ? "" : "http://:\(checkPort)\(checkPath)" }
 
     /// The service with a check such as `http://:8008/primary`: without a host, for each node asks itself.
-    fileprivate func checked(by node: TOMLNode) throws(Complaint) -> Configuration.Service {
-        let text = try SettingKinds.text(node)
-        let complaint = Complaint(
+    fileprivate func withHealthCheck(from node: TOMLNode) throws(SettingProblem) -> Configuration.Service {
+        let text = try SettingParser.string(node)
+        let problem = SettingProblem(
             "must start with http://: and a port, such as \"http://:8008/primary\"",
             advice:
                 "There's no host, because each node asks itself. Leave check out if it's enough that the port accepts "
                 + "connections.")
-        guard text.hasPrefix("http://:"), text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else { throw complaint }
+        guard text.hasPrefix("http://:"), text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else { throw problem }
         let rest = text.dropFirst(8)
         let digits = rest.prefix { $0.isASCII && $0.isNumber }
         let path = rest.dropFirst(digits.count)
-        guard let port = UInt16(digits), port > 0, path.isEmpty || path.hasPrefix("/") else { throw complaint }
+        guard let port = UInt16(digits), port > 0, path.isEmpty || path.hasPrefix("/") else { throw problem }
         var service = self
         (service.checkPort, service.checkPath) = (port, path.isEmpty ? "/" : String(path))
         return service

@@ -1,11 +1,11 @@
 internal import Wire
 
 /// Durations as people write them: `20ms`, `1s`, `1.5s`.
-public enum DurationText {
+public enum DurationFormat {
     /// Reads a number and a unit (`ms`, `s` or `min`), a blank between them or none; nil for anything else.
     ///
     /// At most nine digits before the point and six after it: no duration that a setting could want is longer.
-    public static func read(_ text: String) -> Duration? {
+    public static func parse(_ text: String) -> Duration? {
         let number = text.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
         let unit = text[number.endIndex...].drop { $0 == " " }
         let parts = number.split(separator: ".", omittingEmptySubsequences: false)
@@ -26,16 +26,16 @@ public enum DurationText {
     }
 
     /// Centiseconds as they are written in the file: `20ms`, `1s`, `1.5s`.
-    static func write(centiseconds: UInt16) -> String {
+    static func format(centiseconds: UInt16) -> String {
         if centiseconds < 100 { return "\(centiseconds)0ms" }
-        let rest = centiseconds % 100
-        guard rest > 0 else { return "\(centiseconds / 100)s" }
-        let digits = rest % 10 == 0 ? "\(rest / 10)" : (rest < 10 ? "0\(rest)" : "\(rest)")
+        let remainder = centiseconds % 100
+        guard remainder > 0 else { return "\(centiseconds / 100)s" }
+        let digits = remainder % 10 == 0 ? "\(remainder / 10)" : (remainder < 10 ? "0\(remainder)" : "\(remainder)")
         return "\(centiseconds / 100).\(digits)s"
     }
 
     /// A duration as it is written in the file: in seconds where that is a whole number, else in milliseconds.
-    public static func write(_ duration: Duration) -> String {
+    public static func format(_ duration: Duration) -> String {
         let milliseconds = duration.wholeNanoseconds / 1_000_000
         return milliseconds % 1000 == 0 ? "\(milliseconds / 1000)s" : "\(milliseconds)ms"
     }

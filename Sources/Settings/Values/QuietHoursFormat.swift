@@ -1,33 +1,36 @@
 public import NodeCore
 
 /// Quiet hours as people write them: `22:00-07:00`, or `never`.
-public enum QuietText {
-    static func read(_ node: TOMLNode) throws(Complaint) -> QuietHours? {
-        let allowed = "must be two times, such as \"22:00-07:00\", or \"never\""
-        guard case .string(let text) = node else { throw Complaint("\(allowed); this is \(node.kind)") }
+public enum QuietHoursFormat {
+    static func parse(_ node: TOMLNode) throws(SettingProblem) -> QuietHours? {
+        let requirement = "must be two times, such as \"22:00-07:00\", or \"never\""
+        guard case .string(let text) = node else {
+            throw SettingProblem("\(requirement); this is \(node.typeDescription)")
+        }
         if text == "never" { return nil }
         let parts = text.split(separator: "-", omittingEmptySubsequences: false).map(\.trimmed)
-        let minutes = parts.compactMap(minute)
+        let minutes = parts.compactMap(parseTime)
         guard parts.count == 2, minutes.count == 2 else {
-            throw Complaint(allowed, advice: "Write each time with four digits, from 00:00 to 23:59.")
+            throw SettingProblem(requirement, advice: "Write each time with four digits, from 00:00 to 23:59.")
         }
-        guard let hours = QuietHours(begin: minutes[0], end: minutes[1]) else {
-            throw Complaint("starts and ends at the same time", advice: "To keep the lights off, set output = \"off\".")
+        guard let hours = QuietHours(start: minutes[0], end: minutes[1]) else {
+            throw SettingProblem(
+                "starts and ends at the same time", advice: "To keep the lights off, set output = \"off\".")
         }
         return hours
     }
 
     /// These hours as people write them.
-    public static func write(_ hours: QuietHours?) -> String {
-        hours.map { "\(time($0.begin))-\(time($0.end))" } ?? "never"
+    public static func format(_ hours: QuietHours?) -> String {
+        hours.map { "\(formatTime($0.start))-\(formatTime($0.end))" } ?? "never"
     }
 
     /// A minute of the day as a clock shows it: `07:00`.
-    public static func time(_ minute: Int) -> String { "\(twoDigits(minute / 60)):\(twoDigits(minute % 60))" }
+    public static func formatTime(_ minute: Int) -> String { "\(twoDigits(minute / 60)):\(twoDigits(minute % 60))" }
 
     private static func twoDigits(_ number: Int) -> String { (number < 10 ? "0" : "") + "\(number)" }
 
-    private static func minute(_ text: String) -> Int? {
+    private static func parseTime(_ text: String) -> Int? {
         let bytes = Array(text.utf8)
         let digits = [0, 1, 3, 4].compactMap { bytes.count == 5 ? Int(bytes[$0]) - 0x30 : nil }
         guard digits.count == 4, digits.allSatisfy((0...9).contains), bytes[2] == UInt8(ascii: ":") else { return nil }

@@ -1,143 +1,154 @@
 internal import Wire
 
 /// The kinds of values that settings have: each reads a node, or complains with what is allowed.
-enum SettingKinds {
-    static func hostName(_ node: TOMLNode) throws(Complaint) -> HostName {
-        guard let host = HostName(try text(node)) else {
-            throw Complaint("must be the name of a host, such as \"book.example.org\"")
+enum SettingParser {
+    static func hostName(_ node: TOMLNode) throws(SettingProblem) -> HostName {
+        guard let host = HostName(try string(node)) else {
+            throw SettingProblem("must be the name of a host, such as \"book.example.org\"")
         }
         return host
     }
 
-    static func text(_ node: TOMLNode) throws(Complaint) -> String {
+    static func string(_ node: TOMLNode) throws(SettingProblem) -> String {
         guard case .string(let text) = node else {
-            let advice = node.text.map { "Write it in quotes: \(TOMLNode.quoted($0))." }
-            throw Complaint("must be text in quotes; this is \(node.kind)", advice: advice)
+            let advice = node.displayText.map { "Write it in quotes: \(TOMLNode.quoted($0))." }
+            throw SettingProblem("must be text in quotes; this is \(node.typeDescription)", advice: advice)
         }
         return text
     }
 
-    static func flag(_ node: TOMLNode) throws(Complaint) -> Bool {
+    static func boolean(_ node: TOMLNode) throws(SettingProblem) -> Bool {
         guard case .boolean(let flag) = node else {
-            throw Complaint("must be true or false, without quotes; this is \(node.kind)")
+            throw SettingProblem("must be true or false, without quotes; this is \(node.typeDescription)")
         }
         return flag
     }
 
     static func integer<Value: FixedWidthInteger>(
         _ node: TOMLNode, in range: ClosedRange<Value>
-    ) throws(Complaint) -> Value {
-        let allowed = "must be a whole number from \(range.lowerBound) to \(range.upperBound)"
+    ) throws(SettingProblem) -> Value {
+        let requirement = "must be a whole number from \(range.lowerBound) to \(range.upperBound)"
         guard case .integer(let number) = node else {
-            throw Complaint("\(allowed); this is \(node.kind)")
+            throw SettingProblem("\(requirement); this is \(node.typeDescription)")
         }
-        guard let value = Value(exactly: number), range.contains(value) else { throw Complaint(allowed) }
+        guard let value = Value(exactly: number), range.contains(value) else { throw SettingProblem(requirement) }
         return value
     }
 
-    static func choice<Value: RawRepresentable & CaseIterable>(
-        _ node: TOMLNode, _ kind: Value.Type
-    ) throws(Complaint) -> Value where Value.RawValue == String {
+    static func enumCase<Value: RawRepresentable & CaseIterable>(
+        _ node: TOMLNode, _ enumType: Value.Type
+    ) throws(SettingProblem) -> Value where Value.RawValue == String {
         let names = Value.allCases.map(\.rawValue)
-        let allowed = "must be one of " + names.map { "\"\($0)\"" }.joined(separator: ", ")
-        guard case .string(let text) = node else { throw Complaint("\(allowed); this is \(node.kind)") }
+        let requirement = "must be one of " + names.map { "\"\($0)\"" }.joined(separator: ", ")
+        guard case .string(let text) = node else {
+            throw SettingProblem("\(requirement); this is \(node.typeDescription)")
+        }
         if let value = Value(rawValue: text) { return value }
-        throw Complaint(allowed, advice: NearestName.find(text, among: names).map { "Did you mean \"\($0)\"?" })
+        throw SettingProblem(
+            requirement, advice: SpellingSuggester.closestMatch(text, among: names).map { "Did you mean \"\($0)\"?" })
     }
 
     /// A time between advertisements, in centiseconds (RFC 9568 §5.2.7).
-    static func interval(_ node: TOMLNode) throws(Complaint) -> UInt16 {
-        let allowed = "must be 10 ms to 40.95 s in steps of 10 ms, such as \"20ms\" or \"1s\""
+    static func advertisementInterval(_ node: TOMLNode) throws(SettingProblem) -> UInt16 {
+        let requirement = "must be 10 ms to 40.95 s in steps of 10 ms, such as \"20ms\" or \"1s\""
         guard case .string(let text) = node else {
             let advice =
                 if case .integer(let number) = node { "Add the unit: \"\(number)ms\"." as String? } else {
                     nil as String?
                 }
-            throw Complaint("\(allowed); this is \(node.kind)", advice: advice)
+            throw SettingProblem("\(requirement); this is \(node.typeDescription)", advice: advice)
         }
-        guard let nanoseconds = DurationText.read(text)?.wholeNanoseconds else {
-            throw Complaint("\(allowed); this isn't a number with a unit (ms, s or min)")
+        guard let nanoseconds = DurationFormat.parse(text)?.wholeNanoseconds else {
+            throw SettingProblem("\(requirement); this isn't a number with a unit (ms, s or min)")
         }
         guard nanoseconds % 10_000_000 == 0, let value = UInt16(exactly: nanoseconds / 10_000_000),
             (1...4095).contains(value)
-        else { throw Complaint(allowed) }
+        else { throw SettingProblem(requirement) }
         return value
     }
 
     /// A duration within a range.
-    static func duration(_ node: TOMLNode, in range: ClosedRange<Duration>) throws(Complaint) -> Duration {
-        let bounds = [range.lowerBound, range.upperBound].map(DurationText.write)
-        let allowed = "must be a time from \(bounds[0]) to \(bounds[1]), such as \"500ms\" or \"30s\""
-        guard case .string(let text) = node else { throw Complaint("\(allowed); this is \(node.kind)") }
-        guard let duration = DurationText.read(text) else {
-            throw Complaint("\(allowed); this isn't a number with a unit (ms, s or min)")
+    static func duration(_ node: TOMLNode, in range: ClosedRange<Duration>) throws(SettingProblem) -> Duration {
+        let bounds = [range.lowerBound, range.upperBound].map(DurationFormat.format)
+        let requirement = "must be a time from \(bounds[0]) to \(bounds[1]), such as \"500ms\" or \"30s\""
+        guard case .string(let text) = node else {
+            throw SettingProblem("\(requirement); this is \(node.typeDescription)")
         }
-        guard range.contains(duration) else { throw Complaint(allowed) }
+        guard let duration = DurationFormat.parse(text) else {
+            throw SettingProblem("\(requirement); this isn't a number with a unit (ms, s or min)")
+        }
+        guard range.contains(duration) else { throw SettingProblem(requirement) }
         return duration
     }
 
     /// A program with its arguments, as a list of texts; an empty list is none.
-    static func command(_ node: TOMLNode) throws(Complaint) -> [String] {
-        let allowed =
+    static func command(_ node: TOMLNode) throws(SettingProblem) -> [String] {
+        let requirement =
             "must be a list with a program's path and its arguments, such as [\"/usr/local/bin/notify\", \"up\"]"
         guard case .array(let elements) = node else {
-            throw Complaint(
-                "\(allowed); this is \(node.kind)", advice: "Put each word in its own quotes: no shell splits them.")
+            throw SettingProblem(
+                "\(requirement); this is \(node.typeDescription)",
+                advice: "Put each word in its own quotes: no shell splits them.")
         }
-        var words: [String] = []
-        for element in elements { words.append(words.isEmpty ? try path(element) : try text(element)) }
-        guard words.allSatisfy({ !$0.utf8.contains(0) }) else { throw Complaint("\(allowed), without a zero byte") }
-        return words
+        var arguments: [String] = []
+        for element in elements {
+            arguments.append(arguments.isEmpty ? try absolutePath(element) : try string(element))
+        }
+        guard arguments.allSatisfy({ !$0.utf8.contains(0) }) else {
+            throw SettingProblem("\(requirement), without a zero byte")
+        }
+        return arguments
     }
 
     /// A key; what it says is never repeated in a message.
-    static func key(_ node: TOMLNode) throws(Complaint) -> ClusterKey {
+    static func clusterKey(_ node: TOMLNode) throws(SettingProblem) -> ClusterKey {
         guard case .string(let text) = node else {
-            throw Complaint("must be a key in quotes; this is \(node.kind)", advice: "`bramble key new` makes one.")
+            throw SettingProblem(
+                "must be a key in quotes; this is \(node.typeDescription)", advice: "`bramble key new` makes one.")
         }
-        if text.allSatisfy(\.isWhitespace) { throw Complaint("is empty", advice: "`bramble key new` makes one.") }
+        if text.allSatisfy(\.isWhitespace) { throw SettingProblem("is empty", advice: "`bramble key new` makes one.") }
         do {
             return try ClusterKey(text)
         } catch {
-            throw Complaint("\(error)")
+            throw SettingProblem("\(error)")
         }
     }
 
     /// An absolute path.
-    static func path(_ node: TOMLNode) throws(Complaint) -> String {
-        let path = try text(node)
-        guard path.hasPrefix("/") else { throw Complaint("must be a full path that starts with /") }
+    static func absolutePath(_ node: TOMLNode) throws(SettingProblem) -> String {
+        let path = try string(node)
+        guard path.hasPrefix("/") else { throw SettingProblem("must be a full path that starts with /") }
         guard path.utf8.count < 4096, !path.utf8.contains(0) else {
-            throw Complaint("must be a path with at most 4095 bytes and no zero byte")
+            throw SettingProblem("must be a path with at most 4095 bytes and no zero byte")
         }
         return path
     }
 
     /// The path of a page of the site, without a slash at its beginning; nothing for none.
-    static func sitePath(_ node: TOMLNode) throws(Complaint) -> String {
-        let path = try text(node)
+    static func sitePath(_ node: TOMLNode) throws(SettingProblem) -> String {
+        let path = try string(node)
         let parts = path.split(separator: "/")
         guard !parts.contains(".."), !path.hasSuffix("/"), path.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
-            throw Complaint("must be the path of a page in your site, such as \"index.html\"")
+            throw SettingProblem("must be the path of a page in your site, such as \"index.html\"")
         }
         return parts.joined(separator: "/")
     }
 
     /// The path of a socket, which the kernel keeps in 108 bytes with a zero at the end.
-    static func socketPath(_ node: TOMLNode) throws(Complaint) -> String {
-        let path = try path(node)
+    static func socketPath(_ node: TOMLNode) throws(SettingProblem) -> String {
+        let path = try absolutePath(node)
         guard path.utf8.count <= 107 else {
-            throw Complaint(
+            throw SettingProblem(
                 "must be at most 107 bytes long, the kernel's limit for sockets; this has \(path.utf8.count)")
         }
         return path
     }
 
     /// A node's name: it goes into HTTP headers and gossip.
-    static func nodeName(_ node: TOMLNode) throws(Complaint) -> String {
-        let name = try text(node)
+    static func nodeName(_ node: TOMLNode) throws(SettingProblem) -> String {
+        let name = try string(node)
         guard NodeName.isValid(name) else {
-            throw Complaint(
+            throw SettingProblem(
                 "must be 1 to 63 letters, digits, hyphens, dots or underscores, and start with a letter or digit")
         }
         return name
@@ -145,22 +156,24 @@ enum SettingKinds {
 
     /// The first label of a name in `.local`, in small letters; nil for none. A host's name (RFC 1123 §2.1), not whatever RFC
     /// 6763 allows: people type it.
-    static func multicastName(_ node: TOMLNode) throws(Complaint) -> String? {
-        let allowed = "must be \"off\", or 1 to 63 letters, digits and hyphens, with no hyphen at either end"
-        guard case .string(let text) = node else { throw Complaint("\(allowed), in quotes; this is \(node.kind)") }
+    static func mdnsLabel(_ node: TOMLNode) throws(SettingProblem) -> String? {
+        let requirement = "must be \"off\", or 1 to 63 letters, digits and hyphens, with no hyphen at either end"
+        guard case .string(let text) = node else {
+            throw SettingProblem("\(requirement), in quotes; this is \(node.typeDescription)")
+        }
         let name = text.lowercased()
         if name.isEmpty || name == "off" { return nil }
-        let isSound = name.utf8.allSatisfy { (97...122).contains($0) || (48...57).contains($0) || $0 == 45 }
-        guard isSound, name.utf8.count <= 63, name.first != "-", name.last != "-" else {
-            throw Complaint(allowed, advice: name.hasSuffix(".local") ? "Write it without \".local\"." : nil)
+        let isValid = name.utf8.allSatisfy { (97...122).contains($0) || (48...57).contains($0) || $0 == 45 }
+        guard isValid, name.utf8.count <= 63, name.first != "-", name.last != "-" else {
+            throw SettingProblem(requirement, advice: name.hasSuffix(".local") ? "Write it without \".local\"." : nil)
         }
         return name
     }
 
-    static func interface(_ node: TOMLNode) throws(Complaint) -> String {
-        let name = try text(node)
+    static func interfaceName(_ node: TOMLNode) throws(SettingProblem) -> String {
+        let name = try string(node)
         guard (1...15).contains(name.utf8.count), name.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && $0 != 0x2F }) else {
-            throw Complaint(
+            throw SettingProblem(
                 "must be the name of a network interface, such as \"eth0\": 1 to 15 characters, no spaces or slashes")
         }
         return name
@@ -176,8 +189,10 @@ enum NodeName {
 
     /// A name made of the host's: whatever a name may not have is left out.
     static func from(hostName: String) -> String {
-        let kept = hostName.utf8.filter { isAlphanumeric($0) || "-._".utf8.contains($0) }.drop { !isAlphanumeric($0) }
-        return kept.isEmpty ? "node" : String(decoding: kept.prefix(63), as: UTF8.self)
+        let validBytes = hostName.utf8.filter { isAlphanumeric($0) || "-._".utf8.contains($0) }.drop {
+            !isAlphanumeric($0)
+        }
+        return validBytes.isEmpty ? "node" : String(decoding: validBytes.prefix(63), as: UTF8.self)
     }
 
     private static func isAlphanumeric(_ byte: UInt8) -> Bool {

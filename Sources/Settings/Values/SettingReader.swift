@@ -1,17 +1,17 @@
 /// What is wrong with a value, before it is known where it stands.
-struct Complaint: Error {
-    let text: String
+struct SettingProblem: Error {
+    let message: String
     let advice: String?
 
-    init(_ text: String, advice: String? = nil) {
-        self.text = text
+    init(_ message: String, advice: String? = nil) {
+        self.message = message
         self.advice = advice
     }
 
     /// The same, unless the value is wrong for the curly quotes in it: then that is said.
-    func blaming(quotesAround node: TOMLNode) -> Complaint {
+    func withCurlyQuoteAdvice(for node: TOMLNode) -> SettingProblem {
         guard case .string(let text) = node, let quote = CurlyQuote(around: text) else { return self }
-        return Complaint(self.text, advice: quote.advice)
+        return SettingProblem(self.message, advice: quote.advice)
     }
 }
 
@@ -21,7 +21,7 @@ struct Complaint: Error {
 struct SettingReader {
     private let file: String
     private let document: TOMLDocument
-    private var known: [Section] = []
+    private var knownSections: [Section] = []
     /// A section that settings were asked for.
     private struct Section {
         let name: String
@@ -29,9 +29,9 @@ struct SettingReader {
         /// Whether a file may have several: `[[protect]]`.
         var isRepeated = false
         /// Whether each is for something that is named in quotes: `[sites."blog.example.org"]`.
-        var hasNames = false
+        var hasNamedSubtables = false
 
-        var title: String { isRepeated ? "[[\(name)]]" : hasNames ? "[\(name).\"…\"]" : "[\(name)]" }
+        var header: String { isRepeated ? "[[\(name)]]" : hasNamedSubtables ? "[\(name).\"…\"]" : "[\(name)]" }
     }
 
     private(set) var problems: [ConfigurationProblem] = []
@@ -44,79 +44,84 @@ struct SettingReader {
     /// Reads one value; without it, or if it is wrong, `target` stays as it is.
     mutating func read<Value>(
         _ table: String, _ key: String, into target: inout Value, isSecret: Bool = false,
-        _ convert: (TOMLNode) throws(Complaint) -> Value
+        _ convert: (TOMLNode) throws(SettingProblem) -> Value
     ) {
-        guard let node = node(table, key) else { return }
+        guard let node = lookUp(table, key) else { return }
         do {
             target = try convert(node)
         } catch {
-            report("\(table).\(key)", isSecret ? nil : node, error.blaming(quotesAround: node))
+            report("\(table).\(key)", isSecret ? nil : node, error.withCurlyQuoteAdvice(for: node))
         }
     }
 
     /// Reads a list; each wrong element and each that repeats an earlier one is a problem of its own.
     mutating func readList<Value: Hashable>(
         _ table: String, _ key: String, into target: inout [Value], isSecret: Bool = false,
-        _ convert: (TOMLNode) throws(Complaint) -> Value
+        _ convert: (TOMLNode) throws(SettingProblem) -> Value
     ) {
-        guard let node = node(table, key) else { return }
+        guard let node = lookUp(table, key) else { return }
         let path = "\(table).\(key)"
         guard case .array(let elements) = node else {
-            let example = isSecret ? nil : node.text.map { "Write \(key) = [\($0)]." }
-            report(path, isSecret ? nil : node, Complaint("must be a list; this is \(node.kind)", advice: example))
+            let example = isSecret ? nil : node.displayText.map { "Write \(key) = [\($0)]." }
+            report(
+                path, isSecret ? nil : node,
+                SettingProblem("must be a list; this is \(node.typeDescription)", advice: example))
             return
         }
         var values: [Value] = []
         for (index, element) in elements.enumerated() {
-            do throws(Complaint) {
+            do throws(SettingProblem) {
                 let value = try convert(element)
                 if let first = values.firstIndex(of: value) {
-                    throw Complaint("is the same as \(key)[\(first)]", advice: "List each one once.")
+                    throw SettingProblem("is the same as \(key)[\(first)]", advice: "List each one once.")
                 }
                 values.append(value)
             } catch {
-                report("\(path)[\(index)]", isSecret ? nil : element, error.blaming(quotesAround: element))
+                report("\(path)[\(index)]", isSecret ? nil : element, error.withCurlyQuoteAdvice(for: element))
             }
         }
         target = values
     }
 
     /// Reads each section that is written as `[[name]]`. `read` gets the name that the others here want for it, such as `protect[0]`.
-    mutating func readEach(_ name: String, keys: [String], _ read: (inout SettingReader, _ section: String) -> Void) {
-        known.append(Section(name: name, keys: keys, isRepeated: true))
+    mutating func forEachArrayTable(
+        _ name: String, keys: [String], _ read: (inout SettingReader, _ section: String) -> Void
+    ) {
+        knownSections.append(Section(name: name, keys: keys, isRepeated: true))
         guard let node = document.root[name] else { return }
         guard case .array(let elements) = node else {
-            let complaint = Complaint(
+            let problem = SettingProblem(
                 "needs two brackets, because there can be several",
                 advice: "Write [[\(name)]] on its own line.")
-            return report(name, at: name, complaint)
+            return report(name, at: name, problem)
         }
         for (index, element) in elements.enumerated() {
             if case .table = element {
                 read(&self, "\(name)[\(index)]")
             } else {
-                let complaint = Complaint(
-                    "must be a section; this is \(element.kind)", advice: "Write [[\(name)]] on its own line.")
-                report("\(name)[\(index)]", nil, complaint)
+                let problem = SettingProblem(
+                    "must be a section; this is \(element.typeDescription)",
+                    advice: "Write [[\(name)]] on its own line.")
+                report("\(name)[\(index)]", nil, problem)
             }
         }
     }
 
     /// Reads each section that has a name of its own, such as `[sites."blog.example.org"]`. `read` gets the name, and what the others here
     /// want for the section.
-    mutating func readNamed(
+    mutating func forEachNamedTable(
         _ group: String, keys: [String], _ read: (inout SettingReader, _ name: String, _ section: String) -> Void
     ) {
-        known.append(Section(name: group, keys: keys, hasNames: true))
+        knownSections.append(Section(name: group, keys: keys, hasNamedSubtables: true))
         guard case .table(let sections)? = document.root[group] else { return }
         for (name, node) in sections.sorted(by: { $0.key < $1.key }) {
             if case .table = node {
                 read(&self, name, "\(group).\"\(name)\"")
             } else {
-                let complaint = Complaint(
+                let problem = SettingProblem(
                     "isn't in a section for one host",
                     advice: "Write [\(group).\"blog.example.org\"] on a line before it.")
-                report("\(group).\(name)", nil, complaint)
+                report("\(group).\(name)", nil, problem)
             }
         }
     }
@@ -147,19 +152,19 @@ struct SettingReader {
 
     /// Reports a problem with a setting.
     mutating func report(
-        _ path: String, _ node: TOMLNode?, _ complaint: Complaint, severity: ConfigurationProblem.Severity = .error
+        _ path: String, _ node: TOMLNode?, _ problem: SettingProblem, severity: ConfigurationProblem.Severity = .error
     ) {
         problems.append(
             ConfigurationProblem(
-                severity, file: file, line: document.locator.line(of: path), path: path, value: node?.text,
-                complaint: complaint.text, advice: complaint.advice))
+                severity, file: file, line: document.locator.line(of: path), path: path, value: node?.displayText,
+                message: problem.message, advice: problem.advice))
     }
 
     /// Reports each table and key that nothing asked for.
     mutating func reportUnknown() {
         for (name, node) in document.root.sorted(by: { $0.key < $1.key }) {
-            guard let section = known.first(where: { $0.name == name }) else {
-                reportStranger(name, node)
+            guard let section = knownSections.first(where: { $0.name == name }) else {
+                reportUnknownTopLevelKey(name, node)
                 continue
             }
             if section.isRepeated {
@@ -168,12 +173,13 @@ struct SettingReader {
                 continue
             }
             guard case .table(let values) = node else {
-                let complaint = Complaint(
-                    "must be a section; this is \(node.kind)", advice: "Write \(section.title) on its own line.")
-                report(name, node, complaint)
+                let problem = SettingProblem(
+                    "must be a section; this is \(node.typeDescription)",
+                    advice: "Write \(section.header) on its own line.")
+                report(name, node, problem)
                 continue
             }
-            if section.hasNames {
+            if section.hasNamedSubtables {
                 for key in values.keys.sorted() { reportUnknownKeys(of: "\(name).\"\(key)\"", in: section) }
                 continue
             }
@@ -184,64 +190,66 @@ struct SettingReader {
     private mutating func reportUnknownKeys(of name: String, in section: Section) {
         for (key, node) in (values(of: name) ?? [:]).sorted(by: { $0.key < $1.key }) where !section.keys.contains(key) {
             // The dots of a name without quotes make sections.
-            if section.hasNames, case .table = node { continue }
-            report("\(name).\(key)", nil, unknownKey(key, in: section))
+            if section.hasNamedSubtables, case .table = node { continue }
+            report("\(name).\(key)", nil, unknownKeyProblem(key, in: section))
         }
     }
 
-    private mutating func reportStranger(_ name: String, _ node: TOMLNode) {
-        let list = known.map(\.title).joined(separator: ", ")
+    private mutating func reportUnknownTopLevelKey(_ name: String, _ node: TOMLNode) {
+        let list = knownSections.map(\.header).joined(separator: ", ")
         if case .table = node {
-            let complaint = "there is no section with this name"
-            if let nearest = nearest(to: name) {
-                report("[\(name)]", at: name, Complaint(complaint, advice: "Did you mean \(nearest)?"))
+            let message = "there is no section with this name"
+            if let nearest = closestSectionHeader(to: name) {
+                report("[\(name)]", at: name, SettingProblem(message, advice: "Did you mean \(nearest)?"))
             } else {
-                report("[\(name)]", at: name, Complaint(complaint, advice: "Known sections: \(list)."))
+                report("[\(name)]", at: name, SettingProblem(message, advice: "Known sections: \(list)."))
             }
-        } else if case .array(let elements) = node, case .table? = elements.first, let nearest = nearest(to: name) {
-            let complaint = Complaint("there is no section with this name", advice: "Did you mean \(nearest)?")
-            report("[[\(name)]]", at: name, complaint)
-        } else if let home = known.first(where: { $0.keys.contains(name) })?.title {
-            report(name, at: name, Complaint("isn't in a section", advice: "It belongs under \(home)."))
+        } else if case .array(let elements) = node, case .table? = elements.first,
+            let nearest = closestSectionHeader(to: name)
+        {
+            let problem = SettingProblem("there is no section with this name", advice: "Did you mean \(nearest)?")
+            report("[[\(name)]]", at: name, problem)
+        } else if let owningSection = knownSections.first(where: { $0.keys.contains(name) })?.header {
+            report(name, at: name, SettingProblem("isn't in a section", advice: "It belongs under \(owningSection)."))
         } else {
-            let complaint = Complaint(
+            let problem = SettingProblem(
                 "isn't in a section, and no section has a setting with this name", advice: "Known sections: \(list).")
-            report(name, at: name, complaint)
+            report(name, at: name, problem)
         }
     }
 
     /// The section whose name is nearest to this one, as it is written.
-    private func nearest(to name: String) -> String? {
-        let nearest = NearestName.find(name, among: known.map(\.name))
-        return known.first { $0.name == nearest }?.title
+    private func closestSectionHeader(to name: String) -> String? {
+        let nearest = SpellingSuggester.closestMatch(name, among: knownSections.map(\.name))
+        return knownSections.first { $0.name == nearest }?.header
     }
 
-    private mutating func report(_ shown: String, at path: String, _ complaint: Complaint) {
+    private mutating func report(_ displayPath: String, at path: String, _ problem: SettingProblem) {
         problems.append(
             ConfigurationProblem(
-                file: file, line: document.locator.line(of: path), path: shown, complaint: complaint.text,
-                advice: complaint.advice))
+                file: file, line: document.locator.line(of: path), path: displayPath, message: problem.message,
+                advice: problem.advice))
     }
 
-    private func unknownKey(_ key: String, in table: Section) -> Complaint {
-        let complaint = "there is no such setting in \(table.title)"
-        if let nearest = NearestName.find(key, among: table.keys) {
-            return Complaint(complaint, advice: "Did you mean \(nearest)?")
+    private func unknownKeyProblem(_ key: String, in table: Section) -> SettingProblem {
+        let message = "there is no such setting in \(table.header)"
+        if let nearest = SpellingSuggester.closestMatch(key, among: table.keys) {
+            return SettingProblem(message, advice: "Did you mean \(nearest)?")
         }
         // A host's folder is no setting, and that of the main site is another one. Neither is a service's name the node's.
-        if !table.hasNames, !table.title.hasPrefix("[[") || key != "name",
-            let home = known.first(where: { $0.keys.contains(key) })?.title
+        if !table.hasNamedSubtables, !table.header.hasPrefix("[[") || key != "name",
+            let owningSection = knownSections.first(where: { $0.keys.contains(key) })?.header
         {
-            return Complaint(complaint, advice: "It belongs under \(home).")
+            return SettingProblem(message, advice: "It belongs under \(owningSection).")
         }
-        return Complaint(complaint, advice: "Known settings: \(table.keys.joined(separator: ", ")).")
+        return SettingProblem(message, advice: "Known settings: \(table.keys.joined(separator: ", ")).")
     }
 
-    private mutating func node(_ table: String, _ key: String) -> TOMLNode? {
-        if let index = known.firstIndex(where: { $0.name == table }) {
-            known[index].keys.append(key)
+    private mutating func lookUp(_ table: String, _ key: String) -> TOMLNode? {
+        if let index = knownSections.firstIndex(where: { $0.name == table }) {
+            knownSections[index].keys.append(key)
         } else if table.last != "]", !table.contains(".") {
-            known.append(Section(name: table, keys: [key]))
+            knownSections.append(Section(name: table, keys: [key]))
         }
         return values(of: table)?[key]
     }

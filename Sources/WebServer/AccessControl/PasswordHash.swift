@@ -14,9 +14,9 @@ public struct PasswordHash: Hashable, Sendable {
     }
 
     /// How many bytes of a password count.
-    public static let longest = 72
+    public static let maxPasswordLength = 72
     /// How much work it is to compare a password: each step doubles it. This takes a Pi about a tenth of a second.
-    static let usualCost: UInt = 10
+    static let defaultCost: UInt = 10
 
     /// The hash as it is written.
     public let text: String
@@ -25,11 +25,11 @@ public struct PasswordHash: Hashable, Sendable {
     public init(_ text: String) { self.text = text }
 
     /// Hashes a password; it takes a while.
-    public init(of password: String) throws(Failure) { try self.init(of: password, cost: Self.usualCost) }
+    public init(of password: String) throws(Failure) { try self.init(of: password, cost: Self.defaultCost) }
 
     init(of password: String, cost: UInt) throws(Failure) {
         let bytes = Array(password.utf8)
-        guard bytes.count <= Self.longest else { throw .tooLong }
+        guard bytes.count <= Self.maxPasswordLength else { throw .tooLong }
         guard !bytes.contains(0) else { throw .zeroByte }
         var random = SystemRandomNumberGenerator()
         let salt = (0..<16).map { _ in CChar(truncatingIfNeeded: random.next()) }
@@ -41,9 +41,11 @@ public struct PasswordHash: Hashable, Sendable {
     }
 
     /// Whether it is this password's. This takes a tenth of a second and more: never ask on an event loop.
-    func isOf(_ password: [UInt8]) -> Bool {
-        guard !password.contains(0), let made = Self.hash(password, text.utf8CString.map { $0 }) else { return false }
-        let (left, right) = (Array(made.utf8), Array(text.utf8))
+    func matches(_ password: [UInt8]) -> Bool {
+        guard !password.contains(0), let computed = Self.hash(password, text.utf8CString.map { $0 }) else {
+            return false
+        }
+        let (left, right) = (Array(computed.utf8), Array(text.utf8))
         guard left.count == right.count else { return false }
         return zip(left, right).reduce(0) { $0 | ($1.0 ^ $1.1) } == 0
     }
@@ -51,14 +53,14 @@ public struct PasswordHash: Hashable, Sendable {
     /// `setting` is a hash or the beginning of one, with a zero at its end. Nil if the library does not know its kind.
     private static func hash(_ password: [UInt8], _ setting: [CChar]) -> String? {
         let size = MemoryLayout<CInt>.size * 8192
-        let room = UnsafeMutableRawPointer.allocate(byteCount: size, alignment: 16)
-        room.initializeMemory(as: UInt8.self, repeating: 0, count: size)
+        let scratch = UnsafeMutableRawPointer.allocate(byteCount: size, alignment: 16)
+        scratch.initializeMemory(as: UInt8.self, repeating: 0, count: size)
         defer {
             // It has seen the password.
-            explicit_bzero(room, size)
-            room.deallocate()
+            explicit_bzero(scratch, size)
+            scratch.deallocate()
         }
         let phrase = password.map { CChar(bitPattern: $0) } + [0]
-        return crypt_rn(phrase, setting, room, CInt(size)).map { String(cString: $0) }
+        return crypt_rn(phrase, setting, scratch, CInt(size)).map { String(cString: $0) }
     }
 }

@@ -5,145 +5,155 @@ internal import Synchronization
 internal import Wire
 
 /// Whether a visitor's password belongs to a hash.
-struct PasswordQuestion: Hashable, Sendable {
+struct PasswordCheck: Hashable, Sendable {
     /// What the visitor says.
     let password: [UInt8]
     /// The hash that it must belong to.
     let hash: PasswordHash
     /// Whether nobody has this name. The comparison runs anyway: its time must not tell which names there are.
-    let isHopeless: Bool
+    let isUnknownUser: Bool
     /// Who asks.
-    let asker: IPAddress
+    let clientAddress: IPAddress
 }
 
 /// What becomes of a question.
-enum PasswordVerdict: Hashable, Sendable {
-    case right
-    case wrong
+enum PasswordCheckResult: Hashable, Sendable {
+    case correct
+    case incorrect
     /// Too many wrong ones have come from there: even a right one has to wait so many seconds.
-    case tooOften(seconds: Int)
+    case rateLimited(seconds: Int)
     /// Too many others are waiting.
     case busy
 }
 
 /// A question with its answer.
-struct CheckedPassword: Hashable, Sendable {
-    let question: PasswordQuestion
-    let verdict: PasswordVerdict
+struct CompletedPasswordCheck: Hashable, Sendable {
+    let check: PasswordCheck
+    let result: PasswordCheckResult
 }
 
 /// Compares passwords with hashes. That takes a Pi a tenth of a second, so threads of their own do it, few at a time, and what was
 /// right is remembered for a while.
-final class PasswordDesk: Sendable {
-    typealias Listener = @Sendable (PasswordVerdict) -> Void
+final class PasswordVerifier: Sendable {
+    typealias Completion = @Sendable (PasswordCheckResult) -> Void
     /// What stands for a question in memory: from it nobody can tell the password.
-    private typealias Mark = [UInt8]
+    private typealias Fingerprint = [UInt8]
 
     private struct State {
-        var guesses = GuessLimit()
+        var failures = AuthFailureLimiter()
         /// Until when each right one is remembered.
-        var right: [Mark: Instant] = [:]
-        var queue: [(mark: Mark, question: PasswordQuestion)] = []
-        var listeners: [Mark: [Listener]] = [:]
+        var verified: [Fingerprint: Instant] = [:]
+        var queue: [(mark: Fingerprint, question: PasswordCheck)] = []
+        var completions: [Fingerprint: [Completion]] = [:]
         var running = 0
         /// Guesses at the passwords of the site's own rules.
-        var siteGuesses = GuessLimit()
+        var siteRuleFailures = AuthFailureLimiter()
         /// Wrong ones that these rules have refused: browsers send them again with each request.
-        var wrong: Set<Mark> = []
+        var rejected: Set<Fingerprint> = []
     }
 
     /// How long a right password is remembered.
-    static let memory = Duration.seconds(600)
-    private static let mostRemembered = 1024
+    static let cacheLifetime = Duration.seconds(600)
+    private static let maxCacheEntries = 1024
     /// So many different questions may wait.
-    private static let longestQueue = 64
+    private static let maxQueueLength = 64
     /// Half of the processors at most: the others serve.
-    private static let atOnce = max(1, min(2, System.coreCount / 2))
+    private static let maxConcurrentChecks = max(1, min(2, System.coreCount / 2))
 
     private let key = SymmetricKey(size: .bits256)
     private let state = Mutex(State())
 
     /// What is known without any work; nil if the password must be compared.
-    func known(_ question: PasswordQuestion) -> PasswordVerdict? {
-        let mark = mark(question)
-        return state.withLock { Self.known(mark, question.asker, $0) }
+    func cachedResult(_ check: PasswordCheck) -> PasswordCheckResult? {
+        let fingerprint = fingerprint(check)
+        return state.withLock { Self.cachedResult(fingerprint, check.clientAddress, $0) }
     }
 
     /// Who has guessed too often gets no answer, not even from memory: else there would be a quick way to guess on.
-    private static func known(_ mark: Mark, _ asker: IPAddress, _ state: State) -> PasswordVerdict? {
+    private static func cachedResult(_ fingerprint: Fingerprint, _ clientAddress: IPAddress, _ state: State)
+        -> PasswordCheckResult?
+    {
         let now = now
-        if let seconds = state.guesses.pause(of: asker, at: now) { return .tooOften(seconds: seconds) }
-        return state.right[mark].map { now < $0 } ?? false ? .right : nil
+        if let seconds = state.failures.retryAfter(for: clientAddress, at: now) {
+            return .rateLimited(seconds: seconds)
+        }
+        return state.verified[fingerprint].map { now < $0 } ?? false ? .correct : nil
     }
 
     /// How many seconds this address has to wait before a rule of the site looks at its password; nil if it need not.
-    func pause(of asker: IPAddress) -> Int? { state.withLock { $0.siteGuesses.pause(of: asker, at: Self.now) } }
+    func siteRuleRetryAfter(for clientAddress: IPAddress) -> Int? {
+        state.withLock { $0.siteRuleFailures.retryAfter(for: clientAddress, at: Self.now) }
+    }
 
     /// A rule of the site has refused this name with its password.
-    func noteWrong(_ pair: [UInt8], from asker: IPAddress) {
-        let mark = Array(HMAC<SHA256>.authenticationCode(for: [2] + pair, using: key))
+    func recordSiteRuleFailure(_ userAndPassword: [UInt8], from clientAddress: IPAddress) {
+        let fingerprint = Array(HMAC<SHA256>.authenticationCode(for: [2] + userAndPassword, using: key))
         state.withLock { state in
-            if state.wrong.count >= Self.mostRemembered { state.wrong = [] }
-            if state.wrong.insert(mark).inserted { state.siteGuesses.note(asker, at: Self.now) }
+            if state.rejected.count >= Self.maxCacheEntries { state.rejected = [] }
+            if state.rejected.insert(fingerprint).inserted {
+                state.siteRuleFailures.recordFailure(clientAddress, at: Self.now)
+            }
         }
     }
 
     /// Answers a question, at once or later, on any thread.
-    func ask(_ question: PasswordQuestion, _ answer: @escaping Listener) {
-        let mark = mark(question)
-        let verdict: PasswordVerdict? = state.withLock { state in
-            if let known = Self.known(mark, question.asker, state) { return known }
+    func verify(_ check: PasswordCheck, _ completion: @escaping Completion) {
+        let fingerprint = fingerprint(check)
+        let result: PasswordCheckResult? = state.withLock { state in
+            if let cached = Self.cachedResult(fingerprint, check.clientAddress, state) { return cached }
             // A browser asks for a page's images all at once.
-            guard state.listeners[mark] == nil else {
-                state.listeners[mark]?.append(answer)
+            guard state.completions[fingerprint] == nil else {
+                state.completions[fingerprint]?.append(completion)
                 return nil
             }
-            guard state.queue.count < Self.longestQueue else { return .busy }
+            guard state.queue.count < Self.maxQueueLength else { return .busy }
             // It counts until it turns out to be right: else many could be tried at the same time.
-            state.guesses.note(question.asker, at: Self.now)
-            state.listeners[mark] = [answer]
-            state.queue.append((mark, question))
+            state.failures.recordFailure(check.clientAddress, at: Self.now)
+            state.completions[fingerprint] = [completion]
+            state.queue.append((fingerprint, check))
             return nil
         }
-        if let verdict { answer(verdict) } else { work() }
+        if let result { completion(result) } else { startNextCheck() }
     }
 
-    private func work() {
-        let next = state.withLock { state -> (mark: Mark, question: PasswordQuestion)? in
-            guard state.running < Self.atOnce, !state.queue.isEmpty else { return nil }
+    private func startNextCheck() {
+        let next = state.withLock { state -> (mark: Fingerprint, question: PasswordCheck)? in
+            guard state.running < Self.maxConcurrentChecks, !state.queue.isEmpty else { return nil }
             state.running += 1
             return state.queue.removeFirst()
         }
-        guard let (mark, question) = next else { return }
+        guard let (fingerprint, check) = next else { return }
         NIOThreadPool.singleton.submit { _ in
-            let isRight = question.hash.isOf(question.password) && !question.isHopeless
-            for listener in self.finish(mark, question, isRight) { listener(isRight ? .right : .wrong) }
-            self.work()
+            let isCorrect = check.hash.matches(check.password) && !check.isUnknownUser
+            for completion in self.finish(fingerprint, check, isCorrect) {
+                completion(isCorrect ? .correct : .incorrect)
+            }
+            self.startNextCheck()
         }
     }
 
-    private func finish(_ mark: Mark, _ question: PasswordQuestion, _ isRight: Bool) -> [Listener] {
+    private func finish(_ fingerprint: Fingerprint, _ check: PasswordCheck, _ isCorrect: Bool) -> [Completion] {
         state.withLock { state in
             state.running -= 1
-            if isRight {
-                state.guesses.takeBack(question.asker)
-                Self.remember(mark, &state.right)
+            if isCorrect {
+                state.failures.revokeFailure(check.clientAddress)
+                Self.cache(fingerprint, &state.verified)
             }
-            return state.listeners.removeValue(forKey: mark) ?? []
+            return state.completions.removeValue(forKey: fingerprint) ?? []
         }
     }
 
-    private static func remember(_ mark: Mark, _ right: inout [Mark: Instant]) {
+    private static func cache(_ fingerprint: Fingerprint, _ verified: inout [Fingerprint: Instant]) {
         let now = now
-        if right.count >= mostRemembered { right = right.filter { now < $0.value } }
-        if right.count >= mostRemembered, let oldest = right.min(by: { $0.value < $1.value }) {
-            right[oldest.key] = nil
+        if verified.count >= maxCacheEntries { verified = verified.filter { now < $0.value } }
+        if verified.count >= maxCacheEntries, let oldest = verified.min(by: { $0.value < $1.value }) {
+            verified[oldest.key] = nil
         }
-        right[mark] = now.advanced(by: memory)
+        verified[fingerprint] = now.advanced(by: cacheLifetime)
     }
 
-    private func mark(_ question: PasswordQuestion) -> Mark {
-        let text = [question.isHopeless ? 1 : 0] + Array(question.hash.text.utf8) + [0] + question.password
+    private func fingerprint(_ check: PasswordCheck) -> Fingerprint {
+        let text = [check.isUnknownUser ? 1 : 0] + Array(check.hash.text.utf8) + [0] + check.password
         return Array(HMAC<SHA256>.authenticationCode(for: text, using: key))
     }
 

@@ -5,20 +5,20 @@ public final class PrivatePages: Sendable {
     /// The narrowest first.
     private let areas = Mutex<[PrivateArea]>([])
     /// Whether there are any, for those who should not wait for a lock.
-    private let areThere = Atomic(false)
-    let passwords = PasswordDesk()
+    private let hasAreasFlag = Atomic(false)
+    let verifier = PasswordVerifier()
 
     /// These areas are private.
-    public init(_ areas: [PrivateArea] = []) { protect(areas) }
+    public init(_ areas: [PrivateArea] = []) { setAreas(areas) }
 
     /// From now on these areas are private, and no others.
-    public func protect(_ areas: [PrivateArea]) {
+    public func setAreas(_ areas: [PrivateArea]) {
         self.areas.withLock { $0 = areas.sorted { $0.depth > $1.depth } }
-        areThere.store(!areas.isEmpty, ordering: .releasing)
+        hasAreasFlag.store(!areas.isEmpty, ordering: .releasing)
     }
 
     /// Whether there are any.
-    var areAny: Bool { areThere.load(ordering: .acquiring) }
+    var hasAreas: Bool { hasAreasFlag.load(ordering: .acquiring) }
 
     /// The private areas, the narrowest first.
     public var all: [PrivateArea] { areas.withLock { $0 } }
@@ -28,8 +28,8 @@ public final class PrivatePages: Sendable {
 
     /// The narrowest area that an address or a file belongs to, by its decoded path; nil if everybody may see it.
     func area(of path: String) -> PrivateArea? {
-        guard areAny else { return nil }
-        let steps = PrivateArea.steps(of: path)
-        return areas.withLock { $0.first { $0.covers(steps) } }
+        guard hasAreas else { return nil }
+        let components = PrivateArea.components(of: path)
+        return areas.withLock { $0.first { $0.covers(components) } }
     }
 }

@@ -8,9 +8,9 @@ extension OpenFile {
     func read(_ range: Range<Int>, atMost limit: Int) -> ByteBuffer? {
         var buffer = ByteBuffer()
         let wanted = min(range.count, limit)
-        let count = buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: wanted) { room in
-            let place = room.baseAddress
-            let count = withDescriptor { pread($0, place, wanted, off_t(range.lowerBound)) }
+        let count = buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: wanted) { destination in
+            let address = destination.baseAddress
+            let count = withDescriptor { pread($0, address, wanted, off_t(range.lowerBound)) }
             return max(0, count)
         }
         return count > 0 ? buffer : nil
@@ -18,19 +18,19 @@ extension OpenFile {
 }
 
 /// Sends a response's body piece by piece, the next one when the client's system has taken the one before.
-final class BodyPump {
+final class BodyStreamer {
     /// Gives the beginning of this part of the body; nil if it can't be read.
     typealias Source = (_ part: Range<Int>, _ limit: Int) -> ByteBuffer?
 
     /// What is in memory and longer than this is sent so where each client needs a copy of its own.
-    static let longestPiece = 32 << 10
+    static let maxChunkSize = 32 << 10
 
     private let read: Source
-    private var rest: Range<Int>
+    private var remaining: Range<Int>
     private let send: (_ piece: ByteBuffer, _ isLast: Bool, _ sent: EventLoopPromise<Void>) -> Void
     private let eventLoop: any EventLoop
     /// Since when one piece has followed the other without a pause.
-    private var since = NIODeadline.now()
+    private var sliceStart = NIODeadline.now()
     private var isSending = false
     private let done: EventLoopPromise<Void>
 
@@ -39,7 +39,7 @@ final class BodyPump {
         _ range: Range<Int>, of read: @escaping Source, on eventLoop: any EventLoop,
         send: @escaping (ByteBuffer, Bool, EventLoopPromise<Void>) -> Void
     ) {
-        (self.read, rest, self.eventLoop, self.send) = (read, range, eventLoop, send)
+        (self.read, remaining, self.eventLoop, self.send) = (read, range, eventLoop, send)
         done = eventLoop.makePromise()
     }
 
@@ -52,35 +52,39 @@ final class BodyPump {
 
     /// Begins. The result comes when the last piece has been taken, or with the error that has ended it.
     func start() -> EventLoopFuture<Void> {
-        next()
+        sendNextChunk()
         return done.futureResult
     }
 
-    private func next() {
-        guard let piece = read(rest, Self.longestPiece) else { return done.fail(ChannelError.eof) }
-        rest = (rest.lowerBound + piece.readableBytes)..<rest.upperBound
-        let isLast = rest.isEmpty
+    private func sendNextChunk() {
+        guard let chunk = read(remaining, Self.maxChunkSize) else { return done.fail(ChannelError.eof) }
+        remaining = (remaining.lowerBound + chunk.readableBytes)..<remaining.upperBound
+        let isLast = remaining.isEmpty
         let sent = eventLoop.makePromise(of: Void.self)
         sent.futureResult.assumeIsolated().whenComplete { result in
             switch result {
             case .failure(let error): self.done.fail(error)
-            case .success: if isLast { self.done.succeed() } else { self.goOn() }
+            case .success: if isLast { self.done.succeed() } else { self.continueOrYield() }
             }
         }
         // It may be called from within the write before, which goes on afterwards.
         let wasSending = isSending
         isSending = true
-        send(piece, isLast, sent)
+        send(chunk, isLast, sent)
         isSending = wasSending
     }
 
-    private func goOn() {
-        if isSending, .now() - since < Turn.longest { return next() }
-        let goOn = {
-            self.since = .now()
-            self.next()
+    private func continueOrYield() {
+        if isSending, .now() - sliceStart < TimeSlice.maxDuration { return sendNextChunk() }
+        let resume = {
+            self.sliceStart = .now()
+            self.sendNextChunk()
         }
         // This may also come from within a write, which would then go on and on.
-        if isSending { Turn.goOnLater(on: eventLoop, goOn) } else { eventLoop.assumeIsolated().execute(goOn) }
+        if isSending {
+            TimeSlice.resumeAfterYielding(on: eventLoop, resume)
+        } else {
+            eventLoop.assumeIsolated().execute(resume)
+        }
     }
 }

@@ -3,101 +3,103 @@ internal import Wire
 
 /// What connections need to know; the same on each event loop.
 struct ServerSettings: Sendable {
-    var requests = RequestLimits()
+    var requestLimits = RequestLimits()
     /// A body of at most so many bytes is read and dropped; with a larger one, the connection ends.
-    var drainedBody: UInt64 = 64 << 10
-    var maximumConnections = 2048
+    var maxSkippedBodySize: UInt64 = 64 << 10
+    var maxConnections = 2048
     /// How many of them one visitor may have.
-    var maximumPerVisitor = 256
+    var maxConnectionsPerClient = 256
     /// How many bytes of their responses the clients of one event loop may leave in memory.
-    var unread = 16 << 20
+    var maxBufferedBytes = 16 << 20
     /// What HTTP/2 connections may borrow for request bodies, on all event loops together.
-    var requestBodies = MemoryAllowance(16 << 20)
+    var requestBodyQuota = MemoryQuota(16 << 20)
     /// The largest upload in bytes.
-    var upload: UInt64 = 4 << 30
-    var deadlines = Deadlines()
+    var maxUploadSize: UInt64 = 4 << 30
+    var timeouts = ConnectionTimeouts()
     /// Finds out who the visitor is behind a proxy.
-    var forwarding = ForwardedVisitor(trusted: [])
+    var clientResolver = ForwardedClientResolver(trusted: [])
     /// Who wants to know of each request.
-    var accessLog: (@Sendable (AccessEntry) -> Void)?
+    var accessLog: (@Sendable (AccessLogEntry) -> Void)?
     /// Who counts visits.
-    var visits: VisitBook?
+    var visits: VisitStatistics?
     /// Whether browsers are told to use only HTTPS from now on.
-    var wantsHTTPS = false
+    var sendsHSTS = false
     /// How many event loops there are.
-    var loops = 1
+    var eventLoopCount = 1
     /// The apps behind this server.
-    var apps = Apps()
+    var apps = AppRegistry()
 }
 
 /// What the connections on one event loop share. It belongs to that loop: no lock, no other thread.
-final class LoopState {
+final class EventLoopState {
     let settings: ServerSettings
     let responder: Responder
-    let counters: LoopCounters
+    let counters: EventLoopCounters
     let eventLoop: any EventLoop
-    let spare = SpareBuffer()
-    let appConnections: AppConnections
-    var visits: WaitingVisits
+    let reusableBuffer = ReusableBuffer()
+    let upstreamPool: UpstreamConnectionPool
+    var visits: VisitBuffer
     private(set) var isStopping = false
     private(set) var isDraining = false
-    private var common: CommonLines
-    private let capacity: ConnectionCapacity
+    private var commonHeaders: CommonHeaders
+    private let connectionLimiter: ConnectionLimiter
     /// With the visitors on whom they count.
     private var connections: [ObjectIdentifier: (connection: any ServedConnection, visitor: IPAddress?)] = [:]
-    private var sweep: Scheduled<Void>?
-    private var drainEnd: Scheduled<Void>?
-    private var emptied: [EventLoopPromise<Void>] = []
+    private var sweepTask: Scheduled<Void>?
+    private var drainTimeoutTask: Scheduled<Void>?
+    private var allClosedPromises: [EventLoopPromise<Void>] = []
 
     init(
-        settings: ServerSettings, responder: Responder, counters: LoopCounters, capacity: ConnectionCapacity,
+        settings: ServerSettings, responder: Responder, counters: EventLoopCounters,
+        connectionLimiter: ConnectionLimiter,
         eventLoop: any EventLoop
     ) {
         self.settings = settings
-        visits = WaitingVisits(for: settings.visits)
-        appConnections = AppConnections(
-            to: settings.apps, on: eventLoop, atMost: max(16, settings.maximumConnections / max(1, settings.loops)),
-            knowsTime: responder.endpoints.node.knowsTime)
+        visits = VisitBuffer(for: settings.visits)
+        upstreamPool = UpstreamConnectionPool(
+            to: settings.apps, on: eventLoop,
+            atMost: max(16, settings.maxConnections / max(1, settings.eventLoopCount)),
+            knowsTime: responder.endpoints.node.isClockSet)
         self.responder = responder
         self.counters = counters
-        self.capacity = capacity
+        self.connectionLimiter = connectionLimiter
         self.eventLoop = eventLoop
-        common = CommonLines(responder.endpoints.node, wantsHTTPS: settings.wantsHTTPS)
+        commonHeaders = CommonHeaders(responder.endpoints.node, sendsHSTS: settings.sendsHSTS)
     }
 
     /// Whether each response is the last on its connection.
     var isClosing: Bool { isStopping || isDraining }
 
     /// `X-Served-By`, and `Date` if it is known, as of now.
-    func commonLines(isSecure: Bool) -> ByteBuffer {
-        common.refresh()
-        return isSecure ? common.secureBytes : common.bytes
+    func commonHeaderLines(isSecure: Bool) -> ByteBuffer {
+        commonHeaders.refresh()
+        return isSecure ? commonHeaders.http1SecureLines : commonHeaders.http1Lines
     }
 
     /// Whether the common lines have the time.
-    var knowsTime: Bool {
-        common.refresh()
-        return common.hasDate
+    var isClockSet: Bool {
+        commonHeaders.refresh()
+        return commonHeaders.hasDate
     }
 
-    /// The same for HTTP/2. `tellsOfHTTPS`: the response says itself for how long browsers are to use HTTPS.
-    func commonFields(but tellsOfHTTPS: Bool = false) -> ByteBuffer {
-        common.refresh()
-        return tellsOfHTTPS ? common.plainFields : common.fields
+    /// The same for HTTP/2. `hasOwnHSTS`: the response says itself for how long browsers are to use HTTPS.
+    func commonHTTP2Fields(omittingHSTS hasOwnHSTS: Bool = false) -> ByteBuffer {
+        commonHeaders.refresh()
+        return hasOwnHSTS ? commonHeaders.http2FieldsWithoutHSTS : commonHeaders.http2Fields
     }
 
     /// Takes a connection in; false if there are too many.
-    func add(_ connection: any ServedConnection, of visitor: Visitor) -> Bool {
+    func register(_ connection: any ServedConnection, of client: ClientInfo) -> Bool {
         // All visitors of a proxy have its address.
-        let isShared = visitor.isThisNode || visitor.address.map(settings.forwarding.isTrusted) ?? true
-        let counted = isShared ? nil : visitor.address?.visitorNetwork
-        guard capacity.take(isOwn: visitor.isThisNode, of: counted) else {
+        let isExempt = client.isThisNode || client.address.map(settings.clientResolver.isTrusted) ?? true
+        let network = isExempt ? nil : client.address?.clientNetwork
+        guard connectionLimiter.acquire(isThisNode: client.isThisNode, for: network) else {
             counters.countRefused()
             return false
         }
-        connections[ObjectIdentifier(connection)] = (connection, counted)
+        connections[ObjectIdentifier(connection)] = (connection, network)
         counters.countOpened()
-        if sweep == nil { scheduleSweep() }
+        if sweepTask == nil { scheduleSweep() }
         return true
     }
 
@@ -107,104 +109,106 @@ final class LoopState {
         connections[ObjectIdentifier(connection)] = (connection, known.visitor)
     }
 
-    func remove(_ connection: any ServedConnection) {
+    func unregister(_ connection: any ServedConnection) {
         guard let known = connections.removeValue(forKey: ObjectIdentifier(connection)) else { return }
-        capacity.giveBack(of: known.visitor)
+        connectionLimiter.release(for: known.visitor)
         counters.countClosed()
         guard connections.isEmpty else { return }
-        visits.handOver()
+        visits.flush()
         counters.setInFlight(0)
-        if isClosing { appConnections.close() }
-        restIfIdle()
-        for promise in emptied { promise.succeed() }
-        emptied = []
+        if isClosing { upstreamPool.closeIdleConnections() }
+        stopSweepIfIdle()
+        for promise in allClosedPromises { promise.succeed() }
+        allClosedPromises = []
     }
 
     /// With nothing open, there is no timer: an idle node sleeps. Connections to apps wait a few seconds for the next visitor.
-    private func restIfIdle() {
-        guard connections.isEmpty, appConnections.isEmpty else { return }
-        sweep?.cancel()
-        sweep = nil
+    private func stopSweepIfIdle() {
+        guard connections.isEmpty, upstreamPool.isEmpty else { return }
+        sweepTask?.cancel()
+        sweepTask = nil
     }
 
     private func scheduleSweep() {
-        let tick = isClosing ? Deadlines.tickWhenClosing : settings.deadlines.tick
-        sweep = eventLoop.assumeIsolated().scheduleTask(in: tick) { self.checkDeadlines() }
+        let interval = isClosing ? ConnectionTimeouts.sweepIntervalWhileClosing : settings.timeouts.sweepInterval
+        sweepTask = eventLoop.assumeIsolated().scheduleTask(in: interval) { self.sweep() }
     }
 
-    private func checkDeadlines() {
+    private func sweep() {
         // Before the connections: the last one to end cancels it.
         scheduleSweep()
         let now = NIODeadline.now()
-        for connection in present { connection.checkDeadlines(now) }
-        appConnections.sweep(now)
-        limitUnread()
-        countInFlight()
-        visits.handOver()
-        restIfIdle()
+        for connection in openConnections { connection.checkDeadlines(now) }
+        upstreamPool.evictIdleConnections(now)
+        enforceBufferLimit()
+        updateInFlightCount()
+        visits.flush()
+        stopSweepIfIdle()
     }
 
     /// All connections that are there now: to end one changes the table.
-    private var present: [any ServedConnection] { connections.values.map(\.connection) }
+    private var openConnections: [any ServedConnection] { connections.values.map(\.connection) }
 
     /// Ends those that have taken nothing for longest, until the others have room.
-    private func limitUnread() {
-        let waiting = present.map { (connection: $0, bytes: $0.unread) }.filter { $0.bytes > 0 }
-        var sum = waiting.reduce(0) { $0 + $1.bytes }
-        guard sum > settings.unread else { return }
-        for (connection, bytes) in waiting.sorted(by: { $0.connection.lastTaken < $1.connection.lastTaken }) {
+    private func enforceBufferLimit() {
+        let buffering = openConnections.map { (connection: $0, bytes: $0.bufferedByteCount) }.filter { $0.bytes > 0 }
+        var sum = buffering.reduce(0) { $0 + $1.bytes }
+        guard sum > settings.maxBufferedBytes else { return }
+        for (connection, bytes) in buffering.sorted(by: {
+            $0.connection.lastReadProgress < $1.connection.lastReadProgress
+        }) {
             counters.countTimeout()
             connection.abort()
             sum -= bytes
-            if sum <= settings.unread { return }
+            if sum <= settings.maxBufferedBytes { return }
         }
     }
 
-    private func countInFlight() { counters.setInFlight(connections.values.count { $0.connection.isBusy }) }
+    private func updateInFlightCount() { counters.setInFlight(connections.values.count { $0.connection.isBusy }) }
 
     /// Every connection ends with what it is doing now or next, and the idle ones at once. Those that were there are
     /// ended when `limit` has passed, if there is one; new ones are served.
-    func beginDrain(within limit: TimeAmount?) {
-        if !isDraining { closeWhatIsIdle() }
+    func beginDrain(within gracePeriod: TimeAmount?) {
+        if !isDraining { beginGracefulClose() }
         isDraining = true
-        guard let limit, drainEnd == nil else { return }
-        let present = present
-        drainEnd = eventLoop.assumeIsolated().scheduleTask(in: limit) {
-            for connection in present { connection.abort() }
+        guard let gracePeriod, drainTimeoutTask == nil else { return }
+        let draining = openConnections
+        drainTimeoutTask = eventLoop.assumeIsolated().scheduleTask(in: gracePeriod) {
+            for connection in draining { connection.abort() }
         }
     }
 
     /// Connections may stay open again.
     func endDrain() {
         isDraining = false
-        drainEnd?.cancel()
-        drainEnd = nil
+        drainTimeoutTask?.cancel()
+        drainTimeoutTask = nil
     }
 
     /// Ends the connections on which nothing is under way: there are no descriptors left for new ones.
-    func endIdle() { for connection in present where !connection.isBusy { connection.stop() } }
+    func closeIdleConnections() { for connection in openConnections where !connection.isBusy { connection.stop() } }
 
-    private func closeWhatIsIdle() {
-        for connection in present { connection.stop() }
-        appConnections.close()
-        countInFlight()
-        sweep?.cancel()
+    private func beginGracefulClose() {
+        for connection in openConnections { connection.stop() }
+        upstreamPool.closeIdleConnections()
+        updateInFlightCount()
+        sweepTask?.cancel()
         scheduleSweep()
-        restIfIdle()
+        stopSweepIfIdle()
     }
 
     /// Lets each connection finish what it is doing. The result comes when none is left.
     func stop() -> EventLoopFuture<Void> {
         isStopping = true
-        closeWhatIsIdle()
+        beginGracefulClose()
         guard !connections.isEmpty else { return eventLoop.makeSucceededVoidFuture() }
         let promise = eventLoop.makePromise(of: Void.self)
-        emptied.append(promise)
+        allClosedPromises.append(promise)
         return promise.futureResult
     }
 
     /// Ends each connection, whatever it is doing.
-    func closeAll() {
-        for connection in present { connection.abort() }
+    func abortAll() {
+        for connection in openConnections { connection.abort() }
     }
 }

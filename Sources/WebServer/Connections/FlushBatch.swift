@@ -5,13 +5,13 @@ internal import NIOCore
 /// Under load, this is about a tenth faster than a flush after each request.
 /// The first of each round doesn't wait: on a quiet node, it is the only one.
 final class FlushBatch {
-    private var waiting: [ChannelPipeline] = []
-    private var isOpen = false
+    private var pending: [ChannelPipeline] = []
+    private var isBatching = false
 
     /// Flushes a connection, now or at the end of this round.
     func flush(_ context: ChannelHandlerContext) {
-        guard !isOpen else { return waiting.append(context.pipeline) }
-        isOpen = true
+        guard !isBatching else { return pending.append(context.pipeline) }
+        isBatching = true
         context.flush()
         context.eventLoop.assumeIsolated().execute { self.flushAll() }
     }
@@ -19,11 +19,11 @@ final class FlushBatch {
     private func flushAll() {
         // A flush may lead to more.
         var index = 0
-        while index < waiting.count {
-            waiting[index].flush()
+        while index < pending.count {
+            pending[index].flush()
             index += 1
         }
-        waiting.removeAll(keepingCapacity: true)
-        isOpen = false
+        pending.removeAll(keepingCapacity: true)
+        isBatching = false
     }
 }

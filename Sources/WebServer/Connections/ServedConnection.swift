@@ -5,9 +5,9 @@ protocol ServedConnection: AnyObject {
     /// Whether a request or a response is under way. What the node asks itself does not count.
     var isBusy: Bool { get }
     /// How many bytes of responses are in memory because the client has not taken them.
-    var unread: Int { get }
+    var bufferedByteCount: Int { get }
     /// Since when it has taken nothing of them, or next to nothing.
-    var lastTaken: NIODeadline { get }
+    var lastReadProgress: NIODeadline { get }
     /// Ends the connection if its client is too slow.
     func checkDeadlines(_ now: NIODeadline)
     /// The server stops: an idle connection ends, any other one with its next response.

@@ -2,9 +2,9 @@ internal import Glibc
 internal import NIOCore
 
 /// What the system knows of a connection.
-enum ConnectionEnds {
+enum SocketQueues {
     /// Whether the client has yet to acknowledge something that was handed to the system.
-    static func owes(_ channel: any Channel) -> Bool { queuedBytes(TIOCOUTQ, of: channel) > 0 }
+    static func hasUnacknowledgedOutput(_ channel: any Channel) -> Bool { queuedBytes(TIOCOUTQ, of: channel) > 0 }
 
     /// Whether the kernel has received bytes that the event loop hasn't read yet. Closing then resets the connection.
     static func hasUnreadInput(_ channel: any Channel) -> Bool { queuedBytes(FIONREAD, of: channel) > 0 }

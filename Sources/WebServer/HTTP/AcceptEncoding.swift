@@ -1,6 +1,6 @@
 internal import Releases
 
-extension PackedVersions.Coding {
+extension CompressedVariants.Coding {
     /// Its name in `Accept-Encoding` and `Content-Encoding`, from the IANA registry.
     var token: String {
         switch self {
@@ -12,36 +12,36 @@ extension PackedVersions.Coding {
 }
 
 /// What a client says in `Accept-Encoding` (RFC 9110 §12.5.3).
-struct AcceptedCodings {
+struct AcceptEncoding {
     /// In thousandths, by the codings' order; nil where the client names none.
     private var weights: (brotli: Int?, zstd: Int?, gzip: Int?) = (nil, nil, nil)
-    private var identity: Int?
-    private var others: Int?
+    private var identityWeight: Int?
+    private var wildcardWeight: Int?
 
     /// All lines of the field mean the same as one (RFC 9110 §5.3).
     init(_ value: Range<Int>, and more: [Range<Int>] = [], in bytes: Span<UInt8>) {
-        read(value, in: bytes)
-        for value in more { read(value, in: bytes) }
+        parse(value, in: bytes)
+        for value in more { parse(value, in: bytes) }
     }
 
-    private mutating func read(_ value: Range<Int>, in bytes: Span<UInt8>) {
-        var list = ListElements(value)
+    private mutating func parse(_ value: Range<Int>, in bytes: Span<UInt8>) {
+        var list = HeaderListIterator(value)
         while let element = list.next(in: bytes) {
             let end = bytes.firstIndex(of: UInt8(ascii: ";"), in: element) ?? element.upperBound
             let weight = Self.weight(end..<element.upperBound, in: bytes)
-            take(bytes.trimmed(element.lowerBound..<end), weight, in: bytes)
+            setWeight(bytes.trimmed(element.lowerBound..<end), weight, in: bytes)
         }
     }
 
-    private mutating func take(_ name: Range<Int>, _ weight: Int, in bytes: Span<UInt8>) {
+    private mutating func setWeight(_ name: Range<Int>, _ weight: Int, in bytes: Span<UInt8>) {
         switch name.count {
-        case 1 where bytes.matches(name, "*"): others = weight
+        case 1 where bytes.matches(name, "*"): wildcardWeight = weight
         case 2 where bytes.matchesIgnoringCase(name, "br"): weights.brotli = weight
         case 4 where bytes.matchesIgnoringCase(name, "gzip"): weights.gzip = weight
         case 4 where bytes.matchesIgnoringCase(name, "zstd"): weights.zstd = weight
         // RFC 9110 §8.4.1.3: an old name for the same.
         case 6 where bytes.matchesIgnoringCase(name, "x-gzip"): weights.gzip = weight
-        case 8 where bytes.matchesIgnoringCase(name, "identity"): identity = weight
+        case 8 where bytes.matchesIgnoringCase(name, "identity"): identityWeight = weight
         default: break
         }
     }
@@ -63,22 +63,22 @@ struct AcceptedCodings {
     }
 
     /// 0 if the client doesn't want it.
-    func weight(of coding: PackedVersions.Coding?) -> Int {
+    func weight(of coding: CompressedVariants.Coding?) -> Int {
         switch coding {
-        case nil: identity ?? 1
-        case .brotli: weights.brotli ?? others ?? 0
-        case .zstd: weights.zstd ?? others ?? 0
-        case .gzip: weights.gzip ?? others ?? 0
+        case nil: identityWeight ?? 1
+        case .brotli: weights.brotli ?? wildcardWeight ?? 0
+        case .zstd: weights.zstd ?? wildcardWeight ?? 0
+        case .gzip: weights.gzip ?? wildcardWeight ?? 0
         }
     }
 
     /// The version that the client likes best, the first of several; nil if it had rather have the file as it is.
-    func best(of versions: [FileVersion]) -> FileVersion? {
-        var (best, most) = (FileVersion?.none, 0)
-        for version in versions {
-            let weight = weight(of: version.coding)
-            if weight > most { (best, most) = (version, weight) }
+    func preferredVariant(of variants: [FileVariant]) -> FileVariant? {
+        var (best, bestWeight) = (FileVariant?.none, 0)
+        for variant in variants {
+            let weight = weight(of: variant.coding)
+            if weight > bestWeight { (best, bestWeight) = (variant, weight) }
         }
-        return identity ?? 0 > most ? nil : best
+        return identityWeight ?? 0 > bestWeight ? nil : best
     }
 }

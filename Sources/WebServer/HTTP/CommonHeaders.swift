@@ -5,26 +5,26 @@ internal import NIOCore
 ///
 /// RFC 9110 §6.6.1 wants no `Date` from a server that doesn't know the time, and a Pi doesn't after a power cut: caches
 /// would reckon with a date of months ago.
-struct CommonLines {
+struct CommonHeaders {
     private let servedBy: String
-    private let knowsTime: @Sendable () -> Bool
-    private var second: Int = .min
-    private(set) var bytes = ByteBuffer()
+    private let isClockSet: @Sendable () -> Bool
+    private var cachedSecond: Int = .min
+    private(set) var http1Lines = ByteBuffer()
     private(set) var hasDate = false
     /// The same for connections over HTTPS.
-    private(set) var secureBytes = ByteBuffer()
+    private(set) var http1SecureLines = ByteBuffer()
     /// The same for HTTP/2.
-    private(set) var fields = ByteBuffer()
+    private(set) var http2Fields = ByteBuffer()
     /// The same without what is for HTTPS alone.
-    private(set) var plainFields = ByteBuffer()
-    private let wantsHTTPS: Bool
+    private(set) var http2FieldsWithoutHSTS = ByteBuffer()
+    private let sendsHSTS: Bool
 
     /// What of the node's name may not stand in a field becomes a hyphen.
     ///
-    /// `wantsHTTPS`: browsers that use HTTPS are told to stay with it for a year (RFC 6797).
-    init(_ node: NodeEndpoints, wantsHTTPS: Bool = false) {
-        self.wantsHTTPS = wantsHTTPS
-        knowsTime = node.knowsTime
+    /// `sendsHSTS`: browsers that use HTTPS are told to stay with it for a year (RFC 6797).
+    init(_ node: NodeEndpoints, sendsHSTS: Bool = false) {
+        self.sendsHSTS = sendsHSTS
+        isClockSet = node.isClockSet
         let name = node.nodeName.utf8.map { $0 > 0x20 && $0 < 0x7F ? $0 : UInt8(ascii: "-") }
         servedBy = String(decoding: name, as: UTF8.self)
     }
@@ -33,29 +33,29 @@ struct CommonLines {
     mutating func refresh() {
         var now = timespec()
         clock_gettime(CLOCK_REALTIME_COARSE, &now)
-        guard now.tv_sec != second else { return }
-        second = now.tv_sec
+        guard now.tv_sec != cachedSecond else { return }
+        cachedSecond = now.tv_sec
         var fields = [(name: "x-served-by", value: servedBy)]
         var lines = "X-Served-By: \(servedBy)\r\n"
-        hasDate = knowsTime()
+        hasDate = isClockSet()
         if hasDate {
-            let date = Self.date(second)
+            let date = Self.httpDate(cachedSecond)
             fields.append(("date", date))
             lines += "Date: \(date)\r\n"
         }
-        bytes = ByteBuffer(string: lines)
-        plainFields = HTTP2Fields.encode(fields)
-        if wantsHTTPS {
+        http1Lines = ByteBuffer(string: lines)
+        http2FieldsWithoutHSTS = HPACKResponseEncoder.encode(fields)
+        if sendsHSTS {
             let year = "max-age=31536000"
             fields.append(("strict-transport-security", year))
             lines += "Strict-Transport-Security: \(year)\r\n"
         }
-        secureBytes = ByteBuffer(string: lines)
-        self.fields = HTTP2Fields.encode(fields)
+        http1SecureLines = ByteBuffer(string: lines)
+        self.http2Fields = HPACKResponseEncoder.encode(fields)
     }
 
     /// `Sun, 06 Nov 1994 08:49:37 GMT` (RFC 9110 §5.6.7) for a number of seconds since 1970.
-    static func date(_ second: Int) -> String {
+    static func httpDate(_ second: Int) -> String {
         var time = time_t(second)
         var parts = tm()
         guard gmtime_r(&time, &parts) != nil else { return "Thu, 01 Jan 1970 00:00:00 GMT" }

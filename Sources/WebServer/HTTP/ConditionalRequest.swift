@@ -1,18 +1,18 @@
 /// What the preconditions of a GET or HEAD say of a file with a strong entity tag (RFC 9110 §13).
 ///
 /// Dates play no part: a file here has no time of last change, so fields with one are ignored (§13.1.3, §13.1.4).
-enum Conditional: Equatable {
+enum ConditionalRequest: Equatable {
     case proceed
     /// 304
     case notModified
     /// 412
-    case failed
+    case preconditionFailed
 
     /// The order is that of RFC 9110 §13.2.2. `etag` has its quotes.
     init(_ head: RequestHead, of bytes: Span<UInt8>, etag: [UInt8]) {
-        if !head.ifMatch.isEmpty, !Self.names(etag, in: head.ifMatch, of: bytes, weakly: false) {
-            self = .failed
-        } else if !head.ifNoneMatch.isEmpty, Self.names(etag, in: head.ifNoneMatch, of: bytes, weakly: true) {
+        if !head.ifMatch.isEmpty, !Self.matches(etag, in: head.ifMatch, of: bytes, weakly: false) {
+            self = .preconditionFailed
+        } else if !head.ifNoneMatch.isEmpty, Self.matches(etag, in: head.ifNoneMatch, of: bytes, weakly: true) {
             self = .notModified
         } else {
             self = .proceed
@@ -25,15 +25,15 @@ enum Conditional: Equatable {
         return equal(condition, of: bytes, etag)
     }
 
-    private static func names(
+    private static func matches(
         _ etag: [UInt8], in values: [Range<Int>], of bytes: Span<UInt8>, weakly: Bool
     ) -> Bool {
-        for value in values where names(etag, in: value, of: bytes, weakly: weakly) { return true }
+        for value in values where matches(etag, in: value, of: bytes, weakly: weakly) { return true }
         return false
     }
 
     /// Whether `*` or a list of entity tags names this one. What comes after a malformed tag does not count.
-    private static func names(_ etag: [UInt8], in value: Range<Int>, of bytes: Span<UInt8>, weakly: Bool) -> Bool {
+    private static func matches(_ etag: [UInt8], in value: Range<Int>, of bytes: Span<UInt8>, weakly: Bool) -> Bool {
         if bytes.matches(value, "*") { return true }
         var index = value.lowerBound
         while index < value.upperBound {

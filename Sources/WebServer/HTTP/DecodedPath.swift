@@ -6,14 +6,14 @@ enum DecodedPath: Equatable {
     /// Look this up.
     case path(String)
     /// Well-formed, but no file can have it: it is not UTF-8, or a name in it has a slash.
-    case namesNothing
+    case unrepresentable
     /// A `%` without two hexadecimal digits, or a NUL.
     case malformed
 
     init(_ range: Range<Int>, of bytes: Span<UInt8>) {
         if range.isEmpty {
             self = .path("/")
-        } else if Self.isPlain(range, of: bytes) {
+        } else if Self.isNormalized(range, of: bytes) {
             self = .path(bytes.text(range))
         } else {
             self = Self.decode(range, of: bytes)
@@ -21,7 +21,7 @@ enum DecodedPath: Equatable {
     }
 
     /// Whether the path is what it says, as most are: ASCII without `%`, repeated slashes and names that begin with a dot.
-    private static func isPlain(_ range: Range<Int>, of bytes: Span<UInt8>) -> Bool {
+    private static func isNormalized(_ range: Range<Int>, of bytes: Span<UInt8>) -> Bool {
         var isAfterSlash = false
         for index in range {
             let byte = bytes[index]
@@ -38,7 +38,7 @@ enum DecodedPath: Equatable {
         let slash = UInt8(ascii: "/")
         var decoded: [UInt8] = []
         decoded.reserveCapacity(range.count)
-        var hasSlash = false
+        var hasEncodedSlash = false
         var index = range.lowerBound
         while index < range.upperBound {
             guard bytes[index] == UInt8(ascii: "%") else {
@@ -50,13 +50,13 @@ enum DecodedPath: Equatable {
                 let low = bytes[index + 2].hexadecimalValue, high << 4 | low != 0
             else { return .malformed }
             // Decoded, it would be taken for a separator, which it is not.
-            hasSlash = hasSlash || high << 4 | low == slash
+            hasEncodedSlash = hasEncodedSlash || high << 4 | low == slash
             decoded.append(high << 4 | low)
             index += 3
         }
         // Browsers resolve `.` and `..` before they ask, also encoded ones.
         let resolved = RulePath.join(decoded.split(separator: slash), endsInSlash: decoded.last == slash)
-        guard !hasSlash, let path = String(validating: resolved, as: UTF8.self) else { return .namesNothing }
+        guard !hasEncodedSlash, let path = String(validating: resolved, as: UTF8.self) else { return .unrepresentable }
         return .path(path)
     }
 }

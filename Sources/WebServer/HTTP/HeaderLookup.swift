@@ -1,5 +1,5 @@
 /// Looks fields up in a head that was read before: those that hardly any request needs, so that the others pay nothing for them.
-struct HeadFields {
+struct HeaderLookup {
     private let end: Int
     private let start: Int
 

@@ -1,10 +1,10 @@
 /// A request method, as far as this server tells them apart (RFC 9110 §9).
-enum Method: Equatable, Sendable {
+enum RequestMethod: Equatable, Sendable {
     case get
     case head
     case options
     /// POST or PUT: taken at a few places, elsewhere 405.
-    case send
+    case postOrPut
     /// Another method of RFC 9110 or RFC 5789 that this server does not allow: 405.
     case notAllowed
     /// Any other token: 501.
@@ -12,14 +12,14 @@ enum Method: Equatable, Sendable {
 }
 
 /// What follows the head of a request (RFC 9112 §6).
-enum RequestBody: Equatable, Sendable {
+enum BodyFraming: Equatable, Sendable {
     case none
     /// So many bytes.
     case length(UInt64)
     /// Chunks. Only uploads read them: else the connection ends after the response.
     case chunked
     /// All that comes until the client says that it has ended, as HTTP/2 can.
-    case untilEnd
+    case untilEndOfStream
 }
 
 /// What a request's target is (RFC 9112 §3.2).
@@ -36,8 +36,8 @@ enum TargetForm: Equatable, Sendable {
 ///
 /// Ranges are offsets from the first byte of the head, so nothing is copied. They hold for the bytes that were parsed.
 struct RequestHead: Equatable, Sendable {
-    var method = Method.unknown
-    var form = TargetForm.path
+    var method = RequestMethod.unknown
+    var targetForm = TargetForm.path
     /// The path of the target as it was sent, still percent-encoded; empty for `http://host`, which means `/`.
     var path = 0..<0
     /// The query of the target, with its question mark; empty if it has none.
@@ -46,7 +46,7 @@ struct RequestHead: Equatable, Sendable {
     var minorVersion: UInt8 = 1
     /// Whether the connection may stay open after the response.
     var keepAlive = true
-    var body = RequestBody.none
+    var body = BodyFraming.none
     /// Whether the client waits for `100 Continue` before it sends the body.
     var expectsContinue = false
     /// The value of each such line.
@@ -57,7 +57,7 @@ struct RequestHead: Equatable, Sendable {
     /// The value of the last such line.
     var acceptEncoding: Range<Int>?
     /// Further lines of it, which nearly nobody sends.
-    var moreEncodings: [Range<Int>] = []
+    var extraAcceptEncodings: [Range<Int>] = []
     /// Nil only where none is needed, in HTTP/1.0.
     var host: Range<Int>?
     /// Whether the request line says it.
@@ -75,39 +75,40 @@ struct RequestHead: Equatable, Sendable {
 }
 
 /// Why a request is refused. The connection ends after the response, for where the next request begins is unknown.
-enum Refusal: Equatable, Sendable {
-    case badRequest(Fault)
+enum RequestRejection: Equatable, Sendable {
+    case badRequest(BadRequestReason)
     case requestLineTooLong
     case headTooLong
-    case tooManyFields
+    case tooManyHeaders
     case versionNotSupported
-    case codingNotImplemented
+    case unsupportedTransferCoding
     case timeout
 
     /// What is wrong with a request that answers 400.
-    enum Fault: String, Sendable {
+    enum BadRequestReason: String, Sendable {
         case requestLine = "The request line is malformed."
         case target = "The request target is malformed."
-        case control = "The request's headers contain a control character."
-        case lineEnd = "A line doesn't end with CR LF."
-        case fieldName = "A header's name is malformed, or isn't directly followed by a colon."
-        case folded = "A header continues on a second line."
+        case controlCharacter = "The request's headers contain a control character."
+        case lineEnding = "A line doesn't end with CR LF."
+        case headerName = "A header's name is malformed, or isn't directly followed by a colon."
+        case foldedHeader = "A header continues on a second line."
         case host = "There must be exactly one Host header, with a valid value."
         case contentLength = "There can be only one Content-Length header, with one number."
         case transferEncoding = "Transfer-Encoding must end with chunked, only once, and isn't allowed in HTTP/1.0."
-        case bothLengths = "Content-Length and Transfer-Encoding can't be used together."
+        case conflictingFraming = "Content-Length and Transfer-Encoding can't be used together."
         case body = "The request's body is malformed: its chunks aren't as they should be."
-        case dots = "The path has steps such as .., or isn't UTF-8, so it isn't clear where in the app it leads."
-        case percent = "The path has a % without two hexadecimal digits after it, or a NUL."
+        case ambiguousPath =
+            "The path has steps such as .., or isn't UTF-8, so it isn't clear where in the app it leads."
+        case percentEncoding = "The path has a % without two hexadecimal digits after it, or a NUL."
     }
 
-    var status: Status {
+    var status: ResponseStatus {
         switch self {
         case .badRequest: .badRequest
         case .requestLineTooLong: .uriTooLong
-        case .headTooLong, .tooManyFields: .headTooLarge
+        case .headTooLong, .tooManyHeaders: .requestHeaderFieldsTooLarge
         case .versionNotSupported: .versionNotSupported
-        case .codingNotImplemented: .notImplemented
+        case .unsupportedTransferCoding: .notImplemented
         case .timeout: .requestTimeout
         }
     }
@@ -115,12 +116,12 @@ enum Refusal: Equatable, Sendable {
     /// A sentence for people.
     var explanation: String {
         switch self {
-        case .badRequest(let fault): fault.rawValue
+        case .badRequest(let reason): reason.rawValue
         case .requestLineTooLong: "The request line is too long."
         case .headTooLong: "The request's headers are too long."
-        case .tooManyFields: "The request has too many headers."
+        case .tooManyHeaders: "The request has too many headers."
         case .versionNotSupported: "This server supports HTTP/1.1 and HTTP/1.0."
-        case .codingNotImplemented: "The only transfer coding that this server supports is chunked."
+        case .unsupportedTransferCoding: "The only transfer coding that this server supports is chunked."
         case .timeout: "The request didn't arrive in time."
         }
     }

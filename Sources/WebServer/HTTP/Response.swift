@@ -2,7 +2,7 @@ internal import NIOCore
 internal import SiteRules
 
 /// The status codes this server answers with (RFC 9110 §15).
-enum Status: UInt16, Sendable {
+enum ResponseStatus: UInt16, Sendable {
     case ok = 200
     case noContent = 204
     case partialContent = 206
@@ -24,21 +24,21 @@ enum Status: UInt16, Sendable {
     case contentTooLarge = 413
     case uriTooLong = 414
     case rangeNotSatisfiable = 416
-    case unusable = 422
+    case unprocessableContent = 422
     case tooManyRequests = 429
-    case headTooLarge = 431
+    case requestHeaderFieldsTooLarge = 431
     case unavailableForLegalReasons = 451
-    case internalError = 500
+    case internalServerError = 500
     case notImplemented = 501
     case badGateway = 502
-    case unavailable = 503
+    case serviceUnavailable = 503
     case gatewayTimeout = 504
     case versionNotSupported = 505
     case insufficientStorage = 507
     case loopDetected = 508
 
     /// The reason phrase.
-    var phrase: StaticString {
+    var reasonPhrase: StaticString {
         switch self {
         case .ok: "OK"
         case .noContent: "No Content"
@@ -61,14 +61,14 @@ enum Status: UInt16, Sendable {
         case .contentTooLarge: "Content Too Large"
         case .uriTooLong: "URI Too Long"
         case .rangeNotSatisfiable: "Range Not Satisfiable"
-        case .unusable: "Unprocessable Content"
+        case .unprocessableContent: "Unprocessable Content"
         case .tooManyRequests: "Too Many Requests"
-        case .headTooLarge: "Request Header Fields Too Large"
+        case .requestHeaderFieldsTooLarge: "Request Header Fields Too Large"
         case .unavailableForLegalReasons: "Unavailable For Legal Reasons"
-        case .internalError: "Internal Server Error"
+        case .internalServerError: "Internal Server Error"
         case .notImplemented: "Not Implemented"
         case .badGateway: "Bad Gateway"
-        case .unavailable: "Service Unavailable"
+        case .serviceUnavailable: "Service Unavailable"
         case .gatewayTimeout: "Gateway Timeout"
         case .versionNotSupported: "HTTP Version Not Supported"
         case .insufficientStorage: "Insufficient Storage"
@@ -82,32 +82,32 @@ enum Status: UInt16, Sendable {
 /// What differs from response to response (Date, X-Served-By, Connection, and the empty line) is not in it: the
 /// connection appends that. So the head of a file is made once and sent for ever.
 struct ResponseHead: Sendable {
-    let status: Status
+    let status: ResponseStatus
     private(set) var bytes: ByteBuffer
     /// Whether it is that of a page, as opposed to a picture or a script.
-    var isPage = false
+    var isHTML = false
     /// Whether the site says itself for how long browsers are to use HTTPS: then the server must not (RFC 6797 §7.1).
-    private(set) var tellsOfHTTPS = false
+    private(set) var hasHSTSHeader = false
     /// For heads that are sent again and again.
-    private(set) var cache: HTTP2FieldCache?
+    private(set) var http2Cache: HPACKBlockCache?
 
     /// The same, to be sent again and again.
-    var kept: ResponseHead {
+    var withHTTP2Cache: ResponseHead {
         var head = self
-        head.cache = HTTP2FieldCache()
+        head.http2Cache = HPACKBlockCache()
         return head
     }
 
-    init(_ status: Status) {
+    init(_ status: ResponseStatus) {
         self.status = status
         bytes = ByteBuffer()
         bytes.reserveCapacity(256)
-        bytes.writeString("HTTP/1.1 \(status.rawValue) \(status.phrase)\r\n")
+        bytes.writeString("HTTP/1.1 \(status.rawValue) \(status.reasonPhrase)\r\n")
     }
 
     /// Adds a field. `value` must be a valid one: no control characters.
     mutating func add(_ name: StaticString, _ value: String) {
-        cache = nil
+        http2Cache = nil
         bytes.writeStaticString(name)
         bytes.writeStaticString(": ")
         bytes.writeString(value)
@@ -115,16 +115,16 @@ struct ResponseHead: Sendable {
     }
 
     /// Puts these lines in place of those that are there, the status line first.
-    mutating func rewrite(_ lines: [Substring]) {
-        cache = nil
+    mutating func replaceLines(_ lines: [Substring]) {
+        http2Cache = nil
         bytes.clear()
         for line in lines { bytes.writeString("\(line)\r\n") }
     }
 
     /// Adds a field that a site names itself; both parts were checked.
     mutating func add(field name: String, _ value: String) {
-        cache = nil
-        if name.lowercased() == "strict-transport-security" { tellsOfHTTPS = true }
+        http2Cache = nil
+        if name.lowercased() == "strict-transport-security" { hasHSTSHeader = true }
         bytes.writeString("\(name): \(value)\r\n")
     }
 
@@ -148,11 +148,11 @@ struct Response {
     var head: ResponseHead
     var body: Body
     /// What must be known before the request can be answered: this is no answer yet.
-    var question: PasswordQuestion?
+    var pendingPasswordCheck: PasswordCheck?
     /// Who is to answer in its place.
-    var errand: AppErrand?
+    var proxyTarget: ProxyTarget?
     /// Whose memory the body is in: it counts as taken until the client has all of it.
-    var owner: PreparedFile?
+    var bodyOwner: PreparedFile?
 
     init(_ head: ResponseHead, _ body: Body = .none) {
         self.head = head

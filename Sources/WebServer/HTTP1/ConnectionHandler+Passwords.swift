@@ -3,18 +3,18 @@ internal import NIOCore
 /// Requests that wait until their password has been compared.
 extension ConnectionHandler {
     /// The request stays in the input meanwhile, and is read again then.
-    func ask(_ question: PasswordQuestion, _ context: ChannelHandlerContext) {
-        isAsking = true
+    func verifyPassword(_ check: PasswordCheck, _ context: ChannelHandlerContext) {
+        isVerifyingPassword = true
         let handler = NIOLoopBound(self, eventLoop: context.eventLoop)
-        loop.responder.privatePages.passwords.ask(question) { verdict in
-            let checked = CheckedPassword(question: question, verdict: verdict)
-            handler.eventLoop.execute { handler.value.goOn(checked) }
+        loop.responder.privatePages.verifier.verify(check) { result in
+            let completed = CompletedPasswordCheck(check: check, result: result)
+            handler.eventLoop.execute { handler.value.resumeAfterPasswordCheck(completed) }
         }
     }
 
-    private func goOn(_ checked: CheckedPassword) {
-        isAsking = false
-        self.checked = checked
-        if isOpen, let context { advance(context) }
+    private func resumeAfterPasswordCheck(_ completed: CompletedPasswordCheck) {
+        isVerifyingPassword = false
+        self.completedPasswordCheck = completed
+        if isOpen, let context { processInput(context) }
     }
 }

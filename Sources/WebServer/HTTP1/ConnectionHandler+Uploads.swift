@@ -3,58 +3,59 @@ internal import NIOCore
 /// What clients send: its bytes pass by here, into a pipe.
 extension ConnectionHandler {
     /// Has the body of a request taken by whoever wants it.
-    func begin(
-        _ take: @Sendable (UploadBody) -> Void, _ head: RequestHead, _ context: ChannelHandlerContext
+    func startUpload(
+        _ consumer: @Sendable (UploadBody) -> Void, _ head: RequestHead, _ context: ChannelHandlerContext
     ) {
         let handler = NIOLoopBound(self, eventLoop: context.eventLoop)
-        let receiver = UploadReceiver(head.body, atMost: loop.settings.upload, on: context.eventLoop) { answer in
-            handler.eventLoop.execute { handler.value.answerUpload(answer) }
-        } whenTaken: {
-            if let upload = self.upload, let context = self.context { self.receive(upload, context) }
+        let receiver = UploadReceiver(head.body, atMost: loop.settings.maxUploadSize, on: context.eventLoop) {
+            response in
+            handler.eventLoop.execute { handler.value.finishUpload(response) }
+        } onWritable: {
+            if let upload = self.upload, let context = self.context { self.feedUpload(upload, context) }
         }
         upload = receiver
         guard let receiver else { return send(loop.responder.tooBusy, to: head, context) }
         // Once it was told to go on, a client may send the body at any time.
-        if head.expectsContinue, head.minorVersion > 0 { output.addContinue() }
-        take(receiver.body)
+        if head.expectsContinue, head.minorVersion > 0 { output.appendContinue() }
+        consumer(receiver.body)
     }
 
     /// Takes what has come, and reads on when that is with whoever wants it.
-    func receive(_ upload: UploadReceiver, _ context: ChannelHandlerContext) {
+    func feedUpload(_ upload: UploadReceiver, _ context: ChannelHandlerContext) {
         guard isOpen else { return }
-        let progress = upload.take(&input)
+        let progress = upload.consume(&input)
         switch progress {
-        case .isBusy, .hasAll: break
-        case .needsInput where inputEnded: close(context)
+        case .writePending, .finished: break
+        case .needsInput where isInputClosed: close(context)
         case .needsInput:
             waitingSince = .now()
             context.read()
-        case .refused:
+        case .malformed:
             self.upload = nil
-            refuse(.badRequest(.body), context)
-        case .isTooLarge:
+            reject(.badRequest(.body), context)
+        case .tooLarge:
             self.upload = nil
-            loop.log(uploadEntry, loop.responder.tooLarge)
-            add(loop.responder.tooLarge, "Connection: close\r\n", context)
-            end(context, lingers: true)
+            loop.log(uploadLogEntry, loop.responder.uploadTooLarge)
+            writeResponse(loop.responder.uploadTooLarge, "Connection: close\r\n", context)
+            closeAfterWriting(context, lingers: true)
         }
     }
 
     /// The answer is the last on its connection: what the client still sends has no reader any more.
-    private func answerUpload(_ answer: UploadAnswer) {
+    private func finishUpload(_ uploadResponse: UploadResponse) {
         guard let upload, let context, isOpen else { return }
         self.upload = nil
         upload.close()
-        let response = Response(answer)
-        loop.log(uploadEntry, response)
-        add(response, "Connection: close\r\n", context)
-        end(context, lingers: !upload.hasEnded || input.readableBytes > 0)
+        let response = Response(uploadResponse)
+        loop.log(uploadLogEntry, response)
+        writeResponse(response, "Connection: close\r\n", context)
+        closeAfterWriting(context, lingers: !upload.isBodyComplete || input.readableBytes > 0)
     }
 
     /// The client is gone, or too slow.
-    func endUpload() {
-        let ended = upload
+    func cancelUpload() {
+        let cancelled = upload
         upload = nil
-        ended?.breakOff()
+        cancelled?.cancel()
     }
 }

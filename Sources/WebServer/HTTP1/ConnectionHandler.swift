@@ -12,61 +12,61 @@ final class ConnectionHandler: ChannelInboundHandler, ServedConnection {
         /// Requests are answered.
         case open
         /// The last response is on its way to the system.
-        case ending
+        case closing
         /// All was sent; what the client still sends is dropped, so that it gets to read the last response.
-        case lingering(since: NIODeadline, onlyUntilTaken: Bool)
+        case lingering(since: NIODeadline, untilAcknowledged: Bool)
         case closed
     }
 
-    let loop: LoopState
+    let loop: EventLoopState
     var context: ChannelHandlerContext?
     var phase = Phase.open
     private var parser: RequestParser
     var input = ByteBuffer()
     /// How much of the last request's body is still to come.
-    var bodyLeft: UInt64 = 0
-    var inputEnded = false
-    let output: ConnectionOutput
+    var bodyBytesToSkip: UInt64 = 0
+    var isInputClosed = false
+    let output: ResponseWriter
     let isSecure: Bool
-    var responses: UInt64 = 0
-    private(set) var isAdvancing = false
+    var responseCount: UInt64 = 0
+    private(set) var isProcessingInput = false
     /// When the client last began to owe us something: a request's rest, or the next request.
     var waitingSince = NIODeadline.now()
-    var isInsideRequest = false
-    var progress = WriteProgress()
+    var hasPartialRequest = false
+    var writeProgress = WriteProgress()
     /// What the client is sending, or waits for an answer to.
     var upload: UploadReceiver?
     /// What is logged of it in the end.
-    var uploadEntry: AccessEntry?
+    var uploadLogEntry: AccessLogEntry?
     /// What an app is answering.
-    var app: AppRequestUnderWay?
-    var visitorLines = VisitorLines()
+    var proxiedRequest: HTTP1ProxiedRequest?
+    var forwardedHeaderCache = ForwardedHeaderCache()
     /// Whether a request's password is being compared, and what came of the last one.
-    var isAsking = false
-    var checked: CheckedPassword?
+    var isVerifyingPassword = false
+    var completedPasswordCheck: CompletedPasswordCheck?
     /// Who is at the other end.
-    var visitor = Visitor(address: nil)
+    var client = ClientInfo(address: nil)
 
     /// `isSecure`: what it reads and writes is encrypted on its way.
-    init(_ loop: LoopState, isSecure: Bool = false) {
+    init(_ loop: EventLoopState, isSecure: Bool = false) {
         self.loop = loop
         self.isSecure = isSecure
-        output = ConnectionOutput(isEncrypted: isSecure, spare: loop.spare)
-        parser = RequestParser(loop.settings.requests)
+        output = ResponseWriter(isEncrypted: isSecure, reusableBuffer: loop.reusableBuffer)
+        parser = RequestParser(loop.settings.requestLimits)
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
         // A secure one was there before this was known.
         guard isSecure else { return }
-        visitor = Visitor(context.channel)
-        visitor.isSecure = true
+        client = ClientInfo(context.channel)
+        client.isSecure = true
         context.read()
     }
 
     func channelActive(context: ChannelHandlerContext) {
-        visitor = Visitor(context.channel)
-        guard loop.add(self, of: visitor) else {
+        client = ClientInfo(context.channel)
+        guard loop.register(self, of: client) else {
             phase = .closed
             context.close(promise: nil)
             return
@@ -76,10 +76,10 @@ final class ConnectionHandler: ChannelInboundHandler, ServedConnection {
 
     func channelInactive(context: ChannelHandlerContext) {
         phase = .closed
-        endUpload()
-        endApp()
+        cancelUpload()
+        cancelProxiedRequest()
         self.context = nil
-        loop.remove(self)
+        loop.unregister(self)
         context.fireChannelInactive()
     }
 
@@ -91,25 +91,25 @@ final class ConnectionHandler: ChannelInboundHandler, ServedConnection {
 
     func channelReadComplete(context: ChannelHandlerContext) {
         switch phase {
-        case .open: advance(context)
+        case .open: processInput(context)
         case .lingering: context.read()
-        case .ending, .closed: break
+        case .closing, .closed: break
         }
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        if case .open = phase, context.channel.isWritable { advance(context) }
+        if case .open = phase, context.channel.isWritable { processInput(context) }
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if case .some(.inputClosed) = event as? ChannelEvent {
-            inputEnded = true
+            isInputClosed = true
             switch phase {
-            case .open: advance(context)
-            case .lingering(_, onlyUntilTaken: false): close(context)
+            case .open: processInput(context)
+            case .lingering(_, untilAcknowledged: false): close(context)
             // It sends no more, and may still read.
-            case .lingering(_, onlyUntilTaken: true): break
-            case .ending, .closed: break
+            case .lingering(_, untilAcknowledged: true): break
+            case .closing, .closed: break
             }
         }
         context.fireUserInboundEventTriggered(event)
@@ -124,68 +124,72 @@ extension ConnectionHandler {
     var isOpen: Bool { if case .open = phase { true } else { false } }
 
     /// Answers all that can be answered, sends it in one flush, and reads on if the client keeps up.
-    func advance(_ context: ChannelHandlerContext) {
-        guard !isAdvancing else { return }
-        isAdvancing = true
-        defer { isAdvancing = false }
+    func processInput(_ context: ChannelHandlerContext) {
+        guard !isProcessingInput else { return }
+        isProcessingInput = true
+        defer { isProcessingInput = false }
         var needsInput = false
-        while !needsInput, canAnswer(context) {
-            needsInput = answerInput(context)
+        while !needsInput, canRespond(context) {
+            needsInput = respondToBufferedRequests(context)
             if isOpen { output.flush(context) }
         }
         // The next read can use the memory again.
         if input.readableBytes == 0 { input = ByteBuffer() }
-        if isOpen, needsInput { awaitInput(context) }
-        if let upload { receive(upload, context) }
-        if let exchange = app?.exchange {
-            feedApp(context)
-            exchange.goOn()
+        if isOpen, needsInput { readMoreOrClose(context) }
+        if let upload { feedUpload(upload, context) }
+        if let exchange = proxiedRequest?.exchange {
+            forwardRequestBody(context)
+            exchange.resumeReading()
         }
     }
 
     /// Whether the client may be answered now: it keeps up, and no file is on its way, of which there is one at a time.
-    private func canAnswer(_ context: ChannelHandlerContext) -> Bool {
-        isOpen && app == nil && !output.isSendingFile && upload == nil && !isAsking && context.channel.isWritable
+    private func canRespond(_ context: ChannelHandlerContext) -> Bool {
+        isOpen && proxiedRequest == nil && !output.isSendingFile && upload == nil && !isVerifyingPassword
+            && context.channel.isWritable
     }
 
     /// Answers the requests in `input` until the client must take some of the responses. True if more input is needed.
-    private func answerInput(_ context: ChannelHandlerContext) -> Bool {
-        while canAnswer(context) {
-            let skipped = Int(min(bodyLeft, UInt64(input.readableBytes)))
+    private func respondToBufferedRequests(_ context: ChannelHandlerContext) -> Bool {
+        while canRespond(context) {
+            let skipped = Int(min(bodyBytesToSkip, UInt64(input.readableBytes)))
             input.moveReaderIndex(forwardBy: skipped)
-            bodyLeft -= UInt64(skipped)
-            guard bodyLeft == 0, input.readableBytes > 0 else { return true }
+            bodyBytesToSkip -= UInt64(skipped)
+            guard bodyBytesToSkip == 0, input.readableBytes > 0 else { return true }
             // A copy of the reference: the bytes must not change while they are read.
             let bytes = input
             switch parser.parse(bytes.readableBytesUInt8Span) {
             case .incomplete: return true
-            case .refused(let refusal): refuse(refusal, in: bytes, context)
+            case .rejected(let rejection): reject(rejection, in: bytes, context)
             case .request(let head):
                 let arrival = NIODeadline.now()
-                isInsideRequest = false
+                hasPartialRequest = false
                 // Whoever passes one request on does so with all of a connection.
-                if head.cameThroughProxy { (visitor.cameThroughProxy, visitor.isThisNode) = (true, false) }
-                var asking = loop.settings.forwarding.visitor(head, in: bytes.readableBytesUInt8Span, over: visitor)
-                asking.checked = checked
-                checked = nil
-                let answer = loop.responder.respond(to: head, in: bytes.readableBytesUInt8Span, for: asking)
-                if case .password(let question) = answer {
-                    ask(question, context)
+                if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
+                var requester = loop.settings.clientResolver.resolve(
+                    head, in: bytes.readableBytesUInt8Span, over: client)
+                requester.completedPasswordCheck = completedPasswordCheck
+                completedPasswordCheck = nil
+                let decision = loop.responder.respond(to: head, in: bytes.readableBytesUInt8Span, for: requester)
+                if case .verifyPassword(let check) = decision {
+                    verifyPassword(check, context)
                     return false
                 }
-                let entry = loop.entry(for: head, in: bytes.readableBytesUInt8Span, of: asking)
+                let entry = loop.makeAccessLogEntry(for: head, in: bytes.readableBytesUInt8Span, of: requester)
                 input.moveReaderIndex(forwardBy: head.length)
-                switch answer {
+                switch decision {
                 case .response(let response):
-                    loop.count(response, to: head, in: bytes.readableBytesUInt8Span, of: asking, since: arrival)
+                    loop.recordRequest(
+                        response, to: head, in: bytes.readableBytesUInt8Span, of: requester, since: arrival)
                     loop.log(entry, response)
                     send(response, to: head, context)
-                case .upload(let take):
-                    uploadEntry = entry
-                    begin(take, head, context)
-                case .app(let errand):
-                    begin(errand, head, in: bytes, of: asking, AppLog(entry: entry, arrival: arrival), context)
-                case .password: break
+                case .upload(let consumer):
+                    uploadLogEntry = entry
+                    startUpload(consumer, head, context)
+                case .proxy(let target):
+                    startProxying(
+                        target, head, in: bytes, of: requester, ProxyLogRecord(entry: entry, arrival: arrival), context)
+                case .verifyPassword: break
                 }
             }
         }
@@ -193,66 +197,69 @@ extension ConnectionHandler {
     }
 
     func send(_ response: Response, to head: RequestHead, _ context: ChannelHandlerContext) {
-        let canSkipBody = canSkip(head)
+        let canSkipBody = prepareToSkipBody(head)
         let keepsAlive = head.keepAlive && canSkipBody && !loop.isClosing
-        var line: StaticString?
+        var connectionHeader: StaticString?
         if !keepsAlive {
-            line = "Connection: close\r\n"
+            connectionHeader = "Connection: close\r\n"
         } else if head.minorVersion == 0 {
-            line = "Connection: keep-alive\r\n"
+            connectionHeader = "Connection: keep-alive\r\n"
         }
-        add(response, line, context)
-        if !keepsAlive { end(context, lingers: !canSkipBody || input.readableBytes > 0 || bodyLeft > 0) }
+        writeResponse(response, connectionHeader, context)
+        if !keepsAlive {
+            closeAfterWriting(context, lingers: !canSkipBody || input.readableBytes > 0 || bodyBytesToSkip > 0)
+        }
     }
 
     /// Whether the body can be passed over to reach the next request; notes how much that is.
-    private func canSkip(_ head: RequestHead) -> Bool {
+    private func prepareToSkipBody(_ head: RequestHead) -> Bool {
         switch head.body {
         case .none: return true
-        case .chunked, .untilEnd: return false
+        case .chunked, .untilEndOfStream: return false
         case .length(let length):
             // A client that waits for 100 may send the body or leave it: no one knows where the next request begins.
-            guard length <= loop.settings.drainedBody, !head.expectsContinue else { return false }
-            bodyLeft = length
+            guard length <= loop.settings.maxSkippedBodySize, !head.expectsContinue else { return false }
+            bodyBytesToSkip = length
             return true
         }
     }
 
     /// `bytes` begin with what is refused; nil for the rest of the input.
-    func refuse(_ refusal: Refusal, in bytes: ByteBuffer? = nil, _ context: ChannelHandlerContext) {
+    func reject(_ rejection: RequestRejection, in bytes: ByteBuffer? = nil, _ context: ChannelHandlerContext) {
         let bytes = bytes ?? input
-        let response = loop.responder.respond(to: refusal, in: bytes.readableBytesUInt8Span)
-        loop.log(refusalOf: visitor, response)
-        add(response, "Connection: close\r\n", context)
-        end(context, lingers: true)
+        let response = loop.responder.respond(to: rejection, in: bytes.readableBytesUInt8Span)
+        loop.log(rejectionOf: client, response)
+        writeResponse(response, "Connection: close\r\n", context)
+        closeAfterWriting(context, lingers: true)
     }
 
-    func add(_ response: Response, _ connection: StaticString?, _ context: ChannelHandlerContext) {
-        responses &+= 1
+    func writeResponse(_ response: Response, _ connectionHeader: StaticString?, _ context: ChannelHandlerContext) {
+        responseCount &+= 1
         loop.counters.countResponse(
             response.head.status.rawValue, bytes: response.head.bytes.readableBytes + response.bodySize,
-            over: isSecure ? .https : .http, isOwn: visitor.isThisNode)
-        let file = output.add(
-            response, common: loop.commonLines(isSecure: isSecure && !response.head.tellsOfHTTPS),
-            connection: connection, to: context)
-        guard let file else { return }
-        file.assumeIsolated().whenComplete { result in
-            self.output.fileEnded(context.channel)
-            if case (.success, .open) = (result, self.phase) { self.advance(context) }
+            over: isSecure ? .https : .http, isThisNode: client.isThisNode)
+        let fileSent = output.append(
+            response, commonHeaders: loop.commonHeaderLines(isSecure: isSecure && !response.head.hasHSTSHeader),
+            connection: connectionHeader, to: context)
+        guard let fileSent else { return }
+        fileSent.assumeIsolated().whenComplete { result in
+            self.output.finishFile(context.channel)
+            if case (.success, .open) = (result, self.phase) { self.processInput(context) }
         }
     }
 
     /// All input is answered: asks for more, or ends if there will be none.
-    private func awaitInput(_ context: ChannelHandlerContext) {
-        guard !inputEnded else { return end(context, lingers: false) }
-        if loop.isClosing, isBetweenRequests, responses > 0 { return end(context, lingers: false) }
-        let isInside = !isBetweenRequests
-        if !isInside || !isInsideRequest { waitingSince = .now() }
-        isInsideRequest = isInside
+    private func readMoreOrClose(_ context: ChannelHandlerContext) {
+        guard !isInputClosed else { return closeAfterWriting(context, lingers: false) }
+        if loop.isClosing, isBetweenRequests, responseCount > 0 { return closeAfterWriting(context, lingers: false) }
+        let isPartial = !isBetweenRequests
+        if !isPartial || !hasPartialRequest { waitingSince = .now() }
+        hasPartialRequest = isPartial
         context.read()
     }
 
     var isBetweenRequests: Bool {
-        !parser.hasBegun && bodyLeft == 0 && input.readableBytes == 0 && upload == nil && app == nil
+        !parser.hasPartialHead && bodyBytesToSkip == 0 && input.readableBytes == 0 && upload == nil
+            && proxiedRequest == nil
     }
 }

@@ -1,30 +1,30 @@
 extension RequestHead {
     /// Reads `method SP target SP version` (RFC 9112 §3), with single spaces.
-    mutating func readRequestLine(_ line: Range<Int>, of bytes: Span<UInt8>) -> Refusal? {
+    mutating func parseRequestLine(_ line: Range<Int>, of bytes: Span<UInt8>) -> RequestRejection? {
         let space = UInt8(ascii: " ")
         guard let first = bytes.firstIndex(of: space, in: line),
             let second = bytes.firstIndex(of: space, in: first + 1..<line.upperBound)
         else { return .badRequest(.requestLine) }
         let target = first + 1..<second
-        guard readMethod(line.lowerBound..<first, of: bytes) else { return .badRequest(.requestLine) }
-        guard !target.isEmpty, Self.isTarget(target, of: bytes) else { return .badRequest(.target) }
-        if let refusal = readVersion(second + 1..<line.upperBound, of: bytes) { return refusal }
+        guard parseMethod(line.lowerBound..<first, of: bytes) else { return .badRequest(.requestLine) }
+        guard !target.isEmpty, Self.isValidTarget(target, of: bytes) else { return .badRequest(.target) }
+        if let rejection = parseVersion(second + 1..<line.upperBound, of: bytes) { return rejection }
         let isConnect = bytes.matches(line.lowerBound..<first, "CONNECT")
-        return readTarget(target, of: bytes, isConnect: isConnect) ? nil : .badRequest(.target)
+        return parseTarget(target, of: bytes, isConnect: isConnect) ? nil : .badRequest(.target)
     }
 
-    private mutating func readMethod(_ name: Range<Int>, of bytes: Span<UInt8>) -> Bool {
+    private mutating func parseMethod(_ name: Range<Int>, of bytes: Span<UInt8>) -> Bool {
         guard !name.isEmpty else { return false }
         for index in name where !bytes[index].isTokenCharacter { return false }
         method = Self.method(name, of: bytes)
         return true
     }
 
-    private static func method(_ name: Range<Int>, of bytes: Span<UInt8>) -> Method {
+    private static func method(_ name: Range<Int>, of bytes: Span<UInt8>) -> RequestMethod {
         if bytes.matches(name, "GET") { return .get }
         if bytes.matches(name, "HEAD") { return .head }
         if bytes.matches(name, "OPTIONS") { return .options }
-        if bytes.matches(name, "POST") || bytes.matches(name, "PUT") { return .send }
+        if bytes.matches(name, "POST") || bytes.matches(name, "PUT") { return .postOrPut }
         if bytes.matches(name, "DELETE") || bytes.matches(name, "PATCH") || bytes.matches(name, "TRACE")
             || bytes.matches(name, "CONNECT")
         {
@@ -35,7 +35,7 @@ extension RequestHead {
 
     /// Anything but blanks, control characters and `#`. RFC 3986 allows less, but browsers send `|`, `{` or `^` as they
     /// are, and old clients UTF-8; all that a path can do here is to be looked up.
-    private static func isTarget(_ target: Range<Int>, of bytes: Span<UInt8>) -> Bool {
+    private static func isValidTarget(_ target: Range<Int>, of bytes: Span<UInt8>) -> Bool {
         for index in target where bytes[index] <= 0x20 || bytes[index] == 0x7F || bytes[index] == UInt8(ascii: "#") {
             return false
         }
@@ -43,9 +43,9 @@ extension RequestHead {
     }
 
     /// `HTTP/1.1`, or a later 1.x, which is spoken as 1.1 (RFC 9110 §2.5), or 1.0.
-    private mutating func readVersion(_ version: Range<Int>, of bytes: Span<UInt8>) -> Refusal? {
-        let start = version.lowerBound
-        guard version.count == 8, bytes.matches(start..<start + 5, "HTTP/"), bytes[start + 5].isDigit,
+    private mutating func parseVersion(_ variant: Range<Int>, of bytes: Span<UInt8>) -> RequestRejection? {
+        let start = variant.lowerBound
+        guard variant.count == 8, bytes.matches(start..<start + 5, "HTTP/"), bytes[start + 5].isDigit,
             bytes[start + 6] == UInt8(ascii: "."), bytes[start + 7].isDigit
         else { return .badRequest(.requestLine) }
         guard bytes[start + 5] == UInt8(ascii: "1") else { return .versionNotSupported }
@@ -54,9 +54,9 @@ extension RequestHead {
     }
 
     /// The four forms of RFC 9112 §3.2.
-    private mutating func readTarget(_ target: Range<Int>, of bytes: Span<UInt8>, isConnect: Bool) -> Bool {
+    private mutating func parseTarget(_ target: Range<Int>, of bytes: Span<UInt8>, isConnect: Bool) -> Bool {
         if isConnect {
-            form = .authority
+            targetForm = .authority
             return Authority.isValid(target, of: bytes) && bytes.firstIndex(of: UInt8(ascii: ":"), in: target) != nil
         }
         if bytes[target.lowerBound] == UInt8(ascii: "/") {
@@ -64,25 +64,25 @@ extension RequestHead {
             return true
         }
         if bytes.matches(target, "*") {
-            form = .asterisk
+            targetForm = .asterisk
             return method == .options
         }
-        return readAbsolute(target, of: bytes)
+        return parseAbsoluteForm(target, of: bytes)
     }
 
-    private mutating func readAbsolute(_ target: Range<Int>, of bytes: Span<UInt8>) -> Bool {
+    private mutating func parseAbsoluteForm(_ target: Range<Int>, of bytes: Span<UInt8>) -> Bool {
         let start = target.lowerBound
-        let scheme: Int
+        let schemeLength: Int
         if target.count > 7, bytes.matchesIgnoringCase(start..<start + 7, "http://") {
-            scheme = 7
+            schemeLength = 7
         } else if target.count > 8, bytes.matchesIgnoringCase(start..<start + 8, "https://") {
-            scheme = 8
+            schemeLength = 8
         } else {
             return false
         }
-        var end = start + scheme
+        var end = start + schemeLength
         while end < target.upperBound, bytes[end] != UInt8(ascii: "/"), bytes[end] != UInt8(ascii: "?") { end += 1 }
-        let authority = start + scheme..<end
+        let authority = start + schemeLength..<end
         guard !authority.isEmpty, Authority.isValid(authority, of: bytes) else { return false }
         // It counts, whatever Host says (RFC 9112 §3.2.2).
         (host, hasHostInTarget) = (authority, true)
@@ -105,10 +105,10 @@ enum Authority {
         if index < range.upperBound, bytes[index] == UInt8(ascii: "[") {
             guard let end = bytes.firstIndex(of: UInt8(ascii: "]"), in: range), end > index + 1 else { return false }
             for inside in index + 1..<end
-            where bytes[inside] != UInt8(ascii: ":") && !isNameCharacter(bytes[inside]) { return false }
+            where bytes[inside] != UInt8(ascii: ":") && !isHostCharacter(bytes[inside]) { return false }
             index = end + 1
         } else {
-            while index < range.upperBound, isNameCharacter(bytes[index]) { index += 1 }
+            while index < range.upperBound, isHostCharacter(bytes[index]) { index += 1 }
         }
         if index == range.upperBound { return true }
         guard bytes[index] == UInt8(ascii: ":") else { return false }
@@ -117,7 +117,7 @@ enum Authority {
     }
 
     /// Unreserved characters, sub-delimiters and `%` (RFC 3986 §3.2.2). No `@`: HTTP has no user names here.
-    private static func isNameCharacter(_ byte: UInt8) -> Bool {
+    private static func isHostCharacter(_ byte: UInt8) -> Bool {
         switch byte {
         case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
             UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."), UInt8(ascii: "_"),

@@ -2,21 +2,21 @@ internal import NIOCore
 
 /// Requests that wait until their password has been compared.
 extension HTTP2Connection {
-    func ask(_ question: PasswordQuestion, _ request: Request) {
-        asking[request.stream] = (ByteBuffer(), false)
+    func verifyPassword(_ query: PasswordCheck, _ request: Request) {
+        awaitingPassword[request.stream] = (ByteBuffer(), false)
         let connection = NIOLoopBound(self, eventLoop: loop.eventLoop)
-        loop.responder.privatePages.passwords.ask(question) { verdict in
-            let checked = CheckedPassword(question: question, verdict: verdict)
-            connection.eventLoop.execute { connection.value.goOn(request, checked) }
+        loop.responder.privatePages.verifier.verify(query) { verdict in
+            let checked = CompletedPasswordCheck(check: query, result: verdict)
+            connection.eventLoop.execute { connection.value.resumeRequest(request, checked) }
         }
     }
 
     /// Unless the client has given the request up, or is gone.
-    private func goOn(_ request: Request, _ checked: CheckedPassword) {
-        guard let held = asking.removeValue(forKey: request.stream), context != nil else { return }
+    private func resumeRequest(_ request: Request, _ checked: CompletedPasswordCheck) {
+        guard let held = awaitingPassword.removeValue(forKey: request.stream), context != nil else { return }
         lastProgress = .now()
-        answer(request, checked)
-        if held.content.readableBytes > 0 || held.isLast { receive(held.content, held.isLast, request.stream) }
-        advance()
+        respond(request, checked)
+        if held.content.readableBytes > 0 || held.isLast { receiveBody(held.content, held.isLast, request.stream) }
+        processIO()
     }
 }

@@ -2,60 +2,62 @@ internal import NIOCore
 
 /// What clients send over HTTP/2.
 extension HTTP2Connection {
-    static let continuation = HTTP2Fields.encode([(":status", "100")])
+    static let continueHeaderBlock = HPACKResponseEncoder.encode([(":status", "100")])
 
-    func begin(
-        _ take: @Sendable (UploadBody) -> Void, _ head: RequestHead, _ request: Request, _ entry: AccessEntry?
+    func startUpload(
+        _ consumer: @Sendable (UploadBody) -> Void, _ head: RequestHead, _ request: Request, _ entry: AccessLogEntry?
     ) {
         let stream = request.stream
         let connection = NIOLoopBound(self, eventLoop: loop.eventLoop)
-        let receiver = UploadReceiver(head.body, atMost: loop.settings.upload, on: loop.eventLoop) { answer in
-            connection.eventLoop.execute { connection.value.answerUpload(answer, stream) }
-        } whenTaken: {
+        let receiver = UploadReceiver(head.body, atMost: loop.settings.maxUploadSize, on: loop.eventLoop) { response in
+            connection.eventLoop.execute { connection.value.finishUpload(response, stream) }
+        } onWritable: {
             self.lastProgress = .now()
-            self.pass(stream)
-            self.advance()
+            self.deliverUploadData(stream)
+            self.processIO()
         }
         guard let receiver else { return send(loop.responder.tooBusy, on: stream) }
-        uploads[stream] = Taken(upload: receiver, entry: entry)
-        if head.expectsContinue { session.send((Self.continuation, ByteBuffer()), on: stream, isWhole: false) }
-        take(receiver.body)
-        if request.isWhole { receive(ByteBuffer(), true, stream) }
+        uploads[stream] = PendingUpload(receiver: receiver, logEntry: entry)
+        if head.expectsContinue {
+            session.sendHeaders((Self.continueHeaderBlock, ByteBuffer()), on: stream, endStream: false)
+        }
+        consumer(receiver.body)
+        if request.endStream { receiveBody(ByteBuffer(), true, stream) }
     }
 
     /// What nobody wants is let go.
-    func receive(_ content: ByteBuffer, _ isLast: Bool, _ stream: HTTP2StreamID) {
-        if asking[stream] != nil {
-            asking[stream]?.content.writeImmutableBuffer(content)
-            if isLast { asking[stream]?.isLast = true }
+    func receiveBody(_ content: ByteBuffer, _ isLast: Bool, _ stream: HTTP2StreamID) {
+        if awaitingPassword[stream] != nil {
+            awaitingPassword[stream]?.content.writeImmutableBuffer(content)
+            if isLast { awaitingPassword[stream]?.isLast = true }
             return
         }
-        if apps[stream] != nil { return receiveForApp(content, isLast, stream) }
+        if proxiedStreams[stream] != nil { return receiveProxiedBody(content, isLast, stream) }
         guard uploads[stream] != nil else { return }
         uploads[stream]?.input.writeImmutableBuffer(content)
-        if isLast { uploads[stream]?.upload.inputHasEnded = true }
-        pass(stream)
+        if isLast { uploads[stream]?.receiver.isInputClosed = true }
+        deliverUploadData(stream)
     }
 
     /// Hands over what has come.
-    private func pass(_ stream: HTTP2StreamID) {
-        guard let upload = uploads[stream]?.upload, var input = uploads[stream]?.input else { return }
+    private func deliverUploadData(_ stream: HTTP2StreamID) {
+        guard let upload = uploads[stream]?.receiver, var input = uploads[stream]?.input else { return }
         uploads[stream]?.input = ByteBuffer()
-        let progress = upload.take(&input)
+        let progress = upload.consume(&input)
         uploads[stream]?.input.writeBuffer(&input)
-        if progress == .refused { reset(stream, .protocolError) }
-        if progress == .isTooLarge {
+        if progress == .malformed { reset(stream, .protocolError) }
+        if progress == .tooLarge {
             uploads[stream] = nil
-            send(loop.responder.tooLarge, on: stream)
+            send(loop.responder.uploadTooLarge, on: stream)
         }
     }
 
-    private func answerUpload(_ answer: UploadAnswer, _ stream: HTTP2StreamID) {
-        guard context != nil, let taken = uploads.removeValue(forKey: stream) else { return }
-        let response = Response(answer)
-        taken.upload.close()
-        loop.log(taken.entry, response)
+    private func finishUpload(_ uploadResponse: UploadResponse, _ stream: HTTP2StreamID) {
+        guard context != nil, let pending = uploads.removeValue(forKey: stream) else { return }
+        let response = Response(uploadResponse)
+        pending.receiver.close()
+        loop.log(pending.logEntry, response)
         send(response, on: stream)
-        advance()
+        processIO()
     }
 }

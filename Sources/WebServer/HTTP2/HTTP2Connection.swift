@@ -6,10 +6,10 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
     typealias OutboundOut = ByteBuffer
 
     /// A request whose body somebody takes.
-    struct Taken {
-        let upload: UploadReceiver
+    struct PendingUpload {
+        let receiver: UploadReceiver
         /// What is logged of it in the end.
-        let entry: AccessEntry?
+        let logEntry: AccessLogEntry?
         /// What has come and is not with whoever takes it.
         var input = ByteBuffer()
     }
@@ -17,73 +17,73 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
     /// A request, and whether all of it is here.
     struct Request {
         let stream: HTTP2StreamID
-        let text: ByteBuffer
-        let isWhole: Bool
+        let http1Head: ByteBuffer
+        let endStream: Bool
         var arrival = NIODeadline.now()
     }
 
     enum Phase {
         case open
         /// The client has been asked to go elsewhere with new requests.
-        case leaving
-        case ending
+        case draining
+        case closing
     }
 
-    let loop: LoopState
+    let loop: EventLoopState
     var context: ChannelHandlerContext?
     var session: HTTP2Session
     private var input = ByteBuffer()
     private var receiveBudget = HTTP2ReceiveBudget()
-    private(set) var visitor = Visitor(address: nil)
+    private(set) var client = ClientInfo(address: nil)
     var phase = Phase.open
-    private var isAdvancing = false
+    private var isProcessing = false
     /// Whether it is the turn of the others for a moment.
-    private var isResting = false
+    private var isYielding = false
 
-    var uploads: [HTTP2StreamID: Taken] = [:]
+    var uploads: [HTTP2StreamID: PendingUpload] = [:]
     /// What apps are answering.
-    var apps: [HTTP2StreamID: HTTP2AppStream] = [:]
-    var visitorLines = VisitorLines()
+    var proxiedStreams: [HTTP2StreamID: HTTP2ProxiedStream] = [:]
+    var forwardedHeaderCache = ForwardedHeaderCache()
     /// Requests whose password is being compared, with what has come of their bodies meanwhile.
-    var asking: [HTTP2StreamID: (content: ByteBuffer, isLast: Bool)] = [:]
+    var awaitingPassword: [HTTP2StreamID: (content: ByteBuffer, isLast: Bool)] = [:]
     /// Responses whose bodies are on their way, the next one first.
-    var bodies: [HTTP2Body] = []
+    var responseBodies: [HTTP2ResponseBody] = []
     /// Requests that wait until a file has been sent: each takes a descriptor.
-    var waiting: [Request] = []
+    var deferredRequests: [Request] = []
 
     /// When the client last asked for something, sent something or took something.
     var lastProgress = NIODeadline.now()
     /// How much more the client has agreed to take since then.
-    private var windowGiven = 0
-    var progress = WriteProgress()
+    private var windowCredit = 0
+    var writeProgress = WriteProgress()
     /// How many bytes were handed to the channel.
-    var written: UInt64 = 0
+    var bytesWritten: UInt64 = 0
 
     /// So many files are sent at once, and so many more may be open whose streams the client has paused, as browsers do with videos.
-    private static let mostFiles = (sent: 16, paused: 48)
+    private static let maxOpenFiles = (sent: 16, paused: 48)
     /// So much is made before the channel gets it.
-    private static let gathered = 32 << 10
+    private static let flushThreshold = 32 << 10
 
-    init(_ loop: LoopState) {
+    init(_ loop: EventLoopState) {
         self.loop = loop
-        session = HTTP2Session(HTTP2Session.Limits(head: loop.settings.requests.head))
+        session = HTTP2Session(HTTP2Session.Limits(maxHeaderListSize: loop.settings.requestLimits.maxHeadSize))
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
-        visitor = Visitor(context.channel)
-        visitor.isSecure = true
-        advance()
+        client = ClientInfo(context.channel)
+        client.isSecure = true
+        processIO()
     }
 
     func handlerRemoved(context: ChannelHandlerContext) { self.context = nil }
 
     func channelInactive(context: ChannelHandlerContext) {
-        endUploads()
-        endApps()
+        abortUploads()
+        cancelProxiedStreams()
         receiveBudget = HTTP2ReceiveBudget()
         self.context = nil
-        loop.remove(self)
+        loop.unregister(self)
         context.fireChannelInactive()
     }
 
@@ -93,11 +93,11 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if case .some(.inputClosed) = event as? ChannelEvent {
             // Nothing more comes, and what is asked for may still be taken.
-            for (stream, taken) in uploads where !taken.upload.inputHasEnded {
-                taken.upload.breakOff()
+            for (stream, pending) in uploads where !pending.receiver.isInputClosed {
+                pending.receiver.cancel()
                 uploads[stream] = nil
             }
-            leave()
+            startDraining()
         }
         context.fireUserInboundEventTriggered(event)
     }
@@ -107,161 +107,164 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
         if input.readableBytes == 0 { input = bytes } else { input.writeBuffer(&bytes) }
     }
 
-    func channelReadComplete(context: ChannelHandlerContext) { advance() }
+    func channelReadComplete(context: ChannelHandlerContext) { processIO() }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
         // Not at once: this may come from within a write, which would then go on and on.
-        if context.channel.isWritable { context.eventLoop.assumeIsolated().execute { self.advance() } }
+        if context.channel.isWritable { context.eventLoop.assumeIsolated().execute { self.processIO() } }
         context.fireChannelWritabilityChanged()
     }
 
     /// Does all that can be done now, and reads on if the client keeps up.
-    func advance() {
-        guard !isAdvancing, !isResting, let context else { return }
-        isAdvancing = true
-        defer { isAdvancing = false }
+    func processIO() {
+        guard !isProcessing, !isYielding, let context else { return }
+        isProcessing = true
+        defer { isProcessing = false }
         var needsInput = false
-        if session.output.capacity == 0 { session.output = loop.spare.take() }
-        let end = NIODeadline.now() + Turn.longest
-        while context.channel.isWritable, phase != .ending {
-            while !needsInput, session.output.readableBytes < Self.gathered, .now() < end {
-                if let event = session.next(&input) { take(event) } else { needsInput = true }
+        if session.output.capacity == 0 { session.output = loop.reusableBuffer.take() }
+        let sliceEnd = NIODeadline.now() + TimeSlice.maxDuration
+        while context.channel.isWritable, phase != .closing {
+            while !needsInput, session.output.readableBytes < Self.flushThreshold, .now() < sliceEnd {
+                if let event = session.nextEvent(&input) { handle(event) } else { needsInput = true }
             }
-            addBodies()
+            writeResponseBodies()
             updateReceiveWindow()
-            let isDone = needsInput && session.output.readableBytes < Self.gathered
+            let isDone = needsInput && session.output.readableBytes < Self.flushThreshold
             flush(context)
             if isDone { break }
-            if .now() >= end {
-                isResting = true
-                Turn.goOnLater(on: context.eventLoop) {
-                    self.isResting = false
-                    self.advance()
+            if .now() >= sliceEnd {
+                isYielding = true
+                TimeSlice.resumeAfterYielding(on: context.eventLoop) {
+                    self.isYielding = false
+                    self.processIO()
                 }
                 return
             }
         }
-        if session.output.readableBytes == 0 { loop.spare.giveBack(&session.output) }
+        if session.output.readableBytes == 0 { loop.reusableBuffer.recycle(&session.output) }
         if input.readableBytes == 0 { input = ByteBuffer() }
         if session.hasFailed { return close(context) }
-        endIfDone(context)
-        if needsInput, phase != .ending, context.channel.isWritable { context.read() }
+        closeIfDrained(context)
+        if needsInput, phase != .closing, context.channel.isWritable { context.read() }
     }
 
     /// Whether a receive window may have to be opened, or memory returned.
-    var isReceiving: Bool {
+    var needsWindowUpdate: Bool {
         session.window.in < HTTP2ReceiveBudget.initialWindow || !receiveBudget.isMinimal
             || session.streams.contains(where: \.expectsBody)
     }
 
     /// Reopens the windows as apps and uploads take the request bodies.
     private func updateReceiveWindow() {
-        guard isReceiving else { return }
-        receiveBudget.update(&session, total: bufferedRequestBytes, pool: loop.settings.requestBodies) { stream in
-            if let app = apps[stream] {
-                return .init(waiting: app.input.readableBytes, unsent: app.exchange.unsentBytes)
+        guard needsWindowUpdate else { return }
+        receiveBudget.update(&session, total: bufferedRequestBytes, pool: loop.settings.requestBodyQuota) { stream in
+            if let proxied = proxiedStreams[stream] {
+                return .init(unconsumed: proxied.requestBody.readableBytes, unsent: proxied.exchange.unsentBytes)
             }
-            return .init(waiting: (uploads[stream]?.input ?? asking[stream]?.content)?.readableBytes ?? 0)
+            return .init(unconsumed: (uploads[stream]?.input ?? awaitingPassword[stream]?.content)?.readableBytes ?? 0)
         }
     }
 
     private func flush(_ context: ChannelHandlerContext) {
         guard session.output.readableBytes > 0 else { return }
-        written += UInt64(session.output.readableBytes)
+        bytesWritten += UInt64(session.output.readableBytes)
         context.writeAndFlush(wrapOutboundOut(session.output), promise: nil)
-        loop.spare.giveBack(&session.output)
+        loop.reusableBuffer.recycle(&session.output)
     }
 
-    private func take(_ event: HTTP2Session.Event) {
+    private func handle(_ event: HTTP2Session.Event) {
         switch event {
-        case .request(let stream, let headers, let isWhole):
+        case .request(let stream, let headers, let endStream):
             lastProgress = .now()
-            guard let text = HTTP2RequestText.write(headers) else { return reset(stream, .protocolError) }
-            answer(Request(stream: stream, text: text, isWhole: isWhole, arrival: lastProgress))
-            if loop.isClosing { leave() }
+            guard let text = HTTP2RequestTranslator.translate(headers) else { return reset(stream, .protocolError) }
+            respond(Request(stream: stream, http1Head: text, endStream: endStream, arrival: lastProgress))
+            if loop.isClosing { startDraining() }
         case .content(let stream, let content, let isLast):
             lastProgress = .now()
-            receive(content, isLast, stream)
-        case .ended(let stream): forget(stream)
+            receiveBody(content, isLast, stream)
+        case .ended(let stream): discardStream(stream)
         case .room(let count):
             // A byte now and then is no progress.
-            windowGiven += count
-            if windowGiven >= WriteProgress.least { (windowGiven, lastProgress) = (0, .now()) }
-        case .leaves: leave()
+            windowCredit += count
+            if windowCredit >= WriteProgress.minBytes { (windowCredit, lastProgress) = (0, .now()) }
+        case .leaves: startDraining()
         }
     }
 
     /// Adds what clients may have of the bodies, a frame of each in turn.
-    private func addBodies() {
-        answerWaiting()
+    private func writeResponseBodies() {
+        respondToDeferredRequests()
         // How many may have room that was not used yet.
-        var left = bodies.count
-        while left > 0, session.output.readableBytes < Self.gathered {
-            var body = bodies.removeFirst()
-            let room = session.room(on: body.stream)
-            guard room > 0 else {
-                bodies.append(body)
-                left -= 1
+        var unchecked = responseBodies.count
+        while unchecked > 0, session.output.readableBytes < Self.flushThreshold {
+            var body = responseBodies.removeFirst()
+            let capacity = session.sendCapacity(on: body.stream)
+            guard capacity > 0 else {
+                responseBodies.append(body)
+                unchecked -= 1
                 continue
             }
-            if let piece = body.next(atMost: room) {
-                session.send(piece, on: body.stream, isLast: body.isSent)
-                if body.isSent { lastProgress = .now() } else { bodies.append(body) }
+            if let chunk = body.readChunk(atMost: capacity) {
+                session.sendData(chunk, on: body.stream, isLast: body.isComplete)
+                if body.isComplete { lastProgress = .now() } else { responseBodies.append(body) }
             } else {
                 // Only the end of the stream tells the client that something is missing.
                 reset(body.stream, .internalError)
             }
-            answerWaiting()
-            left = bodies.count
+            respondToDeferredRequests()
+            unchecked = responseBodies.count
         }
-        addAppContent(upTo: Self.gathered)
+        writeProxiedBodies(upTo: Self.flushThreshold)
     }
 
-    private func answerWaiting() {
-        while !waiting.isEmpty, !hasMostFiles { answer(waiting.removeFirst()) }
+    private func respondToDeferredRequests() {
+        while !deferredRequests.isEmpty, !isAtFileLimit { respond(deferredRequests.removeFirst()) }
     }
 
-    private var hasMostFiles: Bool {
-        let files = bodies.lazy.filter(\.isFile)
-        return files.count { !session.isPaused($0.stream) } >= Self.mostFiles.sent
-            || files.count >= Self.mostFiles.sent + Self.mostFiles.paused
+    private var isAtFileLimit: Bool {
+        let files = responseBodies.lazy.filter(\.isFile)
+        return files.count { !session.isBlocked($0.stream) } >= Self.maxOpenFiles.sent
+            || files.count >= Self.maxOpenFiles.sent + Self.maxOpenFiles.paused
     }
 }
 
 // Requests.
 extension HTTP2Connection {
-    func answer(_ request: Request, _ checked: CheckedPassword? = nil) {
-        var parser = RequestParser(loop.settings.requests)
-        let text = request.text
+    func respond(_ request: Request, _ checked: CompletedPasswordCheck? = nil) {
+        var parser = RequestParser(loop.settings.requestLimits)
+        let text = request.http1Head
         switch parser.parse(text.readableBytesUInt8Span) {
         case .incomplete: reset(request.stream, .protocolError)
-        case .refused(let refusal):
-            let response = loop.responder.respond(to: refusal, in: text.readableBytesUInt8Span)
-            loop.log(refusalOf: visitor, response)
+        case .rejected(let rejection):
+            let response = loop.responder.respond(to: rejection, in: text.readableBytesUInt8Span)
+            loop.log(rejectionOf: client, response)
             send(response, on: request.stream)
         case .request(var head):
             // A body was promised, and none comes (RFC 9113 §8.1.1).
-            if request.isWhole, head.body != .none, head.body != .length(0) {
+            if request.endStream, head.body != .none, head.body != .length(0) {
                 return reset(request.stream, .protocolError)
             }
-            if case .length(let length) = head.body { session.promise(length, on: request.stream) }
-            if !request.isWhole, head.body == .none { head.body = .untilEnd }
-            if head.cameThroughProxy { (visitor.cameThroughProxy, visitor.isThisNode) = (true, false) }
-            var asking = loop.settings.forwarding.visitor(head, in: text.readableBytesUInt8Span, over: visitor)
-            asking.checked = checked
-            let answer = loop.responder.respond(to: head, in: text.readableBytesUInt8Span, for: asking)
-            let entry = loop.entry(for: head, in: text.readableBytesUInt8Span, of: asking, isHTTP2: true)
-            switch answer {
+            if case .length(let length) = head.body { session.setContentLength(length, on: request.stream) }
+            if !request.endStream, head.body == .none { head.body = .untilEndOfStream }
+            if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
+            var effectiveClient = loop.settings.clientResolver.resolve(
+                head, in: text.readableBytesUInt8Span, over: client)
+            effectiveClient.completedPasswordCheck = checked
+            let outcome = loop.responder.respond(to: head, in: text.readableBytesUInt8Span, for: effectiveClient)
+            let entry = loop.makeAccessLogEntry(
+                for: head, in: text.readableBytesUInt8Span, of: effectiveClient, isHTTP2: true)
+            switch outcome {
             case .response(let response):
-                if case .file = response.body, hasMostFiles { return waiting.append(request) }
-                loop.count(response, to: head, in: text.readableBytesUInt8Span, of: asking, since: request.arrival)
+                if case .file = response.body, isAtFileLimit { return deferredRequests.append(request) }
+                loop.recordRequest(
+                    response, to: head, in: text.readableBytesUInt8Span, of: effectiveClient, since: request.arrival)
                 loop.log(entry, response)
                 send(response, on: request.stream)
-            case .upload(let take): begin(take, head, request, entry)
-            case .app(let errand):
-                let log = AppLog(entry: entry, arrival: request.arrival)
-                begin(errand, head, in: text, of: asking, request, log)
-            case .password(let question): ask(question, request)
+            case .upload(let consumer): startUpload(consumer, head, request, entry)
+            case .proxy(let proxyTarget):
+                let log = ProxyLogRecord(entry: entry, arrival: request.arrival)
+                startProxying(proxyTarget, head, in: text, of: effectiveClient, request, log)
+            case .verifyPassword(let query): verifyPassword(query, request)
             }
         }
     }
@@ -269,28 +272,29 @@ extension HTTP2Connection {
     func send(_ response: Response, on stream: HTTP2StreamID) {
         loop.counters.countResponse(
             response.head.status.rawValue, bytes: response.head.bytes.readableBytes + response.bodySize, over: .http2,
-            isOwn: visitor.isThisNode)
+            isThisNode: client.isThisNode)
         let size = response.bodySize
-        session.send(
-            (response.head.fields, loop.commonFields(but: response.head.tellsOfHTTPS)), on: stream, isWhole: size == 0)
-        if case .memory(let body) = response.body, size > 0, size <= session.room(on: stream) {
-            session.send(body, on: stream, isLast: true)
+        session.sendHeaders(
+            (response.head.headerBlock, loop.commonHTTP2Fields(omittingHSTS: response.head.hasHSTSHeader)), on: stream,
+            endStream: size == 0)
+        if case .memory(let body) = response.body, size > 0, size <= session.sendCapacity(on: stream) {
+            session.sendData(body, on: stream, isLast: true)
         } else if size > 0 {
-            bodies.append(HTTP2Body(response, on: stream))
+            responseBodies.append(HTTP2ResponseBody(response, on: stream))
         }
     }
 
     /// Ends one request; the others go on.
-    func reset(_ stream: HTTP2StreamID, _ code: HTTP2Code) {
+    func reset(_ stream: HTTP2StreamID, _ code: HTTP2ErrorCode) {
         session.reset(stream, code)
-        forget(stream)
+        discardStream(stream)
     }
 
-    private func forget(_ stream: HTTP2StreamID) {
-        uploads.removeValue(forKey: stream)?.upload.breakOff()
-        endApp(stream)
-        asking[stream] = nil
-        waiting.removeAll { $0.stream == stream }
-        bodies.removeAll { $0.stream == stream }
+    private func discardStream(_ stream: HTTP2StreamID) {
+        uploads.removeValue(forKey: stream)?.receiver.cancel()
+        cancelProxiedStream(stream)
+        awaitingPassword[stream] = nil
+        deferredRequests.removeAll { $0.stream == stream }
+        responseBodies.removeAll { $0.stream == stream }
     }
 }

@@ -1,25 +1,27 @@
 internal import NIOCore
 
 /// The nine bytes in front of each frame (RFC 9113 §4.1).
-struct HTTP2FrameHead: Equatable {
-    enum Kind: UInt8 { case data, headers, priority, reset, settings, push, ping, goAway, window, continuation }
+struct HTTP2FrameHeader: Equatable {
+    enum FrameType: UInt8 {
+        case data, headers, priority, rstStream, settings, pushPromise, ping, goAway, windowUpdate, continuation
+    }
 
     /// What a bit means depends on the frame it stands in.
     enum Flag {
-        static let acknowledges: UInt8 = 0x1
-        static let endsStream: UInt8 = 0x1
-        static let endsHead: UInt8 = 0x4
-        static let isPadded: UInt8 = 0x8
-        static let hasPriority: UInt8 = 0x20
+        static let ack: UInt8 = 0x1
+        static let endStream: UInt8 = 0x1
+        static let endHeaders: UInt8 = 0x4
+        static let padded: UInt8 = 0x8
+        static let priority: UInt8 = 0x20
     }
 
     static let size = 9
     /// The longest frame that a side must take, and all that this one offers (§4.2).
-    static let longest = 16 << 10
+    static let maxPayloadLength = 16 << 10
 
     let length: Int
     /// Nil for one that this server doesn't know.
-    let kind: Kind?
+    let kind: FrameType?
     let flags: UInt8
     let stream: HTTP2StreamID
 
@@ -30,7 +32,7 @@ struct HTTP2FrameHead: Equatable {
             let flags = bytes.getInteger(at: start + 4, as: UInt8.self),
             let stream = bytes.getInteger(at: start + 5, as: UInt32.self)
         else { return nil }
-        (length, kind, self.flags) = (Int(first >> 8), Kind(rawValue: UInt8(truncatingIfNeeded: first)), flags)
+        (length, kind, self.flags) = (Int(first >> 8), FrameType(rawValue: UInt8(truncatingIfNeeded: first)), flags)
         self.stream = stream & HTTP2StreamID.max >> 1
     }
 
@@ -41,7 +43,7 @@ struct HTTP2FrameHead: Equatable {
 typealias HTTP2StreamID = UInt32
 
 /// Why a stream or a connection ends (RFC 9113 §7).
-enum HTTP2Code: UInt32 {
+enum HTTP2ErrorCode: UInt32 {
     case noError = 0
     case protocolError = 1
     case internalError = 2
@@ -55,14 +57,16 @@ enum HTTP2Code: UInt32 {
 }
 
 /// What a client has done wrong, and how much of the connection ends with it (§5.4).
-enum HTTP2Fault: Error {
-    case connection(HTTP2Code)
-    case stream(HTTP2StreamID, HTTP2Code)
+enum HTTP2Error: Error {
+    case connection(HTTP2ErrorCode)
+    case stream(HTTP2StreamID, HTTP2ErrorCode)
 }
 
 extension ByteBuffer {
     /// The beginning of a frame; so many bytes must follow.
-    mutating func writeFrameHead(_ kind: HTTP2FrameHead.Kind, _ flags: UInt8, _ stream: HTTP2StreamID, _ length: Int) {
+    mutating func writeFrameHeader(
+        _ kind: HTTP2FrameHeader.FrameType, _ flags: UInt8, _ stream: HTTP2StreamID, _ length: Int
+    ) {
         writeMultipleIntegers(UInt32(length) << 8 | UInt32(kind.rawValue), flags, stream)
     }
 }

@@ -1,28 +1,28 @@
 internal import NIOCore
 
 /// A request of HTTP/2 as the text that HTTP/1.1 has for it: both are read by the same parser, so they mean the same.
-struct HTTP2RequestText {
+struct HTTP2RequestTranslator {
     private var (method, path, authority, scheme): ([UInt8]?, [UInt8]?, [UInt8]?, [UInt8]?)
     private var text = ByteBuffer()
     private var cookies: [[UInt8]] = []
     private var host: [UInt8]?
     /// Whether fields have begun: the others must come before them.
-    private var hasLine = false
+    private var hasRequestLine = false
 
     /// Nil for what is no valid request (RFC 9113 §8.2, §8.3).
-    static func write(_ headers: [HPACKField]) -> ByteBuffer? {
-        var request = HTTP2RequestText()
-        request.text.reserveCapacity(512)
+    static func translate(_ headers: [HPACKField]) -> ByteBuffer? {
+        var translator = HTTP2RequestTranslator()
+        translator.text.reserveCapacity(512)
         for field in headers {
-            guard request.add(field) else { return nil }
+            guard translator.add(field) else { return nil }
         }
-        return request.end()
+        return translator.finish()
     }
 
     private mutating func add(_ field: HPACKField) -> Bool {
         let (name, value) = (field.name, field.value)
         if name.first == UInt8(ascii: ":") {
-            guard !hasLine, Self.isValue(value) else { return false }
+            guard !hasRequestLine, Self.isValidValue(value) else { return false }
             switch name {
             case ":method" where method == nil: method = value
             case ":path" where path == nil: path = value
@@ -32,7 +32,7 @@ struct HTTP2RequestText {
             }
             return true
         }
-        guard hasLine || addLine(), Self.isField(field) else { return false }
+        guard hasRequestLine || writeRequestLine(), Self.isValidField(field) else { return false }
         switch name {
         case "connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade": return false
         case "te" where !("trailers" ~= value.map(\.lowercased)): return false
@@ -42,21 +42,21 @@ struct HTTP2RequestText {
         case "host" where host != nil: return value.map(\.lowercased) == host?.map(\.lowercased)
         case "host":
             host = value
-            add(name, value)
-        default: add(name, value)
+            writeHeader(name, value)
+        default: writeHeader(name, value)
         }
         return true
     }
 
-    private mutating func add(_ name: some Sequence<UInt8>, _ value: [UInt8]) {
+    private mutating func writeHeader(_ name: some Sequence<UInt8>, _ value: [UInt8]) {
         text.writeBytes(name)
         text.writeStaticString(": ")
         text.writeBytes(value)
         text.writeStaticString("\r\n")
     }
 
-    private mutating func addLine() -> Bool {
-        hasLine = true
+    private mutating func writeRequestLine() -> Bool {
+        hasRequestLine = true
         guard let method, let path, scheme != nil, !path.isEmpty, !method.isEmpty,
             method.allSatisfy(\.isTokenCharacter), !path.contains(UInt8(ascii: " "))
         else { return false }
@@ -65,28 +65,28 @@ struct HTTP2RequestText {
         text.writeBytes(path)
         text.writeStaticString(" HTTP/1.1\r\n")
         if let authority {
-            add("host".utf8, authority)
+            writeHeader("host".utf8, authority)
             host = authority
         }
         return true
     }
 
-    private mutating func end() -> ByteBuffer? {
-        guard hasLine || addLine() else { return nil }
-        if host == nil { add("host".utf8, []) }
-        if !cookies.isEmpty { add("cookie".utf8, Array(cookies.joined(separator: "; ".utf8))) }
+    private mutating func finish() -> ByteBuffer? {
+        guard hasRequestLine || writeRequestLine() else { return nil }
+        if host == nil { writeHeader("host".utf8, []) }
+        if !cookies.isEmpty { writeHeader("cookie".utf8, Array(cookies.joined(separator: "; ".utf8))) }
         text.writeStaticString("\r\n")
         return text
     }
 
     /// Whether a field may be in HTTP/2 (§8.2.1): capital letters are not allowed.
-    static func isField(_ field: HPACKField) -> Bool {
+    static func isValidField(_ field: HPACKField) -> Bool {
         !field.name.isEmpty && field.name.allSatisfy { $0.isTokenCharacter && $0.lowercased == $0 }
-            && isValue(field.value)
+            && isValidValue(field.value)
     }
 
     /// No blank may be at either end.
-    private static func isValue(_ value: [UInt8]) -> Bool {
+    private static func isValidValue(_ value: [UInt8]) -> Bool {
         guard let first = value.first, let last = value.last else { return true }
         return !first.isBlank && !last.isBlank && !value.contains(where: \.isControl)
     }

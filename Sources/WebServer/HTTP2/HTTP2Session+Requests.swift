@@ -2,64 +2,68 @@ internal import NIOCore
 
 /// What clients ask for.
 extension HTTP2Session {
-    private typealias Flag = HTTP2FrameHead.Flag
+    private typealias Flag = HTTP2FrameHeader.Flag
 
     /// More pieces than a head of any use has.
-    private static let mostPieces = 64
+    private static let maxHeaderFragments = 64
 
     // MARK: - Heads
 
-    mutating func takeHead(_ frame: HTTP2FrameHead, _ payload: ByteBuffer) throws(HTTP2Fault) -> Event? {
+    mutating func receiveHeaders(_ frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) -> Event? {
         guard frame.stream % 2 == 1 else { throw .connection(.protocolError) }
-        var bytes = try content(of: frame, payload)
-        if frame.has(Flag.hasPriority) {
+        var bytes = try unpaddedPayload(of: frame, payload)
+        if frame.has(Flag.priority) {
             guard bytes.readableBytes >= 5 else { throw .connection(.frameSizeError) }
-            try refuseDependence(of: frame.stream, in: bytes)
+            try rejectSelfDependency(of: frame.stream, in: bytes)
             bytes.moveReaderIndex(forwardBy: 5)
         }
-        let head = Pieces(stream: frame.stream, isWhole: frame.has(Flag.endsStream), bytes: bytes)
-        if frame.has(Flag.endsHead) { return try read(head) }
-        pieces = head
+        let block = HeaderBlock(stream: frame.stream, endStream: frame.has(Flag.endStream), bytes: bytes)
+        if frame.has(Flag.endHeaders) { return try decodeHeaderBlock(block) }
+        pendingHeaderBlock = block
         return nil
     }
 
-    mutating func takePiece(_ frame: HTTP2FrameHead, _ payload: ByteBuffer) throws(HTTP2Fault) -> Event? {
-        guard var head = pieces else { throw .connection(.protocolError) }
-        pieces = nil
-        head.bytes.writeImmutableBuffer(payload)
-        head.count += 1
-        guard head.count <= Self.mostPieces, head.bytes.readableBytes <= 4 * limits.head else {
+    mutating func receiveContinuation(_ frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) -> Event? {
+        guard var block = pendingHeaderBlock else { throw .connection(.protocolError) }
+        pendingHeaderBlock = nil
+        block.bytes.writeImmutableBuffer(payload)
+        block.fragmentCount += 1
+        guard block.fragmentCount <= Self.maxHeaderFragments, block.bytes.readableBytes <= 4 * limits.maxHeaderListSize
+        else {
             throw .connection(.enhanceYourCalm)
         }
-        if frame.has(Flag.endsHead) { return try read(head) }
-        pieces = head
+        if frame.has(Flag.endHeaders) { return try decodeHeaderBlock(block) }
+        pendingHeaderBlock = block
         return nil
     }
 
     /// All are read, wanted or not: later ones refer to their fields.
-    private mutating func read(_ head: Pieces) throws(HTTP2Fault) -> Event? {
-        let headers = try decoder.decode(head.bytes)
-        if let index = index(of: head.stream) { return try takeTrailer(headers, isLast: head.isWhole, at: index) }
-        guard head.stream > last else {
-            if past.wasReset(head.stream) { return nil }
-            throw .connection(past.contains(head.stream) ? .streamClosed : .protocolError)
+    private mutating func decodeHeaderBlock(_ block: HeaderBlock) throws(HTTP2Error) -> Event? {
+        let headers = try decoder.decode(block.bytes)
+        if let index = index(of: block.stream) {
+            return try receiveTrailers(headers, isLast: block.endStream, at: index)
         }
-        last = head.stream
-        guard streams.count < limits.streams else { throw .stream(head.stream, .refusedStream) }
-        var stream = HTTP2Stream(id: head.stream, inWindow: HTTP2ReceiveBudget.smallWindow, outWindow: firstWindow)
-        stream.hasRequest = head.isWhole
+        guard block.stream > lastStreamID else {
+            if closedStreams.wasReset(block.stream) { return nil }
+            throw .connection(closedStreams.contains(block.stream) ? .streamClosed : .protocolError)
+        }
+        lastStreamID = block.stream
+        guard streams.count < limits.maxConcurrentStreams else { throw .stream(block.stream, .refusedStream) }
+        var stream = HTTP2Stream(
+            id: block.stream, receiveWindow: HTTP2ReceiveBudget.smallWindow, sendWindow: initialSendWindow)
+        stream.isRequestComplete = block.endStream
         streams.append(stream)
-        return .request(head.stream, headers, isWhole: head.isWhole)
+        return .request(block.stream, headers, isWhole: block.endStream)
     }
 
     /// Fields after the body say nothing that is of use here, but they end the request (§8.1).
-    private mutating func takeTrailer(
+    private mutating func receiveTrailers(
         _ headers: [HPACKField], isLast: Bool, at index: Int
-    ) throws(HTTP2Fault) -> Event? {
+    ) throws(HTTP2Error) -> Event? {
         let stream = streams[index]
-        guard !stream.hasRequest else { throw .stream(stream.id, .streamClosed) }
-        let isValid = headers.allSatisfy(HTTP2RequestText.isField)
-        guard isLast, isValid, !stream.isWrong(stream.received, isAll: true) else {
+        guard !stream.isRequestComplete else { throw .stream(stream.id, .streamClosed) }
+        let isValid = headers.allSatisfy(HTTP2RequestTranslator.isValidField)
+        guard isLast, isValid, !stream.violatesContentLength(stream.receivedBytes, isComplete: true) else {
             throw .stream(stream.id, .protocolError)
         }
         endRequest(at: index)
@@ -68,34 +72,36 @@ extension HTTP2Session {
 
     // MARK: - Bodies
 
-    mutating func takeData(_ frame: HTTP2FrameHead, _ payload: ByteBuffer) throws(HTTP2Fault) -> Event? {
-        guard frame.stream % 2 == 1, frame.stream <= last else { throw .connection(.protocolError) }
+    mutating func receiveData(_ frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) -> Event? {
+        guard frame.stream % 2 == 1, frame.stream <= lastStreamID else { throw .connection(.protocolError) }
         window.in -= frame.length
         guard window.in >= 0 else { throw .connection(.flowControlError) }
-        let content = try content(of: frame, payload)
+        let content = try unpaddedPayload(of: frame, payload)
         guard let index = index(of: frame.stream) else {
-            if past.wasReset(frame.stream) { return nil }
+            if closedStreams.wasReset(frame.stream) { return nil }
             throw .stream(frame.stream, .streamClosed)
         }
-        guard !streams[index].hasRequest else { throw .stream(frame.stream, .streamClosed) }
-        streams[index].inWindow -= frame.length
+        guard !streams[index].isRequestComplete else { throw .stream(frame.stream, .streamClosed) }
+        streams[index].receiveWindow -= frame.length
         // Until it has our settings, a client goes by the protocol's larger window (§6.9.3).
-        let slack = knowsSettings ? 0 : HTTP2ReceiveBudget.initialWindow - HTTP2ReceiveBudget.smallWindow
-        guard streams[index].inWindow >= -slack else { throw .stream(frame.stream, .flowControlError) }
-        streams[index].received += UInt64(content.readableBytes)
-        let (stream, isLast) = (streams[index], frame.has(Flag.endsStream))
-        guard !stream.isWrong(stream.received, isAll: isLast) else { throw .stream(frame.stream, .protocolError) }
+        let slack = isSettingsAcknowledged ? 0 : HTTP2ReceiveBudget.initialWindow - HTTP2ReceiveBudget.smallWindow
+        guard streams[index].receiveWindow >= -slack else { throw .stream(frame.stream, .flowControlError) }
+        streams[index].receivedBytes += UInt64(content.readableBytes)
+        let (stream, isLast) = (streams[index], frame.has(Flag.endStream))
+        guard !stream.violatesContentLength(stream.receivedBytes, isComplete: isLast) else {
+            throw .stream(frame.stream, .protocolError)
+        }
         if isLast {
             endRequest(at: index)
         } else if content.readableBytes == 0 {
-            noteNuisance()
+            countOverheadFrame()
         }
         return .content(frame.stream, content, isLast: isLast)
     }
 
     /// A frame's content without its padding (§6.1).
-    private func content(of frame: HTTP2FrameHead, _ payload: ByteBuffer) throws(HTTP2Fault) -> ByteBuffer {
-        guard frame.has(Flag.isPadded) else { return payload }
+    private func unpaddedPayload(of frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) -> ByteBuffer {
+        guard frame.has(Flag.padded) else { return payload }
         var payload = payload
         guard let padding = payload.readInteger(as: UInt8.self), Int(padding) <= payload.readableBytes else {
             throw .connection(.protocolError)
@@ -104,8 +110,8 @@ extension HTTP2Session {
     }
 
     /// The client has said how long the body is.
-    mutating func promise(_ length: UInt64, on stream: HTTP2StreamID) {
-        if let index = index(of: stream) { streams[index].promised = length }
+    mutating func setContentLength(_ length: UInt64, on stream: HTTP2StreamID) {
+        if let index = index(of: stream) { streams[index].contentLength = length }
     }
 
     /// How much of their bodies the open requests may send now, as far as their own windows go.
@@ -114,24 +120,26 @@ extension HTTP2Session {
     /// Opens a stream's receive window to this size, once half of it is used up.
     mutating func openWindow(at index: Int, to size: Int) {
         let stream = streams[index]
-        guard size > 0, stream.inWindow <= size / 2, stream.inWindow <= stream.remainingBytes else { return }
-        output.writeFrameHead(.window, 0, stream.id, 4)
-        output.writeInteger(UInt32(size - stream.inWindow))
-        streams[index].inWindow = size
+        guard size > 0, stream.receiveWindow <= size / 2, stream.receiveWindow <= stream.remainingBytes else { return }
+        output.writeFrameHeader(.windowUpdate, 0, stream.id, 4)
+        output.writeInteger(UInt32(size - stream.receiveWindow))
+        streams[index].receiveWindow = size
     }
 
     /// Opens the connection's receive window to this size. Small steps wait while the client has enough room.
     mutating func openWindow(to size: Int) {
-        let step = size - window.in
-        guard step >= HTTP2FrameHead.longest || step > 0 && window.in < max(expectedBytes, HTTP2FrameHead.longest)
+        let increment = size - window.in
+        guard
+            increment >= HTTP2FrameHeader.maxPayloadLength
+                || increment > 0 && window.in < max(expectedBytes, HTTP2FrameHeader.maxPayloadLength)
         else { return }
-        output.writeFrameHead(.window, 0, 0, 4)
-        output.writeInteger(UInt32(step))
+        output.writeFrameHeader(.windowUpdate, 0, 0, 4)
+        output.writeInteger(UInt32(increment))
         window.in = size
     }
 
     private mutating func endRequest(at index: Int) {
-        streams[index].hasRequest = true
-        if streams[index].hasResponse { end(at: index) }
+        streams[index].isRequestComplete = true
+        if streams[index].isResponseComplete { closeStream(at: index) }
     }
 }

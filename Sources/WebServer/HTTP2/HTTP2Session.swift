@@ -20,72 +20,72 @@ struct HTTP2Session {
 
     struct Limits {
         /// A request's head in bytes.
-        var head = 16 << 10
+        var maxHeaderListSize = 16 << 10
         /// Requests that are under way at once.
-        var streams = 100
+        var maxConcurrentStreams = 100
     }
 
     /// A head whose end has not come.
-    struct Pieces {
+    struct HeaderBlock {
         let stream: HTTP2StreamID
-        let isWhole: Bool
+        let endStream: Bool
         var bytes: ByteBuffer
-        var count = 1
+        var fragmentCount = 1
     }
 
     let limits: Limits
     /// What is to be sent.
     var output = ByteBuffer()
     var streams: [HTTP2Stream] = []
-    var past = HTTP2PastStreams()
+    var closedStreams = HTTP2ClosedStreams()
     /// The latest that the client has opened.
-    var last: HTTP2StreamID = 0
+    var lastStreamID: HTTP2StreamID = 0
     /// How much more all bodies together may have, of requests and of responses.
     var window = (in: 65535, out: 65535)
     /// A new response's window.
-    var firstWindow = 65535
-    var pieces: Pieces?
+    var initialSendWindow = 65535
+    var pendingHeaderBlock: HeaderBlock?
     var decoder: HPACKDecoder
-    var hasSentHead = false
+    var hasSentHeaders = false
     /// Whether the client has acknowledged this side's settings.
-    var knowsSettings = false
+    var isSettingsAcknowledged = false
     /// Whether the client has broken the rules: it gets no answers any more.
     private(set) var hasFailed = false
-    private var greeting = Greeting.preface
-    /// Frames that cost time and bring nothing, since the last ``calmDown()``.
-    private var nuisances = 0
+    private var prefaceState = PrefaceState.awaitingPreface
+    /// Frames that cost time and bring nothing, since the last ``resetFloodCounter()``.
+    private var overheadFrames = 0
 
-    private enum Greeting { case preface, settings, done }
+    private enum PrefaceState { case awaitingPreface, awaitingSettings, done }
 
     private static let preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
     /// Browsers give up a hundred requests at most when somebody leaves a page.
-    private static let mostNuisances = 500
+    private static let maxOverheadFrames = 500
 
     init(_ limits: Limits) {
         self.limits = limits
         // Somewhat too large a head gets an answer that says so; the limit is for what would fill the memory.
-        decoder = HPACKDecoder(maxListSize: 4 * limits.head)
-        output.writeFrameHead(.settings, 0, 0, 18)
-        output.writeMultipleIntegers(UInt16(3), UInt32(limits.streams))
+        decoder = HPACKDecoder(maxListSize: 4 * limits.maxHeaderListSize)
+        output.writeFrameHeader(.settings, 0, 0, 18)
+        output.writeMultipleIntegers(UInt16(3), UInt32(limits.maxConcurrentStreams))
         output.writeMultipleIntegers(UInt16(4), UInt32(HTTP2ReceiveBudget.smallWindow))
-        output.writeMultipleIntegers(UInt16(6), UInt32(limits.head))
+        output.writeMultipleIntegers(UInt16(6), UInt32(limits.maxHeaderListSize))
     }
 
     /// Reads the next thing that matters; nil if more bytes are needed, or none are wanted.
-    mutating func next(_ input: inout ByteBuffer) -> Event? {
+    mutating func nextEvent(_ input: inout ByteBuffer) -> Event? {
         while !hasFailed {
             // A client that makes work for nothing is told to go.
-            guard nuisances <= Self.mostNuisances else {
+            guard overheadFrames <= Self.maxOverheadFrames else {
                 fail(.enhanceYourCalm)
                 break
             }
-            do throws(HTTP2Fault) {
-                guard try greet(&input), let frame = HTTP2FrameHead(input) else { return nil }
-                guard frame.length <= HTTP2FrameHead.longest else { throw .connection(.frameSizeError) }
-                guard input.readableBytes >= HTTP2FrameHead.size + frame.length else { return nil }
-                input.moveReaderIndex(forwardBy: HTTP2FrameHead.size)
+            do throws(HTTP2Error) {
+                guard try consumePreface(&input), let frame = HTTP2FrameHeader(input) else { return nil }
+                guard frame.length <= HTTP2FrameHeader.maxPayloadLength else { throw .connection(.frameSizeError) }
+                guard input.readableBytes >= HTTP2FrameHeader.size + frame.length else { return nil }
+                input.moveReaderIndex(forwardBy: HTTP2FrameHeader.size)
                 guard let payload = input.readSlice(length: frame.length) else { return nil }
-                if let event = try take(frame, payload) { return event }
+                if let event = try receiveFrame(frame, payload) { return event }
             } catch {
                 switch error {
                 case .connection(let code): fail(code)
@@ -99,65 +99,65 @@ struct HTTP2Session {
     }
 
     /// Whether the client has said that it speaks HTTP/2 (§3.4).
-    private mutating func greet(_ input: inout ByteBuffer) throws(HTTP2Fault) -> Bool {
-        guard case .preface = greeting else { return true }
+    private mutating func consumePreface(_ input: inout ByteBuffer) throws(HTTP2Error) -> Bool {
+        guard case .awaitingPreface = prefaceState else { return true }
         let length = min(input.readableBytes, Self.preface.utf8.count)
         guard input.readableBytesView.prefix(length).elementsEqual(Self.preface.utf8.prefix(length)) else {
             throw .connection(.protocolError)
         }
         guard length == Self.preface.utf8.count else { return false }
         input.moveReaderIndex(forwardBy: length)
-        greeting = .settings
+        prefaceState = .awaitingSettings
         return true
     }
 
-    private mutating func take(_ frame: HTTP2FrameHead, _ payload: ByteBuffer) throws(HTTP2Fault) -> Event? {
+    private mutating func receiveFrame(_ frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) -> Event? {
         // Nothing may come between the pieces of a head (§6.10), and nothing before the first settings (§3.4).
-        if let pieces, frame.kind != .continuation || frame.stream != pieces.stream {
+        if let pendingHeaderBlock, frame.kind != .continuation || frame.stream != pendingHeaderBlock.stream {
             throw .connection(.protocolError)
         }
-        if greeting == .settings {
-            guard frame.kind == .settings, !frame.has(HTTP2FrameHead.Flag.acknowledges) else {
+        if prefaceState == .awaitingSettings {
+            guard frame.kind == .settings, !frame.has(HTTP2FrameHeader.Flag.ack) else {
                 throw .connection(.protocolError)
             }
-            greeting = .done
+            prefaceState = .done
         }
         switch frame.kind {
-        case .data: return try takeData(frame, payload)
-        case .headers: return try takeHead(frame, payload)
-        case .continuation: return try takePiece(frame, payload)
-        case .reset: return try takeReset(frame)
-        case .settings: return try takeSettings(frame, payload)
-        case .ping: try takePing(frame, payload)
-        case .window: return try takeWindow(frame, payload)
+        case .data: return try receiveData(frame, payload)
+        case .headers: return try receiveHeaders(frame, payload)
+        case .continuation: return try receiveContinuation(frame, payload)
+        case .rstStream: return try receiveReset(frame)
+        case .settings: return try receiveSettings(frame, payload)
+        case .ping: try receivePing(frame, payload)
+        case .windowUpdate: return try receiveWindowUpdate(frame, payload)
         case .goAway:
             guard frame.stream == 0 else { throw .connection(.protocolError) }
             guard frame.length >= 8 else { throw .connection(.frameSizeError) }
             return .leaves
-        case .push: throw .connection(.protocolError)
+        case .pushPromise: throw .connection(.protocolError)
         case .priority:
             guard frame.stream != 0 else { throw .connection(.protocolError) }
             guard frame.length == 5 else { throw .connection(.frameSizeError) }
-            try refuseDependence(of: frame.stream, in: payload)
+            try rejectSelfDependency(of: frame.stream, in: payload)
         case nil: break
         }
         return nil
     }
 
     /// No stream can wait for itself (RFC 7540 §5.3.1). Nothing else that clients say of priorities matters here.
-    func refuseDependence(of stream: HTTP2StreamID, in priority: ByteBuffer) throws(HTTP2Fault) {
-        let other = priority.getInteger(at: priority.readerIndex, as: UInt32.self)
-        if other.map({ $0 & HTTP2StreamID.max >> 1 }) == stream { throw .connection(.protocolError) }
+    func rejectSelfDependency(of stream: HTTP2StreamID, in priority: ByteBuffer) throws(HTTP2Error) {
+        let dependency = priority.getInteger(at: priority.readerIndex, as: UInt32.self)
+        if dependency.map({ $0 & HTTP2StreamID.max >> 1 }) == stream { throw .connection(.protocolError) }
     }
 
     /// To be called for what costs this side something, and brings the client nothing.
-    mutating func noteNuisance() { nuisances += 1 }
+    mutating func countOverheadFrame() { overheadFrames += 1 }
 
     /// To be called about once a second.
-    mutating func calmDown() { nuisances = 0 }
+    mutating func resetFloodCounter() { overheadFrames = 0 }
 
-    private mutating func fail(_ code: HTTP2Code) {
-        goAway(after: last, code)
+    private mutating func fail(_ code: HTTP2ErrorCode) {
+        sendGoAway(after: lastStreamID, code)
         hasFailed = true
     }
 

@@ -4,23 +4,24 @@ internal import NIOCore
 enum BuiltInPages {
     /// A page that says what is wrong. `fields` adds to its head.
     static func response(
-        _ status: Status, _ explanation: String, node: String, fields: (inout ResponseHead) -> Void = { _ in }
+        _ status: ResponseStatus, _ explanation: String, node: String,
+        addHeaders: (inout ResponseHead) -> Void = { _ in }
     ) -> Response {
-        let title = "\(status.rawValue) \(status.phrase)"
+        let title = "\(status.rawValue) \(status.reasonPhrase)"
         let content = ByteBuffer(
-            string: page(title: title, "<p>\(escaped(explanation))</p>\n<p><small>\(signature(node))</small></p>"))
+            string: page(title: title, "<p>\(htmlEscaped(explanation))</p>\n<p><small>\(footer(node))</small></p>"))
         var head = ResponseHead(status)
         head.add("Content-Length", String(content.readableBytes))
         head.add("Content-Type", "text/html; charset=utf-8")
-        fields(&head)
+        addHeaders(&head)
         return Response(head, .memory(content))
     }
 
     /// What is wrong with this node, and the list of what is below `/.bramble/`.
-    static func endpoints(node: String, warnings: [String]) -> String {
-        let items = warnings.map { "<li>\(escaped($0))</li>\n" }.joined()
+    static func overview(node: String, warnings: [String]) -> String {
+        let items = warnings.map { "<li>\(htmlEscaped($0))</li>\n" }.joined()
         return page(
-            title: "Node \(escaped(node))",
+            title: "Node \(htmlEscaped(node))",
             """
             \(items.isEmpty ? "" : "<p>What you should know:</p>\n<ul>\n\(items)</ul>")
             <ul>
@@ -33,7 +34,7 @@ enum BuiltInPages {
             """)
     }
 
-    private static func signature(_ node: String) -> String { "Answered by node \(escaped(node))" }
+    private static func footer(_ node: String) -> String { "Answered by node \(htmlEscaped(node))" }
 
     /// `title` and `body` are HTML.
     static func page(title: String, _ body: String) -> String {
@@ -50,7 +51,7 @@ enum BuiltInPages {
         """
     }
 
-    static func escaped(_ text: String) -> String {
+    static func htmlEscaped(_ text: String) -> String {
         var escaped: [UInt8] = []
         escaped.reserveCapacity(text.utf8.count)
         for byte in text.utf8 {

@@ -5,7 +5,7 @@ enum DraftCookie {
     static let name = "bramble-draft"
 
     /// A `Cookie` field's value without it: nobody but this node is to learn the draft's address. Nil if it isn't there.
-    static func others(in value: Range<Int>, of bytes: Span<UInt8>) -> [UInt8]? {
+    static func removed(from value: Range<Int>, of bytes: Span<UInt8>) -> [UInt8]? {
         guard bytes.text(value).contains(name) else { return nil }
         let cookies = bytes.withUnsafeBufferPointer { Array($0[value]) }.split(separator: UInt8(ascii: ";"))
         let others = cookies.filter { !$0.drop(while: \.isBlank).starts(with: (name + "=").utf8) }
@@ -31,10 +31,10 @@ extension Responder {
     }
 
     /// Opens a draft for a browser, or closes it; nil if this is another path.
-    func openDraft(at path: String) -> Response? {
+    func draftCookieResponse(at path: String) -> Response? {
         guard path.utf8.starts(with: Self.draftPath.utf8) else { return nil }
         let key = path.dropFirst(Self.draftPath.count)
-        if key.isEmpty || key == "/" { return toSite(setting: "\(DraftCookie.name)=; Max-Age=0") }
+        if key.isEmpty || key == "/" { return redirectToRoot(setting: "\(DraftCookie.name)=; Max-Age=0") }
         guard key.first == "/" else { return nil }
         guard let draft = site.draft(key.dropFirst()) else {
             return BuiltInPages.response(
@@ -42,10 +42,10 @@ extension Responder {
                 node: endpoints.node.nodeName
             ) { $0.add("Cache-Control", "no-store") }
         }
-        return toSite(setting: "\(DraftCookie.name)=\(draft.key)")
+        return redirectToRoot(setting: "\(DraftCookie.name)=\(draft.key)")
     }
 
-    private func toSite(setting cookie: String) -> Response {
+    private func redirectToRoot(setting cookie: String) -> Response {
         var head = ResponseHead(.seeOther)
         head.add("Content-Length", "0")
         head.add("Location", "/")

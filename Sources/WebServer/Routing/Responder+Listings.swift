@@ -5,38 +5,40 @@ internal import SiteRules
 /// Pages that show what is in a folder.
 extension Responder {
     /// The list of the folder at `path`; nil if there is no such folder.
-    func listing(of path: String, at host: String?, in content: SiteContent) -> Response? {
+    func directoryListing(of path: String, at host: String?, in content: SiteContent) -> Response? {
         guard path.hasSuffix("/") else {
             guard !content.index.children(of: path + "/", atMost: 1).isEmpty else { return nil }
             var head = ResponseHead(.movedPermanently)
             head.add("Content-Length", "0")
             head.add("Location", RulePath.canonical(decoded: path) + "/")
             head.add("Cache-Control", content.cacheControl())
-            return Response(head).from(content)
+            return Response(head).withReleaseHeader(content)
         }
-        let children = content.index.children(of: path, atMost: Self.mostChildren)
+        let children = content.index.children(of: path, atMost: Self.maxListingEntries)
         guard !children.isEmpty else { return nil }
         let rows = children.map { child in
             let name = child.name + (child.size == nil ? "/" : "")
             // Without the dot, a name with a colon would be an address.
             let link = "./" + RulePath.canonical(decoded: name)
-            return "<li><a href=\"\(BuiltInPages.escaped(link))\">\(BuiltInPages.escaped(name))</a></li>"
+            return "<li><a href=\"\(BuiltInPages.htmlEscaped(link))\">\(BuiltInPages.htmlEscaped(name))</a></li>"
         }
-        let up = path == "/" ? "" : "<li><a href=\"../\">..</a></li>\n"
-        let more = children.count == Self.mostChildren ? "<p>Only the first \(Self.mostChildren) are shown.</p>\n" : ""
+        let parentRow = path == "/" ? "" : "<li><a href=\"../\">..</a></li>\n"
+        let truncationNotice =
+            children.count == Self.maxListingEntries
+            ? "<p>Only the first \(Self.maxListingEntries) are shown.</p>\n" : ""
         let text = BuiltInPages.page(
-            title: "Index of \(BuiltInPages.escaped(path))",
-            "<ul>\n\(up)\(rows.joined(separator: "\n"))\n</ul>\n\(more)")
+            title: "Index of \(BuiltInPages.htmlEscaped(path))",
+            "<ul>\n\(parentRow)\(rows.joined(separator: "\n"))\n</ul>\n\(truncationNotice)")
         var head = ResponseHead(.ok)
         let body = ByteBuffer(string: text)
         head.add("Content-Length", String(body.readableBytes))
-        var fields = FileFields(
+        var fileHeaders = FileHeaders(
             contentType: "text/html; charset=utf-8", cacheControl: content.cacheControl(),
             release: content.release.short)
-        fields.changes = content.headers.changes(for: RulePath.canonical(decoded: path), host: host)
-        fields.describe(&head)
+        fileHeaders.changes = content.headers.changes(for: RulePath.canonical(decoded: path), host: host)
+        fileHeaders.addAll(&head)
         return Response(head, .memory(body))
     }
 
-    private static let mostChildren = 5000
+    private static let maxListingEntries = 5000
 }

@@ -5,182 +5,197 @@ internal import SiteRules
 /// What visitors get of the site.
 extension Responder {
     /// The answer of one release. `path` is nil where no file can have it.
-    func answer(
-        _ head: RequestHead, in bytes: Span<UInt8>, from content: SiteContent, at path: String?, for visitor: Visitor
+    func serveRelease(
+        _ head: RequestHead, in bytes: Span<UInt8>, from content: SiteContent, at path: String?, for client: ClientInfo
     ) -> Response {
         do throws(StoreError) {
-            var found = SiteContent.Answer.nothing
+            var resolution = SiteContent.Resolution.noMatch
             if let path {
-                found = try content.answer(to: path) { RuleRequest(head, in: bytes, isSecure: visitor.usesHTTPS) }
+                resolution = try content.resolve(at: path) { RuleRequest(head, in: bytes, isSecure: client.usesHTTPS) }
             }
             guard head.method == .get || head.method == .head else {
-                if case .nothing = found {
-                    let request = RuleRequest(head, in: bytes, isSecure: visitor.usesHTTPS)
-                    found = try content.ruleAnswer(to: request) ?? .nothing
+                if case .noMatch = resolution {
+                    let request = RuleRequest(head, in: bytes, isSecure: client.usesHTTPS)
+                    resolution = try content.resolveRule(for: request) ?? .noMatch
                 }
                 // Only another server can do something else than to show what there is.
-                guard case .fetch = found else { return answerMethod(head) }
-                return respond(to: head, in: bytes, for: visitor, with: found, of: content)
+                guard case .proxy = resolution else { return optionsOrMethodNotAllowed(head) }
+                return respond(to: head, in: bytes, for: client, with: resolution, of: content)
             }
-            if case .nothing = found { return try answerMissing(head, in: bytes, from: content, at: path, visitor) }
-            return respond(to: head, in: bytes, for: visitor, with: found, of: content)
+            if case .noMatch = resolution {
+                return try serveMissingFile(head, in: bytes, from: content, at: path, client)
+            }
+            return respond(to: head, in: bytes, for: client, with: resolution, of: content)
         } catch {
-            return unreadable(error)
+            return handleReadError(error)
         }
     }
 
     /// Where the release has no file: a page that was loaded a moment ago may want one of another release, then the site's rules count.
-    private func answerMissing(
-        _ head: RequestHead, in bytes: Span<UInt8>, from content: SiteContent, at path: String?, _ visitor: Visitor
+    private func serveMissingFile(
+        _ head: RequestHead, in bytes: Span<UInt8>, from content: SiteContent, at path: String?, _ client: ClientInfo
     ) throws(StoreError) -> Response {
-        let request = RuleRequest(head, in: bytes, isSecure: visitor.usesHTTPS)
-        if let path, !content.isDraft, let other = try site.neighbouringFile(at: path) {
+        let request = RuleRequest(head, in: bytes, isSecure: client.usesHTTPS)
+        if let path, !content.isDraft, let other = try site.fileInAdjacentRelease(at: path) {
             // This release may ask for a password where the other one did not.
             let credentials = content.headers.credentials(for: path, path: nil)
-            return credentials.flatMap { refusal($0, head, in: bytes, for: visitor) }
-                ?? respond(to: head, in: bytes, for: visitor, with: .file(other.file), of: other.content)
+            return credentials.flatMap { accessDeniedResponse($0, head, in: bytes, for: client) }
+                ?? respond(to: head, in: bytes, for: client, with: .file(other.file), of: other.content)
         }
-        if let answer = try content.ruleAnswer(to: request) {
-            return respond(to: head, in: bytes, for: visitor, with: answer, of: content)
+        if let resolution = try content.resolveRule(for: request) {
+            return respond(to: head, in: bytes, for: client, with: resolution, of: content)
         }
         let options = draftOptions ?? site.options
         if options.hasListings, let path {
             let credentials = content.headers.credentials(for: path, path: nil)
-            if let credentials, let refusal = refusal(credentials, head, in: bytes, for: visitor) { return refusal }
-            if let answer = listing(of: path, at: request.host, in: content) { return answer }
+            if let credentials, let rejection = accessDeniedResponse(credentials, head, in: bytes, for: client) {
+                return rejection
+            }
+            if let listing = directoryListing(of: path, at: request.host, in: content) { return listing }
         }
         if let fallback = options.fallback, Self.isNavigation(head, in: bytes),
             let page = content.index.file(at: fallback)
         {
             let file = try content.prepare(page, at: path ?? "/", host: request.host)
-            return respond(to: head, in: bytes, for: visitor, with: .file(file), of: content)
+            return respond(to: head, in: bytes, for: client, with: .file(file), of: content)
         }
         return respond(
-            to: head, in: bytes, for: visitor, with: try content.notFound(request.path, host: request.host), of: content
+            to: head, in: bytes, for: client, with: try content.resolveNotFound(request.path, host: request.host),
+            of: content
         )
     }
 
     private func respond(
-        to head: RequestHead, in bytes: Span<UInt8>, for visitor: Visitor, with answer: SiteContent.Answer,
+        to head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo, with resolution: SiteContent.Resolution,
         of content: SiteContent
     ) -> Response {
-        switch answer {
+        switch resolution {
         case .file(let file):
-            if let credentials = file.credentials, let refusal = refusal(credentials, head, in: bytes, for: visitor) {
-                return refusal
+            if let credentials = file.credentials,
+                let rejection = accessDeniedResponse(credentials, head, in: bytes, for: client)
+            {
+                return rejection
             }
             // Rules may show it elsewhere.
-            return guarding(file.own.source.path, head, in: bytes, for: visitor) {
-                send(file, to: head, in: bytes, from: content)
+            return withAccessControl(file.identity.source.path, head, in: bytes, for: client) {
+                serveFile(file, to: head, in: bytes, from: content)
             }
-        case .redirect(let location, let status, let addsQuery):
+        case .redirect(let location, let status, let appendsQuery):
             return redirect(
-                to: location + (addsQuery ? bytes.visibleText(head.query) : ""), status, content.cacheControl()
-            ).from(content)
-        case .fetch(let origin, let target):
-            return fetch(target, from: origin, head, in: bytes, for: visitor, of: content)
-        case .page(let page?, let status):
-            if let credentials = page.credentials, let refusal = refusal(credentials, head, in: bytes, for: visitor) {
-                return refusal
+                to: location + (appendsQuery ? bytes.percentEncodedText(head.query) : ""), status,
+                content.cacheControl()
+            ).withReleaseHeader(content)
+        case .proxy(let origin, let target):
+            return routeToExternalServer(target, from: origin, head, in: bytes, for: client, of: content)
+        case .errorPage(let page?, let status):
+            if let credentials = page.credentials,
+                let rejection = accessDeniedResponse(credentials, head, in: bytes, for: client)
+            {
+                return rejection
             }
-            let own = guarding(page.own.source.path, head, in: bytes, for: visitor) {
-                let version = page.version(for: head.withoutRange, in: bytes)
-                var response = send(
-                    version, version.pageHead(status, page.fields), 0..<version.size, from: content,
+            let customPage = withAccessControl(page.identity.source.path, head, in: bytes, for: client) {
+                let variant = page.variant(for: head.withoutRange, in: bytes)
+                var response = serveBytes(
+                    variant, variant.errorPageHead(status, page.headers), 0..<variant.size, from: content,
                     isHead: head.method == .head)
-                response.owner = page
+                response.bodyOwner = page
                 return response
             }
             // Who may not see the site's own page for this needs no password to hear that there is nothing.
-            let isRefused = own.head.status == .unauthorized && own.question == nil
-            return isRefused ? self.page(status, content.cacheControl()).from(content) : own
-        case .page(nil, let status): return page(status, content.cacheControl()).from(content)
-        case .nothing: return page(.notFound, content.cacheControl()).from(content)
+            let isDenied = customPage.head.status == .unauthorized && customPage.pendingPasswordCheck == nil
+            return isDenied
+                ? self.builtInErrorPage(status, content.cacheControl()).withReleaseHeader(content) : customPage
+        case .errorPage(nil, let status):
+            return builtInErrorPage(status, content.cacheControl()).withReleaseHeader(content)
+        case .noMatch: return builtInErrorPage(.notFound, content.cacheControl()).withReleaseHeader(content)
         }
     }
 
-    func refusal(
-        _ credentials: Credentials, _ head: RequestHead, in bytes: Span<UInt8>, for visitor: Visitor
+    func accessDeniedResponse(
+        _ credentials: Credentials, _ head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo
     ) -> Response? {
-        guard let pair = BasicAuthentication.pair(head, in: bytes) else { return unauthorized }
-        let asker = visitor.origin ?? visitor.address
-        if let asker, let seconds = privatePages.passwords.pause(of: asker) { return tooOften(seconds) }
-        if credentials.accept(pair) { return nil }
-        if let asker { privatePages.passwords.noteWrong(pair, from: asker) }
+        guard let userAndPassword = BasicAuthentication.credentials(head, in: bytes) else { return unauthorized }
+        let clientAddress = client.forwardedAddress ?? client.address
+        if let clientAddress, let seconds = privatePages.verifier.siteRuleRetryAfter(for: clientAddress) {
+            return tooManyRequests(seconds)
+        }
+        if credentials.accepts(userAndPassword) { return nil }
+        if let clientAddress { privatePages.verifier.recordSiteRuleFailure(userAndPassword, from: clientAddress) }
         return unauthorized
     }
 
-    private func send(
+    private func serveFile(
         _ file: PreparedFile, to head: RequestHead, in bytes: Span<UInt8>, from content: SiteContent
     ) -> Response {
         let isHead = head.method == .head
-        let version = live?.version(of: file, for: head, in: bytes) ?? file.version(for: head, in: bytes)
-        switch Conditional(head, of: bytes, etag: version.etag) {
-        case .notModified: return Response(version.notModified)
-        case .failed:
+        let variant = compressor?.variant(of: file, for: head, in: bytes) ?? file.variant(for: head, in: bytes)
+        switch ConditionalRequest(head, of: bytes, etag: variant.etag) {
+        case .notModified: return Response(variant.notModifiedHead)
+        case .preconditionFailed:
             return BuiltInPages.response(
-                .preconditionFailed, "The file has changed: it isn't the version given in If-Match.", node: node,
-                fields: content.describe)
+                .preconditionFailed, "The file has changed: it isn't the version given in If-Match.", node: nodeName,
+                addHeaders: content.addDraftHeaders)
         case .proceed: break
         }
         // RFC 9110 §14.2: ranges are for GET only.
         var response: Response
-        guard let range = head.range, !isHead, Conditional.allowsRange(head, of: bytes, etag: version.etag) else {
-            response = send(version, version.head, 0..<version.size, from: content, isHead: isHead)
-            response.owner = file
+        guard let range = head.range, !isHead, ConditionalRequest.allowsRange(head, of: bytes, etag: variant.etag)
+        else {
+            response = serveBytes(variant, variant.head, 0..<variant.size, from: content, isHead: isHead)
+            response.bodyOwner = file
             return response
         }
-        switch ByteRange(range, of: bytes, size: version.size) {
-        case .whole: response = send(version, version.head, 0..<version.size, from: content, isHead: isHead)
+        switch ByteRange(range, of: bytes, size: variant.size) {
+        case .whole: response = serveBytes(variant, variant.head, 0..<variant.size, from: content, isHead: isHead)
         case .part(let part):
-            let fields = live?.fields(of: file) ?? file.fields
-            response = send(version, version.partialHead(part, fields), part, from: content, isHead: isHead)
+            let fields = compressor?.headers(of: file) ?? file.headers
+            response = serveBytes(variant, variant.partialHead(part, fields), part, from: content, isHead: isHead)
         case .unsatisfiable:
             return BuiltInPages.response(
                 .rangeNotSatisfiable,
-                "The file has only \(version.size) bytes; the requested range is past its end.", node: node
+                "The file has only \(variant.size) bytes; the requested range is past its end.", node: nodeName
             ) { head in
-                head.add("Content-Range", "bytes */\(version.size)")
-                content.describe(&head)
+                head.add("Content-Range", "bytes */\(variant.size)")
+                content.addDraftHeaders(&head)
             }
         }
-        response.owner = file
+        response.bodyOwner = file
         return response
     }
 
     /// A part of a file under this head, from memory or from the disk.
-    private func send(
-        _ version: FileVersion, _ head: ResponseHead, _ part: Range<UInt64>, from content: SiteContent, isHead: Bool
+    private func serveBytes(
+        _ variant: FileVariant, _ head: ResponseHead, _ part: Range<UInt64>, from content: SiteContent, isHead: Bool
     ) -> Response {
         if isHead || part.isEmpty { return Response(head) }
-        if let memory = version.source.content {
+        if let memory = variant.source.content {
             guard let slice = memory.getSlice(at: memory.readerIndex + Int(part.lowerBound), length: part.count) else {
-                return damaged
+                return fileUnreadable
             }
             return Response(head, .memory(slice))
         }
-        let start = Int(version.source.part.lowerBound)
+        let start = Int(variant.source.range.lowerBound)
         do throws(StoreError) {
             return Response(
                 head,
-                .file(try content.open(version.source), start + Int(part.lowerBound)..<start + Int(part.upperBound)))
+                .file(try content.open(variant.source), start + Int(part.lowerBound)..<start + Int(part.upperBound)))
         } catch {
-            return unreadable(error)
+            return handleReadError(error)
         }
     }
 
-    private func page(_ status: Status, _ cacheControl: String) -> Response {
+    private func builtInErrorPage(_ status: ResponseStatus, _ cacheControl: String) -> Response {
         let text =
             switch status {
             case .gone: "This page has been removed."
             case .unavailableForLegalReasons: "This page isn't available for legal reasons."
             default: "There is nothing at this address."
             }
-        return BuiltInPages.response(status, text, node: node) { $0.add("Cache-Control", cacheControl) }
+        return BuiltInPages.response(status, text, node: nodeName) { $0.add("Cache-Control", cacheControl) }
     }
 
     /// `location` is percent-encoded.
-    func redirect(to location: String, _ status: Status, _ cacheControl: String) -> Response {
+    func redirect(to location: String, _ status: ResponseStatus, _ cacheControl: String) -> Response {
         var head = ResponseHead(status)
         head.add("Content-Length", "0")
         head.add("Location", location)
@@ -192,7 +207,7 @@ extension Responder {
     /// is no page.
     private static func isNavigation(_ head: RequestHead, in bytes: Span<UInt8>) -> Bool {
         switch RequestPurpose(head, in: bytes) {
-        case .page: true
+        case .navigation: true
         case .resource: false
         case .unknown: bytes.text(head.path).utf8.last { "/.".utf8.contains($0) } != UInt8(ascii: ".")
         }
@@ -211,30 +226,30 @@ extension RequestHead {
 extension RuleRequest {
     /// What rules may ask about a request.
     init(_ head: RequestHead, in bytes: Span<UInt8>, isSecure: Bool) {
-        let fields = HeadFields(head)
-        let query = head.query.isEmpty ? nil : bytes.visibleText(head.query.dropFirst())
+        let headers = HeaderLookup(head)
+        let query = head.query.isEmpty ? nil : bytes.percentEncodedText(head.query.dropFirst())
         var path: [UInt8] = []
         for index in head.path { path.append(bytes[index]) }
         self.init(
             path: RulePath.canonical(path), query: query, host: head.host.map { RuleRequest.host(of: bytes.text($0)) },
-            isSecure: isSecure, languages: fields.value(of: "accept-language", in: bytes).map { bytes.text($0) })
+            isSecure: isSecure, acceptLanguage: headers.value(of: "accept-language", in: bytes).map { bytes.text($0) })
     }
 }
 
 extension SiteContent {
     /// Says of a page about a file what the file would say of itself, if it is of a draft.
-    fileprivate func describe(_ head: inout ResponseHead) {
+    fileprivate func addDraftHeaders(_ head: inout ResponseHead) {
         guard isDraft else { return }
         head.add("Cache-Control", cacheControl())
-        head.add(PreparedFile.releaseField, release.short)
+        head.add(PreparedFile.releaseHeader, release.short)
     }
 }
 
 extension Response {
     /// With the release that it follows from.
-    func from(_ content: SiteContent) -> Response {
+    func withReleaseHeader(_ content: SiteContent) -> Response {
         var response = self
-        response.head.add(PreparedFile.releaseField, content.release.short)
+        response.head.add(PreparedFile.releaseHeader, content.release.short)
         return response
     }
 }

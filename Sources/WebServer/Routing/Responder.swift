@@ -10,82 +10,83 @@ struct Responder: Sendable {
     let endpoints: StatusEndpoints
     /// What a draft does beyond what its files say: what the site does that it's for.
     private(set) var draftOptions: SiteOptions?
-    var secure = SecureGate(nil)
+    var httpsRedirector = HTTPSRedirector(nil)
     var privatePages = PrivatePages()
     /// Nil if only what the site has is sent.
-    var live: LiveVersions?
+    var compressor: OnDemandCompressor?
     /// The largest upload in bytes.
-    var largestUpload = UInt64.max
+    var maxUploadSize = UInt64.max
     /// Programs that answer for a part of the addresses.
-    var apps = Apps()
+    var apps = AppRegistry()
     let logger: Logger
 
-    private static let allowed = "GET, HEAD, OPTIONS"
-    var node: String { endpoints.node.nodeName }
+    private static let allowedMethods = "GET, HEAD, OPTIONS"
+    var nodeName: String { endpoints.node.nodeName }
 
     /// What becomes of a request.
-    enum Answer {
+    enum Decision {
         case response(Response)
         /// Its body is wanted.
         case upload(@Sendable (UploadBody) -> Void)
         /// Its password must be compared first. Then it is to be asked again, by a visitor who has that.
-        case password(PasswordQuestion)
+        case verifyPassword(PasswordCheck)
         /// An app answers it.
-        case app(AppErrand)
+        case proxy(ProxyTarget)
     }
 
     /// The answer to a request, whose head is at the beginning of `bytes`.
-    func respond(to head: RequestHead, in bytes: Span<UInt8>, for visitor: Visitor) -> Answer {
-        if let answer = appAnswer(head, in: bytes, for: visitor) { return answer }
-        if head.method == .send, let offer = UploadOffer(head, in: bytes, from: visitor) {
-            switch endpoints.node.upload(offer) {
-            case .refuse(let answer): return .response(Response(answer))
-            case .take(let take):
-                let isTooLarge = offer.length.map { $0 > largestUpload } ?? false
-                return isTooLarge ? .response(tooLarge) : .upload(take)
+    func respond(to head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo) -> Decision {
+        if let decision = routeToApp(head, in: bytes, for: client) { return decision }
+        if head.method == .postOrPut, let upload = UploadRequest(head, in: bytes, from: client) {
+            switch endpoints.node.decideUpload(upload) {
+            case .reject(let rejection): return .response(Response(rejection))
+            case .accept(let consumer):
+                let isTooLarge = upload.contentLength.map { $0 > maxUploadSize } ?? false
+                return isTooLarge ? .response(uploadTooLarge) : .upload(consumer)
             }
         }
-        let response = answer(head, in: bytes, for: visitor)
-        if let question = response.question { return .password(question) }
-        if let errand = response.errand { return .app(errand) }
+        let response = route(head, in: bytes, for: client)
+        if let check = response.pendingPasswordCheck { return .verifyPassword(check) }
+        if let target = response.proxyTarget { return .proxy(target) }
         return .response(head.method == .head ? response.withoutBody : response)
     }
 
     /// The response to what is no valid request. `bytes` begin with it: a refused HEAD gets no body either (RFC 9110 §9.3.2).
-    func respond(to refusal: Refusal, in bytes: Span<UInt8>) -> Response {
-        let response = respond(to: refusal)
+    func respond(to rejection: RequestRejection, in bytes: Span<UInt8>) -> Response {
+        let response = respond(to: rejection)
         return bytes.count > 5 && bytes.matches(0..<5, "HEAD ") ? response.withoutBody : response
     }
 
-    func respond(to refusal: Refusal) -> Response {
-        BuiltInPages.response(refusal.status, refusal.explanation, node: node)
+    func respond(to rejection: RequestRejection) -> Response {
+        BuiltInPages.response(rejection.status, rejection.explanation, node: nodeName)
     }
 
-    private func answer(_ head: RequestHead, in bytes: Span<UInt8>, for visitor: Visitor) -> Response {
+    private func route(_ head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo) -> Response {
         if head.method == .unknown {
-            return BuiltInPages.response(.notImplemented, "This server doesn't support this method.", node: node)
+            return BuiltInPages.response(.notImplemented, "This server doesn't support this method.", node: nodeName)
         }
-        guard head.form == .path else { return head.method == .options ? options : methodNotAllowed }
+        guard head.targetForm == .path else { return head.method == .options ? optionsResponse : methodNotAllowed }
         switch DecodedPath(head.path, of: bytes) {
-        case .malformed: return respond(to: .badRequest(.percent))
-        case .namesNothing: return answer(head, in: bytes, at: nil, for: visitor)
-        case .path(let path): return answer(head, in: bytes, at: path, for: visitor)
+        case .malformed: return respond(to: .badRequest(.percentEncoding))
+        case .unrepresentable: return route(head, in: bytes, at: nil, for: client)
+        case .path(let path): return route(head, in: bytes, at: path, for: client)
         }
     }
 
     /// `path` is nil where no file can have it; a rule of the site may be for it all the same.
-    private func answer(
-        _ head: RequestHead, in bytes: Span<UInt8>, at path: String?, for visitor: Visitor
+    private func route(
+        _ head: RequestHead, in bytes: Span<UInt8>, at path: String?, for client: ClientInfo
     ) -> Response {
         let isRead = head.method == .get || head.method == .head
         // All paths that aren't the site's begin so.
-        let isOwn = path?.utf8.dropFirst().first == UInt8(ascii: ".")
-        if isOwn, isRead, let path, let answer = issuerAnswer(at: path) { return answer }
-        if isOwn, let path, StatusEndpoints.contains(path) {
+        let mayBeReserved = path?.utf8.dropFirst().first == UInt8(ascii: ".")
+        if mayBeReserved, isRead, let path, let challenge = acmeChallengeResponse(at: path) { return challenge }
+        if mayBeReserved, let path, StatusEndpoints.contains(path) {
             guard isRead else { return endpoints.methodNotAllowed(at: path) }
-            return openDraft(at: path) ?? endpoints.respond(to: path, for: visitor.asking(head, in: bytes))
+            return draftCookieResponse(at: path)
+                ?? endpoints.respond(to: path, for: client.withUnverifiedHost(head, in: bytes))
         }
-        var response = siteAnswer(head, in: bytes, at: path, for: visitor)
+        var response = serveSite(head, in: bytes, at: path, for: client)
         // Responses with a file have the site's headers already.
         switch response.head.status {
         case .ok, .partialContent, .notModified: break
@@ -95,97 +96,103 @@ struct Responder: Sendable {
     }
 
     /// The site of the host that a request names, if that has its own. A draft goes before it.
-    private func hostedSite(for head: RequestHead, in bytes: Span<UInt8>) -> ServedSite? {
-        guard let host = head.host, site.hasHosts.load(ordering: .relaxed), draft(for: head, in: bytes) == nil else {
+    private func virtualHostSite(for head: RequestHead, in bytes: Span<UInt8>) -> ServedSite? {
+        guard let host = head.host, site.hasVirtualHosts.load(ordering: .relaxed), draft(for: head, in: bytes) == nil
+        else {
             return nil
         }
-        return site.ownSite(at: RuleRequest.host(of: bytes.text(host)))
+        return site.virtualHostSite(serving: RuleRequest.host(of: bytes.text(host)))
     }
 
     /// Applies `_headers` to a response that the server has made itself: a preflight's, a redirect, an error.
     private func addSiteHeaders(
         to response: inout ResponseHead, _ head: RequestHead, in bytes: Span<UInt8>, at path: String?
     ) {
-        guard case .active(let live) = (hostedSite(for: head, in: bytes) ?? site).current else { return }
-        let rules = (draft(for: head, in: bytes)?.content ?? live).headers
+        guard case .active(let published) = (virtualHostSite(for: head, in: bytes) ?? site).effectiveState else {
+            return
+        }
+        let rules = (draft(for: head, in: bytes)?.content ?? published).headers
         guard !rules.isEmpty else { return }
         let request = RuleRequest(head, in: bytes, isSecure: false)
         // A path that no file can have may still match the rules of a private area.
         let isPrivate =
             path.map { privatePages.area(of: $0) != nil || rules.credentials(for: $0, path: nil) != nil } ?? true
         response.addMissing(
-            rules.changes(for: request.path, host: request.host).fieldsWithoutFile(isPrivate: isPrivate))
+            rules.changes(for: request.path, host: request.host).fieldsForNonFileResponse(isPrivate: isPrivate))
     }
 
-    private func siteAnswer(
-        _ head: RequestHead, in bytes: Span<UInt8>, at path: String?, for visitor: Visitor
+    private func serveSite(
+        _ head: RequestHead, in bytes: Span<UInt8>, at path: String?, for client: ClientInfo
     ) -> Response {
         let isRead = head.method == .get || head.method == .head
-        guard isRead || site.hasFetches else { return answerMethod(head) }
-        if !visitor.usesHTTPS, let address = secure.address(for: head, in: bytes) {
+        guard isRead || site.hasProxyRules else { return optionsOrMethodNotAllowed(head) }
+        if !client.usesHTTPS, let address = httpsRedirector.location(for: head, in: bytes) {
             return redirect(to: address, isRead ? .movedPermanently : .permanentRedirect, "no-cache")
         }
-        if let own = hostedSite(for: head, in: bytes) {
-            if let reason = site.withheld { return unavailable(reason, for: visitor.asking(head, in: bytes)) }
+        if let hostSite = virtualHostSite(for: head, in: bytes) {
+            if let reason = site.suspensionReason {
+                return unavailable(reason, for: client.withUnverifiedHost(head, in: bytes))
+            }
             var responder = self
-            responder.site = own
-            return responder.siteAnswer(head, in: bytes, at: path, for: visitor)
+            responder.site = hostSite
+            return responder.serveSite(head, in: bytes, at: path, for: client)
         }
-        switch site.current {
+        switch site.effectiveState {
         // It may name folders of the node, keys or addresses.
         case .unavailable(let reason):
-            return unavailable(reason, for: visitor.asking(head, in: bytes))
+            return unavailable(reason, for: client.withUnverifiedHost(head, in: bytes))
         case .active(let content):
             // What no file can have belongs to the whole site alone.
-            return guarding(path ?? "/", head, in: bytes, for: visitor) {
+            return withAccessControl(path ?? "/", head, in: bytes, for: client) {
                 guard let draft = draft(for: head, in: bytes) else {
-                    return answer(head, in: bytes, from: content, at: path, for: visitor)
+                    return serveRelease(head, in: bytes, from: content, at: path, for: client)
                 }
                 guard let content = draft.content else {
                     return unavailable("This node doesn't have all of the draft yet. Try again in a moment.")
                 }
                 var responder = self
                 responder.draftOptions = draft.host.map(site.options)
-                return responder.answer(head, in: bytes, from: content, at: path, for: visitor)
+                return responder.serveRelease(head, in: bytes, from: content, at: path, for: client)
             }
         }
     }
 
-    func unreadable(_ error: StoreError) -> Response {
+    func handleReadError(_ error: StoreError) -> Response {
         logger.error("A file of the site can't be read.", metadata: ["reason": "\(error)"])
-        return damaged
+        return fileUnreadable
     }
 }
 
 extension Responder {
-    func answerMethod(_ head: RequestHead) -> Response {
-        head.method == .options ? options : methodNotAllowed
+    func optionsOrMethodNotAllowed(_ head: RequestHead) -> Response {
+        head.method == .options ? optionsResponse : methodNotAllowed
     }
 
-    private var options: Response {
+    private var optionsResponse: Response {
         var head = ResponseHead(.noContent)
-        head.add("Allow", Self.allowed)
+        head.add("Allow", Self.allowedMethods)
         return Response(head)
     }
 
     private var methodNotAllowed: Response {
-        BuiltInPages.response(.methodNotAllowed, "You can read this site, but not change it.", node: node) {
-            $0.add("Allow", Self.allowed)
+        BuiltInPages.response(.methodNotAllowed, "You can read this site, but not change it.", node: nodeName) {
+            $0.add("Allow", Self.allowedMethods)
         }
     }
 
-    var damaged: Response {
-        BuiltInPages.response(.internalError, "This node can't read the file. Its log shows why.", node: node) {
+    var fileUnreadable: Response {
+        BuiltInPages.response(.internalServerError, "This node can't read the file. Its log shows why.", node: nodeName)
+        {
             $0.add("Cache-Control", "no-store")
         }
     }
 
-    private func unavailable(_ reason: String, for visitor: Visitor) -> Response {
-        unavailable(endpoints.node.isInsider(visitor) ? reason : "This site isn't available right now.")
+    private func unavailable(_ reason: String, for client: ClientInfo) -> Response {
+        unavailable(endpoints.node.isTrustedClient(client) ? reason : "This site isn't available right now.")
     }
 
     private func unavailable(_ reason: String) -> Response {
-        BuiltInPages.response(.unavailable, reason, node: node) {
+        BuiltInPages.response(.serviceUnavailable, reason, node: nodeName) {
             $0.add("Cache-Control", "no-store")
             $0.add("Retry-After", "5")
         }

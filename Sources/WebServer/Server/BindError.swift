@@ -9,7 +9,7 @@ public enum BindError: Error, Equatable, CustomStringConvertible {
     /// This process may not use this port.
     case notPermitted(Wire.SocketAddress)
     /// The system has no such addresses at all, as where IPv6 is off: one that is only not here yet can be listened on.
-    case addressNotHere(Wire.SocketAddress)
+    case addressNotAvailable(Wire.SocketAddress)
     /// Anything else, with the system's words.
     case failed(Wire.SocketAddress, reason: String)
 
@@ -18,7 +18,7 @@ public enum BindError: Error, Equatable, CustomStringConvertible {
         switch code {
         case EADDRINUSE: self = .portInUse(address)
         case EACCES, EPERM: self = .notPermitted(address)
-        case EADDRNOTAVAIL: self = .addressNotHere(address)
+        case EADDRNOTAVAIL: self = .addressNotAvailable(address)
         default: self = .failed(address, reason: "\(error)")
         }
     }
@@ -37,7 +37,7 @@ public enum BindError: Error, Equatable, CustomStringConvertible {
             CAP_NET_BIND_SERVICE (in the systemd unit: AmbientCapabilities=CAP_NET_BIND_SERVICE). Or set a different \
             `port` under [http], such as 8080.
             """
-        case .addressNotHere(let address):
+        case .addressNotAvailable(let address):
             """
             This machine can't use the address \(address.ip). Correct `addresses` under [http], or leave it empty \
             to listen on all addresses.

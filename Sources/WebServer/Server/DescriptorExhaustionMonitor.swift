@@ -5,25 +5,27 @@ internal import Synchronization
 
 /// What happens when the system has no descriptor left for a new connection: it is told once, and connections on which nothing
 /// happens end, so that there is room for new ones and for the rest of the node.
-final class DescriptorShortage: Sendable {
+final class DescriptorExhaustionMonitor: Sendable {
     /// When a connection could last not be accepted; nil if that is over.
-    private let last = Mutex<NIODeadline?>(nil)
+    private let lastFailure = Mutex<NIODeadline?>(nil)
     /// Only after so much time without another one it is over.
-    private static let calm = TimeAmount.seconds(10)
+    private static let recoveryDelay = TimeAmount.seconds(10)
     private let logger: Logger
-    private let makeRoom: @Sendable () -> Void
+    private let closeIdleConnections: @Sendable () -> Void
 
-    /// `makeRoom` ends idle connections.
-    init(logger: Logger, makeRoom: @escaping @Sendable () -> Void) { (self.logger, self.makeRoom) = (logger, makeRoom) }
+    /// `closeIdleConnections` ends idle connections.
+    init(logger: Logger, closeIdleConnections: @escaping @Sendable () -> Void) {
+        (self.logger, self.closeIdleConnections) = (logger, closeIdleConnections)
+    }
 
     /// A connection could not be accepted. It waits in the system's queue, and is tried again after a second.
-    func begin() {
-        makeRoom()
-        let isKnown = last.withLock { last in
+    func recordAcceptFailure() {
+        closeIdleConnections()
+        let isAlreadyLogged = lastFailure.withLock { last in
             defer { last = .now() }
             return last != nil
         }
-        guard !isKnown else { return }
+        guard !isAlreadyLogged else { return }
         logger.warning(
             """
             The system doesn't allow more open files, so new visitors have to wait. Idle connections end to make room. If this \
@@ -32,9 +34,9 @@ final class DescriptorShortage: Sendable {
     }
 
     /// One could.
-    func end() {
-        let isOver = last.withLock { last in
-            guard let since = last, .now() - since > Self.calm else { return false }
+    func recordAcceptSuccess() {
+        let isOver = lastFailure.withLock { last in
+            guard let since = last, .now() - since > Self.recoveryDelay else { return false }
             last = nil
             return true
         }
@@ -44,21 +46,21 @@ final class DescriptorShortage: Sendable {
 }
 
 /// Looks at what a listening socket brings.
-final class ShortageWatch: ChannelInboundHandler {
+final class AcceptErrorHandler: ChannelInboundHandler {
     typealias InboundIn = any Channel
 
-    private let shortage: DescriptorShortage
+    private let exhaustionMonitor: DescriptorExhaustionMonitor
 
-    init(_ shortage: DescriptorShortage) { self.shortage = shortage }
+    init(_ exhaustionMonitor: DescriptorExhaustionMonitor) { self.exhaustionMonitor = exhaustionMonitor }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        shortage.end()
+        exhaustionMonitor.recordAcceptSuccess()
         context.fireChannelRead(data)
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         if let error = error as? IOError, [EMFILE, ENFILE, ENOBUFS, ENOMEM].contains(error.errnoCode) {
-            shortage.begin()
+            exhaustionMonitor.recordAcceptFailure()
         }
         context.fireErrorCaught(error)
     }

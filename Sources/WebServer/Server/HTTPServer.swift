@@ -25,17 +25,17 @@ public struct HTTPServer: Service {
         public var maximumConnections = 2048
         /// How many of them one visitor may have, which is an IPv4 address or a network of 2⁶⁴ IPv6 ones. The node itself and
         /// trusted proxies may have any number.
-        public var maximumPerVisitor = 256
+        public var maximumConnectionsPerClient = 256
         /// How many bytes of their responses clients may leave in memory, all together. Beyond that, the slowest are ended.
-        public var maximumUnread = 64 << 20
+        public var maximumBufferedBytes = 64 << 20
         /// The largest upload in bytes.
-        public var maximumUpload: UInt64 = 4 << 30
+        public var maximumUploadSize: UInt64 = 4 << 30
         /// The longest request line in bytes.
-        public var maximumRequestLine = 8 << 10
+        public var maximumRequestLineLength = 8 << 10
         /// The longest head of a request in bytes.
-        public var maximumHead = 16 << 10
+        public var maximumHeadSize = 16 << 10
         /// The most fields of a request.
-        public var maximumFields = 100
+        public var maximumHeaderCount = 100
         /// How long the head of a request may take to arrive.
         public var headTimeout: Duration = .seconds(10)
         /// How long a connection may stay open without a request.
@@ -49,17 +49,17 @@ public struct HTTPServer: Service {
         /// The proxies that may also tell apps which user has signed in.
         public var signInProxies: [IPNetwork] = []
         /// Whether files without compressed versions are compressed when they are asked for. For few visitors only.
-        public var compressesLive = false
+        public var compressesOnDemand = false
         /// What needs a name and a password.
         public var privatePages = PrivatePages()
         /// Is told of each request, but for the node's own. It is called on event loops: it must not block. Nil costs nothing.
-        public var accessLog: (@Sendable (AccessEntry) -> Void)?
+        public var accessLog: (@Sendable (AccessLogEntry) -> Void)?
         /// Counts visits; nil costs nothing.
-        public var visits: VisitBook?
+        public var visits: VisitStatistics?
         /// The apps that answer for a part of the addresses.
-        public var apps = Apps()
+        public var apps = AppRegistry()
         /// HTTPS; nil for none.
-        public var secure: Secure?
+        public var https: HTTPSConfiguration?
         /// How long responses may go on when the server stops or drains.
         public var shutdownTimeout: Duration = .seconds(10)
 
@@ -68,24 +68,24 @@ public struct HTTPServer: Service {
     }
 
     /// How the server answers over HTTPS, besides HTTP.
-    public struct Secure: Sendable {
+    public struct HTTPSConfiguration: Sendable {
         /// The TCP port; 0 lets the system choose one.
         public var port: UInt16
         /// What it shows to browsers. As long as there is none, connections are closed.
-        public var certificates: ServerCertificates
+        public var certificates: ServerCertificateStore
         /// Whether visitors are sent here from HTTP.
-        public var redirects = false
+        public var redirectsHTTP = false
         /// Whether browsers are told to use only HTTPS for a year, even for links with `http://`.
-        public var isStrict = false
+        public var sendsHSTS = false
         /// Is told whether the port can be had, each time that this changes. The server goes on without it, and tries again.
-        public var whenBound: @Sendable (Result<[Wire.SocketAddress], BindError>) -> Void
+        public var onBindResult: @Sendable (Result<[Wire.SocketAddress], BindError>) -> Void
 
         /// HTTPS on this port.
         public init(
-            port: UInt16 = 443, certificates: ServerCertificates,
-            whenBound: @escaping @Sendable (Result<[Wire.SocketAddress], BindError>) -> Void = { _ in }
+            port: UInt16 = 443, certificates: ServerCertificateStore,
+            onBindResult: @escaping @Sendable (Result<[Wire.SocketAddress], BindError>) -> Void = { _ in }
         ) {
-            (self.port, self.certificates, self.whenBound) = (port, certificates, whenBound)
+            (self.port, self.certificates, self.onBindResult) = (port, certificates, onBindResult)
         }
     }
 
@@ -93,26 +93,26 @@ public struct HTTPServer: Service {
     private let site: ServedSite
     private let endpoints: NodeEndpoints
     private let logger: Logger
-    private let bound = BoundAddresses()
-    private let whenListening: @Sendable ([Wire.SocketAddress]) -> Void
+    private let shared = SharedServerState()
+    private let onListening: @Sendable ([Wire.SocketAddress]) -> Void
 
-    /// A server for this site. `whenListening` is told the addresses each time that ``run()`` has begun to listen.
+    /// A server for this site. `onListening` is told the addresses each time that ``run()`` has begun to listen.
     public init(
         configuration: Configuration, site: ServedSite, endpoints: NodeEndpoints, logger: Logger,
-        whenListening: @escaping @Sendable ([Wire.SocketAddress]) -> Void = { _ in }
+        onListening: @escaping @Sendable ([Wire.SocketAddress]) -> Void = { _ in }
     ) {
         self.configuration = configuration
         self.site = site
         self.endpoints = endpoints
         self.logger = logger
-        self.whenListening = whenListening
+        self.onListening = onListening
     }
 
     /// Where the server listens now, with the port that the system chose for port 0; empty while it does not.
-    public var boundAddresses: [Wire.SocketAddress] { bound.addresses.withLock { $0 } }
+    public var boundAddresses: [Wire.SocketAddress] { shared.addresses.withLock { $0 } }
 
     /// What the server has done since it began to listen, and does now.
-    public struct Traffic: Hashable, Sendable {
+    public struct TrafficStatistics: Hashable, Sendable {
         /// Requests answered, whatever the status.
         public var requests: UInt64 = 0
         /// Connections open now.
@@ -121,42 +121,43 @@ public struct HTTPServer: Service {
         /// ago at most, 50 ms while the server drains or stops. The node's own requests to itself are not counted.
         public var requestsInFlight = 0
         /// Requests answered by each thread.
-        var answers: [UInt64] = []
+        var requestsPerLoop: [UInt64] = []
 
         /// Nothing done yet.
         public init() {}
 
         /// Whether each of the server's threads has answered somebody since `earlier`.
-        public func isMoving(since earlier: Traffic) -> Bool {
-            !answers.isEmpty && answers.count == earlier.answers.count && zip(answers, earlier.answers).allSatisfy(>)
+        public func hasProgressedOnAllLoops(since earlier: TrafficStatistics) -> Bool {
+            !requestsPerLoop.isEmpty && requestsPerLoop.count == earlier.requestsPerLoop.count
+                && zip(requestsPerLoop, earlier.requestsPerLoop).allSatisfy(>)
         }
     }
 
     /// What the server has done since it last began to listen; nothing before that.
-    public var traffic: Traffic { bound.traffic }
+    public var traffic: TrafficStatistics { shared.traffic }
 
     /// Tells the ``traffic`` of any moment, and keeps nothing of the server alive but its counters.
-    public var trafficReader: @Sendable () -> Traffic {
-        let bound = bound
-        return { bound.traffic }
+    public var trafficReader: @Sendable () -> TrafficStatistics {
+        let shared = shared
+        return { shared.traffic }
     }
 
     /// Each response is the last on its connection from now on, and idle connections end: clients come anew, to whichever
     /// node the address leads them. What is under way may go on for `shutdownTimeout`, or, where the drain is not bounded,
     /// to its end. Never blocks; holds for a later ``run()``, too.
     public func beginDrain(isBounded: Bool = true) {
-        let drain = Drain(limit: isBounded ? configuration.shutdownTimeout : nil)
-        bound.drain.withLock { $0 = drain }
-        bound.server.withLock { $0 }?.beginDrain(within: drain.limit)
+        let drain = ConnectionDrain(gracePeriod: isBounded ? configuration.shutdownTimeout : nil)
+        shared.drain.withLock { $0 = drain }
+        shared.server.withLock { $0 }?.beginDrain(within: drain.gracePeriod)
     }
 
     /// Connections may stay open again.
     public func endDrain() {
-        bound.drain.withLock { $0 = nil }
-        bound.server.withLock { $0 }?.endDrain()
+        shared.drain.withLock { $0 = nil }
+        shared.server.withLock { $0 }?.endDrain()
     }
 
-    /// How many connections have a request or a response under way (``Traffic/requestsInFlight``).
+    /// How many connections have a request or a response under way (``TrafficStatistics/requestsInFlight``).
     public var requestsInFlight: Int { traffic.requestsInFlight }
 
     /// Serves until the task is cancelled or a graceful shutdown begins; then lets responses under way finish.
@@ -164,20 +165,20 @@ public struct HTTPServer: Service {
     /// Throws a ``BindError`` if it can't listen.
     public func run() async throws {
         let server = try await RunningServer.start(configuration, site: site, endpoints: endpoints, logger: logger)
-        bound.addresses.withLock { $0 = server.addresses }
-        bound.counters.withLock { $0 = server.counters }
-        bound.server.withLock { $0 = server }
-        if let drain = bound.drain.withLock({ $0 }) { server.beginDrain(within: drain.limit) }
+        shared.addresses.withLock { $0 = server.addresses }
+        shared.counters.withLock { $0 = server.counters }
+        shared.server.withLock { $0 = server }
+        if let drain = shared.drain.withLock({ $0 }) { server.beginDrain(within: drain.gracePeriod) }
         defer {
-            bound.addresses.withLock { $0 = [] }
-            bound.server.withLock { $0 = nil }
+            shared.addresses.withLock { $0 = [] }
+            shared.server.withLock { $0 = nil }
         }
-        let places = server.addresses.map(\.description).joined(separator: ", ")
-        logger.info("The HTTP server is listening.", metadata: ["addresses": "\(places)"])
-        whenListening(server.addresses)
+        let addressList = server.addresses.map(\.description).joined(separator: ", ")
+        logger.info("The HTTP server is listening.", metadata: ["addresses": "\(addressList)"])
+        onListening(server.addresses)
         do {
             try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask { await server.keepSecure() }
+                group.addTask { await server.bindHTTPS() }
                 try await gracefulShutdown()
                 group.cancelAll()
             }
@@ -205,18 +206,18 @@ public struct HTTPServer: Service {
 }
 
 /// Where a server listens and what it has counted, for any thread to read.
-private final class BoundAddresses: Sendable {
+private final class SharedServerState: Sendable {
     let addresses = Mutex<[Wire.SocketAddress]>([])
     let counters = Mutex<ServerCounters?>(nil)
     /// While it runs.
     let server = Mutex<RunningServer?>(nil)
-    let drain = Mutex<Drain?>(nil)
+    let drain = Mutex<ConnectionDrain?>(nil)
 
-    var traffic: HTTPServer.Traffic {
-        guard let counters = counters.withLock({ $0 }) else { return HTTPServer.Traffic() }
-        var traffic = HTTPServer.Traffic()
-        traffic.answers = counters.loops.map { $0.responses.reduce(0, +) }
-        traffic.requests = traffic.answers.reduce(0, +)
+    var traffic: HTTPServer.TrafficStatistics {
+        guard let counters = counters.withLock({ $0 }) else { return HTTPServer.TrafficStatistics() }
+        var traffic = HTTPServer.TrafficStatistics()
+        traffic.requestsPerLoop = counters.loops.map { $0.responsesByClass.reduce(0, +) }
+        traffic.requests = traffic.requestsPerLoop.reduce(0, +)
         traffic.openConnections = max(0, counters.openConnections)
         traffic.requestsInFlight = max(0, counters.requestsInFlight)
         return traffic
@@ -224,7 +225,7 @@ private final class BoundAddresses: Sendable {
 }
 
 /// Connections are to end.
-struct Drain: Sendable {
+struct ConnectionDrain: Sendable {
     /// After which time they are ended, whatever they do; nil for never.
-    let limit: Duration?
+    let gracePeriod: Duration?
 }

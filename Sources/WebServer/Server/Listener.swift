@@ -5,8 +5,8 @@ internal import Wire
 
 /// Opens the server's listening sockets.
 enum Listener {
-    typealias Initializer = @Sendable (any Channel) -> EventLoopFuture<Void>
-    private typealias Bootstrap = @Sendable () -> ServerBootstrap
+    typealias ChannelInitializer = @Sendable (any Channel) -> EventLoopFuture<Void>
+    private typealias BootstrapFactory = @Sendable () -> ServerBootstrap
 
     /// Listens on the configured addresses, on all of them or on none.
     ///
@@ -14,17 +14,17 @@ enum Listener {
     /// listen before it comes. So that the node itself can always ask, loopback is heard too.
     static func bind(
         _ configuration: HTTPServer.Configuration, port: UInt16? = nil, on group: MultiThreadedEventLoopGroup,
-        shortage: DescriptorShortage? = nil, connection: @escaping Initializer
+        exhaustionMonitor: DescriptorExhaustionMonitor? = nil, initializer: @escaping ChannelInitializer
     ) async throws(BindError) -> [any Channel] {
         let wantedPort = port ?? configuration.port
         // A new one for each socket: options that are set on one stay with it.
-        let bootstrap: Bootstrap = {
-            Self.bootstrap(group, backlog: configuration.backlog, shortage, connection)
+        let bootstrap: BootstrapFactory = {
+            Self.makeBootstrap(group, backlog: configuration.backlog, exhaustionMonitor, initializer)
         }
         guard !configuration.addresses.isEmpty else {
-            return [try await bindAll(bootstrap, port: wantedPort)]
+            return [try await bindWildcard(bootstrap, port: wantedPort)]
         }
-        let addresses = addresses(configuration.addresses)
+        let addresses = includingLoopback(configuration.addresses)
         for _ in 0..<10 where wantedPort == 0 {
             // The system chooses a port that is free at the first address. At the others, somebody may have it.
             do throws(BindError) { return try await bind(bootstrap, to: addresses, port: 0) } catch {
@@ -36,7 +36,7 @@ enum Listener {
 
     /// Listens on all of these addresses, or on none.
     private static func bind(
-        _ bootstrap: Bootstrap, to addresses: [IPAddress], port wantedPort: UInt16
+        _ bootstrap: BootstrapFactory, to addresses: [IPAddress], port wantedPort: UInt16
     ) async throws(BindError) -> [any Channel] {
         var channels: [any Channel] = []
         for ip in addresses {
@@ -54,7 +54,7 @@ enum Listener {
     }
 
     /// The addresses listed, and 127.0.0.1 if nothing among them reaches the node by loopback.
-    private static func addresses(_ listed: [IPAddress]) -> [IPAddress] {
+    private static func includingLoopback(_ listed: [IPAddress]) -> [IPAddress] {
         let hasLoopback = listed.contains { ip in
             switch ip {
             case .v4(let number): number == 0 || number >> 24 == 127
@@ -65,20 +65,21 @@ enum Listener {
     }
 
     /// All addresses of both families by one socket; those of IPv4 where the system has no IPv6.
-    private static func bindAll(_ bootstrap: Bootstrap, port: UInt16) async throws(BindError) -> any Channel {
+    private static func bindWildcard(_ bootstrap: BootstrapFactory, port: UInt16) async throws(BindError) -> any Channel
+    {
         do throws(BindError) {
             return try await bind(bootstrap, Wire.SocketAddress(ip: .v6(0, 0), port: port), onlyIPv6: false)
         } catch {
             switch error {
             case .portInUse, .notPermitted: throw error
-            case .addressNotHere, .failed:
+            case .addressNotAvailable, .failed:
                 return try await bind(bootstrap, Wire.SocketAddress(ip: .v4(0), port: port), onlyIPv6: false)
             }
         }
     }
 
     private static func bind(
-        _ bootstrap: Bootstrap, _ address: Wire.SocketAddress, onlyIPv6: Bool
+        _ bootstrap: BootstrapFactory, _ address: Wire.SocketAddress, onlyIPv6: Bool
     ) async throws(BindError) -> any Channel {
         var bootstrap = bootstrap()
         if !address.ip.isIPv4 {
@@ -88,8 +89,8 @@ enum Listener {
         // Listens on an address that this machine does not have, or not yet (ip(7), ipv6(7)).
         let (level, name): (NIOBSDSocket.OptionLevel, Int32) =
             address.ip.isIPv4 ? (.ip, Int32(IP_FREEBIND)) : (.ipv6, Int32(IPV6_FREEBIND))
-        let free = ChannelOptions.Types.SocketOption(level: level, name: NIOBSDSocket.Option(rawValue: name))
-        bootstrap = bootstrap.serverChannelOption(free, value: 1)
+        let freeBind = ChannelOptions.Types.SocketOption(level: level, name: NIOBSDSocket.Option(rawValue: name))
+        bootstrap = bootstrap.serverChannelOption(freeBind, value: 1)
         do {
             return try await bootstrap.bind(host: address.ip.description, port: Int(address.port)).get()
         } catch {
@@ -97,9 +98,9 @@ enum Listener {
         }
     }
 
-    private static func bootstrap(
-        _ group: MultiThreadedEventLoopGroup, backlog: Int32, _ shortage: DescriptorShortage?,
-        _ connection: @escaping Initializer
+    private static func makeBootstrap(
+        _ group: MultiThreadedEventLoopGroup, backlog: Int32, _ exhaustionMonitor: DescriptorExhaustionMonitor?,
+        _ initializer: @escaping ChannelInitializer
     ) -> ServerBootstrap {
         ServerBootstrap(group: group)
             .serverChannelInitializer { channel in
@@ -108,7 +109,9 @@ enum Listener {
                     level: .ip, name: .init(rawValue: Int32(IP_TRANSPARENT)))
                 try? channel.syncOptions?.setOption(transparent, value: 1)
                 return channel.eventLoop.makeCompletedFuture {
-                    if let shortage { try channel.pipeline.syncOperations.addHandler(ShortageWatch(shortage)) }
+                    if let exhaustionMonitor {
+                        try channel.pipeline.syncOperations.addHandler(AcceptErrorHandler(exhaustionMonitor))
+                    }
                 }
             }
             .serverChannelOption(.backlog, value: backlog)
@@ -117,13 +120,13 @@ enum Listener {
             // Connections inherit it: set for each, it would cost a system call.
             .serverChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelInitializer { channel in
-                do { try setUp(channel) } catch { return channel.eventLoop.makeFailedFuture(error) }
-                return connection(channel)
+                do { try setChildOptions(channel) } catch { return channel.eventLoop.makeFailedFuture(error) }
+                return initializer(channel)
             }
     }
 
     /// What the bootstrap could set as well, but with a promise for each option of each connection.
-    private static func setUp(_ channel: any Channel) throws {
+    private static func setChildOptions(_ channel: any Channel) throws {
         guard let options = channel.syncOptions else { return }
         // The connection itself decides when to read.
         try options.setOption(.autoRead, value: false)
@@ -145,9 +148,9 @@ extension Wire.SocketAddress {
 
 extension IPAddress {
     /// The address of one end of a connection; nil if it has none, as a Unix socket.
-    init?(_ end: NIOCore.SocketAddress) {
+    init?(_ socketAddress: NIOCore.SocketAddress) {
         // struct sockaddr_in and struct sockaddr_in6 (ip(7), ipv6(7)).
-        switch end {
+        switch socketAddress {
         case .v4(let address): self.init(bytes: withUnsafeBytes(of: address.address) { Array($0[4..<8]) })
         case .v6(let address): self.init(bytes: withUnsafeBytes(of: address.address) { Array($0[8..<24]) })
         case .unixDomainSocket: return nil

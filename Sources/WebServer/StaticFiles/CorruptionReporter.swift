@@ -2,24 +2,24 @@ public import Releases
 internal import Synchronization
 
 /// Tells somebody which files should be looked at: those that could not be read, and those that nobody has checked.
-final class Doubts: Sendable {
-    private let listener = Mutex<(@Sendable (ObjectID, _ isBroken: Bool) -> Void)?>(nil)
+final class CorruptionReporter: Sendable {
+    private let handler = Mutex<(@Sendable (ObjectID, _ isBroken: Bool) -> Void)?>(nil)
 
-    func listen(_ listener: @escaping @Sendable (ObjectID, Bool) -> Void) { self.listener.withLock { $0 = listener } }
+    func setHandler(_ handler: @escaping @Sendable (ObjectID, Bool) -> Void) { self.handler.withLock { $0 = handler } }
 
-    func tell(_ object: ObjectID, isBroken: Bool) { listener.withLock { $0 }?(object, isBroken) }
+    func report(_ object: ObjectID, isBroken: Bool) { handler.withLock { $0 }?(object, isBroken) }
 }
 
 extension ServedSite {
     /// From now on, `listener` is told of each object that could not be read for a visitor, and of each large one when it is first
     /// sent. It is called on event loops: it must not block.
-    public func whenInDoubt(_ listener: @escaping @Sendable (ObjectID, _ isBroken: Bool) -> Void) {
-        doubts.listen(listener)
+    public func onSuspectedCorruption(_ handler: @escaping @Sendable (ObjectID, _ isBroken: Bool) -> Void) {
+        corruptionReporter.setHandler(handler)
     }
 }
 
 /// Which of a release's files have been sent since it was prepared.
-final class SentFiles: Sendable {
+final class SentFileSet: Sendable {
     private let bits: Mutex<[UInt64]>
 
     init(count: Int) { bits = Mutex(Array(repeating: 0, count: (count + 63) / 64)) }

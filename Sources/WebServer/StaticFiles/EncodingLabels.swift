@@ -4,8 +4,8 @@ enum EncodingLabels {
     ///
     /// Only a name of this table is ever given back, so nothing that a page says gets into a header.
     static func encoding(named label: some Sequence<UInt8>) -> String? {
-        var letters = label.map(\.lowercased).drop(while: \.isPageSpace)
-        while letters.last?.isPageSpace == true { letters.removeLast() }
+        var letters = label.map(\.lowercased).drop(while: \.isHTMLWhitespace)
+        while letters.last?.isHTMLWhitespace == true { letters.removeLast() }
         return encodings[String(decoding: letters, as: UTF8.self)]
     }
 
@@ -107,5 +107,5 @@ enum EncodingLabels {
 
 extension UInt8 {
     /// What HTML and the Encoding Standard call ASCII whitespace.
-    var isPageSpace: Bool { self == 0x20 || self == 0x09 || self == 0x0A || self == 0x0C || self == 0x0D }
+    var isHTMLWhitespace: Bool { self == 0x20 || self == 0x09 || self == 0x0A || self == 0x0C || self == 0x0D }
 }

@@ -4,46 +4,46 @@ internal import SiteRules
 
 /// A file of the site with all that its responses have in common, made when it is first asked for.
 final class PreparedFile: Sendable {
-    let fields: FileFields
+    let headers: FileHeaders
     /// The file as it is.
-    let own: FileVersion
+    let identity: FileVariant
     /// In the order in which they are preferred.
-    let compressed: [FileVersion]
+    let compressed: [FileVariant]
     /// Who may see it; nil if everybody may.
     let credentials: Credentials?
-    private let memory: [MemoryShare]
+    private let reservations: [MemoryReservation]
     /// Whose bytes these are.
     private let base: PreparedFile?
 
     /// Says which release a response is from.
-    static let releaseField: StaticString = "X-Release"
+    static let releaseHeader: StaticString = "X-Release"
 
     init(
-        _ own: FileVersion, compressed: [FileVersion] = [], fields: FileFields, credentials: Credentials? = nil,
-        memory: [MemoryShare] = []
+        _ identity: FileVariant, compressed: [FileVariant] = [], headers: FileHeaders, credentials: Credentials? = nil,
+        reservations: [MemoryReservation] = []
     ) {
-        (self.own, self.compressed, self.fields) = (own, compressed, fields)
-        (self.credentials, self.memory, base) = (credentials, memory, nil)
+        (self.identity, self.compressed, self.headers) = (identity, compressed, headers)
+        (self.credentials, self.reservations, base) = (credentials, reservations, nil)
     }
 
     /// The same bytes with other fields.
-    init(_ base: PreparedFile, with fields: FileFields, credentials: Credentials?) {
-        own = base.own.with(fields)
-        compressed = fields.declaredEncoding != nil ? [] : base.compressed.map { $0.with(fields) }
-        (self.fields, self.credentials, memory, self.base) = (fields, credentials, [], base)
+    init(_ base: PreparedFile, with headers: FileHeaders, credentials: Credentials?) {
+        identity = base.identity.with(headers)
+        compressed = headers.declaredEncoding != nil ? [] : base.compressed.map { $0.with(headers) }
+        (self.headers, self.credentials, reservations, self.base) = (headers, credentials, [], base)
     }
 
     /// The version that a request gets.
     ///
     /// A part is one of the file as it is: many programs that ask for one say also that they accept compression, and don't expect it
     /// here. Only who has begun with a compressed version goes on with it.
-    func version(for head: RequestHead, in bytes: Span<UInt8>) -> FileVersion {
-        guard !compressed.isEmpty, let field = head.acceptEncoding else { return own }
-        let accepted = AcceptedCodings(field, and: head.moreEncodings, in: bytes)
-        guard head.range != nil else { return accepted.best(of: compressed) ?? own }
-        guard head.ifRange != nil else { return own }
+    func variant(for head: RequestHead, in bytes: Span<UInt8>) -> FileVariant {
+        guard !compressed.isEmpty, let field = head.acceptEncoding else { return identity }
+        let accepted = AcceptEncoding(field, and: head.extraAcceptEncodings, in: bytes)
+        guard head.range != nil else { return accepted.preferredVariant(of: compressed) ?? identity }
+        guard head.ifRange != nil else { return identity }
         return compressed.first {
-            Conditional.allowsRange(head, of: bytes, etag: $0.etag) && accepted.weight(of: $0.coding) > 0
-        } ?? own
+            ConditionalRequest.allowsRange(head, of: bytes, etag: $0.etag) && accepted.weight(of: $0.coding) > 0
+        } ?? identity
     }
 }

@@ -13,31 +13,32 @@ extension ServedSite {
         let host: HostName?
 
         /// The draft with this key, for the site of `host` or the main one. `site` is nil as long as this node does not have all of it.
-        public init(key: String, site: Prepared?, host: HostName? = nil) {
+        public init(key: String, site: PreparedRelease?, host: HostName? = nil) {
             (self.key, content, self.host) = (key, site?.content, host)
         }
     }
 
     /// Does all that takes time before a draft can be shown. Few see it, so nothing of it is kept in memory.
-    public func prepareDraft(_ manifest: Manifest, from store: ObjectStore) throws(StoreError) -> Prepared {
+    public func prepareDraft(_ manifest: Manifest, from store: ObjectStore) throws(StoreError) -> PreparedRelease {
         if let known = drafts.withLock({ $0 }).lazy.compactMap(\.content).first(where: { $0.release == manifest.id }) {
-            return Prepared(content: known)
+            return PreparedRelease(content: known)
         }
-        try SiteContent.check(manifest, in: store)
-        return Prepared(
+        try SiteContent.checkComplete(manifest, in: store)
+        return PreparedRelease(
             content: try SiteContent(
-                manifest, from: store, budget: MemoryBudget(total: 0, largestFile: 0, recent: 0), doubts: doubts,
+                manifest, from: store, budget: MemoryBudget(preloadedBytes: 0, maxFileSize: 0, onDemandBytes: 0),
+                corruptionReporter: corruptionReporter,
                 isDraft: true))
     }
 
     /// Shows these drafts, and no others, to browsers that have opened them.
-    public func show(_ drafts: [Draft]) {
-        let before = self.drafts.withLock { current in
+    public func setDrafts(_ drafts: [Draft]) {
+        let previous = self.drafts.withLock { current in
             defer { current = drafts }
             return current
         }
         hasDrafts.store(!drafts.isEmpty, ordering: .relaxed)
-        withExtendedLifetime(before) {}
+        withExtendedLifetime(previous) {}
     }
 
     /// The draft with this key.

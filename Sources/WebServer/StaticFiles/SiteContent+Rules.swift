@@ -5,73 +5,82 @@ internal import SiteRules
 extension SiteContent {
     /// What is at a decoded path, or what a rule says that goes before files. `request` tells the rest of what is asked; sites without rules
     /// never need it. Throws if a file can't be read.
-    func answer(to path: String, _ request: () -> RuleRequest) throws(StoreError) -> Answer {
+    func resolve(at path: String, _ request: () -> RuleRequest) throws(StoreError) -> Resolution {
         // Most sites have no rules, or none that asks for more than the path: then what was found lately still holds.
-        let asked = redirects.askForMore || headers.dependOnHost ? request() : nil
-        if let asked, redirects.hasForced, let answer = try forcedAnswer(to: asked) { return answer }
-        let key = headers.dependOnHost ? (asked?.host ?? "") + path : path
-        if let file = recentFile(key) { return .file(file) }
-        if asked == nil, redirects.hasForced, let answer = try forcedAnswer(to: request()) { return answer }
-        guard !Self.ruleFiles.contains(path) else { return .nothing }
+        let ruleRequest = redirects.dependsOnMoreThanPath || headers.dependsOnHost ? request() : nil
+        if let ruleRequest, redirects.hasForcedRules, let forced = try resolveForcedRule(for: ruleRequest) {
+            return forced
+        }
+        let key = headers.dependsOnHost ? (ruleRequest?.host ?? "") + path : path
+        if let file = cachedFile(key) { return .file(file) }
+        if ruleRequest == nil, redirects.hasForcedRules, let forced = try resolveForcedRule(for: request()) {
+            return forced
+        }
+        guard !Self.ruleFiles.contains(path) else { return .noMatch }
         switch index.resolve(path) {
         case .file(let file):
-            if redirects.hasForced, path.dropFirst() != file.path, let answer = try forcedEnd(of: file, request()) {
-                return answer
+            if redirects.hasForcedRules, path.dropFirst() != file.path,
+                let forced = try resolveForcedError(of: file, request())
+            {
+                return forced
             }
-            let file = try prepare(file, at: path, host: asked?.host)
-            keep(file, as: key)
+            let file = try prepare(file, at: path, host: ruleRequest?.host)
+            cache(file, as: key)
             return .file(file)
-        case .redirect(let target): return .redirect(to: target, .movedPermanently, addsQuery: true)
-        case .notFound: return .nothing
+        case .redirect(let target): return .redirect(to: target, .movedPermanently, appendsQuery: true)
+        case .notFound: return .noMatch
         }
     }
 
     /// What a rule says where there is no file; nil if none is for it.
-    func ruleAnswer(to request: RuleRequest) throws(StoreError) -> Answer? {
-        try redirects.answer(to: request).map { (answer) throws(StoreError) in try self.answer(answer, to: request) }
+    func resolveRule(for request: RuleRequest) throws(StoreError) -> Resolution? {
+        try redirects.decision(for: request).map { (match) throws(StoreError) in try self.outcome(match, to: request) }
     }
 
-    private func forcedAnswer(to request: RuleRequest) throws(StoreError) -> Answer? {
-        let answer = redirects.answer(to: request, onlyForced: true) { [index] target in
+    private func resolveForcedRule(for request: RuleRequest) throws(StoreError) -> Resolution? {
+        let match = redirects.decision(for: request, onlyForced: true) { [index] target in
             // A site that sends `/a` to `/a/` must not be sent back.
             guard let path = RulePath.decoded(target), case .redirect(let next) = index.resolve(path) else {
                 return false
             }
             return RulePath.canonical(next.utf8) == request.path
         }
-        return try answer.map { (answer) throws(StoreError) in try self.answer(answer, to: request) }
+        return try match.map { (match) throws(StoreError) in try self.outcome(match, to: request) }
     }
 
     /// A page that a rule calls gone is gone at each of its addresses.
-    private func forcedEnd(of file: SiteFile, _ request: RuleRequest) throws(StoreError) -> Answer? {
-        var own = request
-        own.path = RulePath.canonical(decoded: "/" + file.path)
-        guard case .show(_, let status)? = redirects.answer(to: own, onlyForced: true), status >= 400 else {
+    private func resolveForcedError(of file: SiteFile, _ request: RuleRequest) throws(StoreError) -> Resolution? {
+        var fileRequest = request
+        fileRequest.path = RulePath.canonical(decoded: "/" + file.path)
+        guard case .rewrite(_, let status)? = redirects.decision(for: fileRequest, onlyForced: true), status >= 400
+        else {
             return nil
         }
-        return try forcedAnswer(to: own)
+        return try resolveForcedRule(for: fileRequest)
     }
 
-    private func answer(_ answer: RedirectRules.Answer, to request: RuleRequest) throws(StoreError) -> Answer {
+    private func outcome(_ answer: RedirectRules.Decision, to request: RuleRequest) throws(StoreError) -> Resolution {
         switch answer {
         case .redirect(let location, let status):
-            return .redirect(to: location, Status(rawValue: status) ?? .found, addsQuery: false)
-        case .fetch(let origin, let path): return .fetch(origin, path: path)
-        case .show(let path, let status):
-            let status = Status(rawValue: status) ?? .ok
-            guard let path = RulePath.decoded(path), let file = file(shownAt: path) else {
-                return status == .ok ? try notFound(request.path, host: request.host) : .page(nil, status)
+            return .redirect(to: location, ResponseStatus(rawValue: status) ?? .found, appendsQuery: false)
+        case .proxy(let origin, let path): return .proxy(origin, path: path)
+        case .rewrite(let path, let status):
+            let status = ResponseStatus(rawValue: status) ?? .ok
+            guard let path = RulePath.decoded(path), let file = file(servedAt: path) else {
+                return status == .ok ? try resolveNotFound(request.path, host: request.host) : .errorPage(nil, status)
             }
-            let asked = RulePath.decoded(request.path)
-            let prepared = try prepare(file, at: asked ?? request.path, host: request.host, as: status)
-            guard status == .ok else { return .page(prepared, status) }
-            if let asked, !redirects.askForMore, !headers.dependOnHost { keep(prepared, as: asked) }
+            let requestedPath = RulePath.decoded(request.path)
+            let prepared = try prepare(file, at: requestedPath ?? request.path, host: request.host, as: status)
+            guard status == .ok else { return .errorPage(prepared, status) }
+            if let requestedPath, !redirects.dependsOnMoreThanPath, !headers.dependsOnHost {
+                cache(prepared, as: requestedPath)
+            }
             return .file(prepared)
         }
     }
 
     /// The file that a visitor of this path sees, if need be after a redirect.
-    private func file(shownAt path: String) -> SiteFile? {
+    private func file(servedAt path: String) -> SiteFile? {
         guard !Self.ruleFiles.contains(path) else { return nil }
         switch index.resolve(path) {
         case .file(let file): return file
@@ -85,21 +94,23 @@ extension SiteContent {
     }
 
     /// What is at this path of the release, whatever its rules say; nil if that is no file.
-    func ownFile(at path: String) throws(StoreError) -> PreparedFile? {
+    func fileIgnoringRedirects(at path: String) throws(StoreError) -> PreparedFile? {
         guard !Self.ruleFiles.contains(path), case .file(let file) = index.resolve(path) else { return nil }
         return try prepare(file, at: path, host: nil)
     }
 
     /// The nearest page for 404. `path` is in the spelling of ``RulePath``.
-    func notFound(_ path: String, host: String?) throws(StoreError) -> Answer {
-        guard let page = index.notFoundPage(for: RulePath.decoded(path) ?? path) else { return .page(nil, .notFound) }
+    func resolveNotFound(_ path: String, host: String?) throws(StoreError) -> Resolution {
+        guard let page = index.notFoundPage(for: RulePath.decoded(path) ?? path) else {
+            return .errorPage(nil, .notFound)
+        }
         let path = "/" + page.path
         // The same page has other fields when it is asked for itself.
-        let key = "404 " + (headers.dependOnHost ? host ?? "" : "") + path
-        if let known = recentFile(key) { return .page(known, .notFound) }
+        let key = "404 " + (headers.dependsOnHost ? host ?? "" : "") + path
+        if let known = cachedFile(key) { return .errorPage(known, .notFound) }
         let file = try prepare(page, at: path, host: host, as: .notFound)
-        keep(file, as: key)
-        return .page(file, .notFound)
+        cache(file, as: key)
+        return .errorPage(file, .notFound)
     }
 
     /// What tells the server about a site is no part of it.

@@ -4,52 +4,52 @@
 /// `charset=utf-8`.
 enum TextEncoding {
     /// So much of a text is looked at. What a text says about itself, browsers look for in its first 1,024 bytes.
-    static let window = 64 << 10
-    private static let declarationWindow = 1024
-    private static let utf8 = "; charset=utf-8"
+    static let sniffLength = 64 << 10
+    private static let declarationSearchLength = 1024
+    private static let utf8Suffix = "; charset=utf-8"
 
     /// Whether the type is one of text, for which the beginning of the file must be known.
-    static func isText(_ mediaType: String) -> Bool { mediaType.hasSuffix(utf8) }
+    static func isText(_ mediaType: String) -> Bool { mediaType.hasSuffix(utf8Suffix) }
 
     /// The value for `Content-Type` of a text whose type is `mediaType` by its name.
     ///
     /// The encoding is what the text declares, else UTF-8 if it is that. Otherwise none is named, and the browser guesses.
     /// `isWhole`: there is no more than this beginning.
-    static func contentType(_ mediaType: String, beginning: [UInt8], isWhole: Bool) -> String {
+    static func contentType(_ mediaType: String, prefixBytes: [UInt8], isWhole: Bool) -> String {
         guard isText(mediaType) else { return mediaType }
-        let type = String(mediaType.dropLast(utf8.count))
-        let declaration = Array(beginning.prefix(declarationWindow))
-        if let encoding = byteOrderMark(declaration) ?? declared(in: declaration, of: type) {
+        let type = String(mediaType.dropLast(utf8Suffix.count))
+        let declaration = Array(prefixBytes.prefix(declarationSearchLength))
+        if let encoding = encodingFromBOM(declaration) ?? declaredEncoding(in: declaration, of: type) {
             return "\(type); charset=\(encoding)"
         }
-        return isUTF8(beginning, isWhole: isWhole) ? mediaType : type
+        return isUTF8(prefixBytes, isWhole: isWhole) ? mediaType : type
     }
 
-    private static func byteOrderMark(_ text: [UInt8]) -> String? {
+    private static func encodingFromBOM(_ text: [UInt8]) -> String? {
         if text.starts(with: [0xEF, 0xBB, 0xBF]) { return "utf-8" }
         if text.starts(with: [0xFE, 0xFF]) { return "utf-16be" }
         return text.starts(with: [0xFF, 0xFE]) ? "utf-16le" : nil
     }
 
-    private static func declared(in text: [UInt8], of type: String) -> String? {
+    private static func declaredEncoding(in text: [UInt8], of type: String) -> String? {
         switch type {
         case "text/html":
             var scan = EncodingPrescan(text)
-            return withoutMark(text) ?? scan.encoding() ?? xmlDeclaration(text)
-        case "text/css": return styleSheetRule(text)
-        case _ where type.hasSuffix("xml"): return withoutMark(text) ?? xmlDeclaration(text)
+            return utf16WithoutBOM(text) ?? scan.findEncoding() ?? xmlDeclaredEncoding(text)
+        case "text/css": return cssDeclaredEncoding(text)
+        case _ where type.hasSuffix("xml"): return utf16WithoutBOM(text) ?? xmlDeclaredEncoding(text)
         default: return nil
         }
     }
 
     /// UTF-16 that begins with `<?x`: the zeros tell.
-    private static func withoutMark(_ text: [UInt8]) -> String? {
+    private static func utf16WithoutBOM(_ text: [UInt8]) -> String? {
         if text.starts(with: [0x3C, 0, 0x3F, 0, 0x78, 0]) { return "utf-16le" }
         return text.starts(with: [0, 0x3C, 0, 0x3F, 0, 0x78]) ? "utf-16be" : nil
     }
 
     /// `<?xml version="1.0" encoding="iso-8859-1"?>` (XML §4.3.3), read as the HTML standard tells browsers to.
-    private static func xmlDeclaration(_ text: [UInt8]) -> String? {
+    private static func xmlDeclaredEncoding(_ text: [UInt8]) -> String? {
         guard text.starts(with: "<?xml".utf8), let end = text.firstIndex(of: UInt8(ascii: ">")),
             var rest = text[..<end].after("encoding")
         else { return nil }
@@ -63,7 +63,7 @@ enum TextEncoding {
     }
 
     /// `@charset "iso-8859-1";` as the very first bytes (CSS Syntax §3.2).
-    private static func styleSheetRule(_ text: [UInt8]) -> String? {
+    private static func cssDeclaredEncoding(_ text: [UInt8]) -> String? {
         let start = "@charset \"".utf8
         guard text.starts(with: start) else { return nil }
         let label = text.dropFirst(start.count).prefix { $0 != UInt8(ascii: "\"") }
@@ -84,9 +84,9 @@ enum TextEncoding {
 
 extension ArraySlice<UInt8> {
     /// What follows the first place where these letters are; nil if they are not there.
-    func after(_ letters: StaticString) -> ArraySlice<UInt8>? {
-        letters.withUTF8Buffer { letters in
-            indices.first { self[$0...].starts(with: letters) }.map { self[($0 + letters.count)...] }
+    func after(_ marker: StaticString) -> ArraySlice<UInt8>? {
+        marker.withUTF8Buffer { marker in
+            indices.first { self[$0...].starts(with: marker) }.map { self[($0 + marker.count)...] }
         }
     }
 }

@@ -2,7 +2,7 @@ internal import Glibc
 public import Wire
 
 /// A request and what became of it, for a log.
-public struct AccessEntry: Hashable, Sendable {
+public struct AccessLogEntry: Hashable, Sendable {
     /// Seconds since 1970.
     public var time: Int
     /// Who asked; nil if that isn't known.
@@ -35,45 +35,45 @@ public struct AccessEntry: Hashable, Sendable {
     }
 }
 
-extension LoopState {
+extension EventLoopState {
     /// What is known of a request before it is answered; nil if nobody wants to know. `isHTTP2`: its line has been written here.
-    func entry(
-        for head: RequestHead, in bytes: Span<UInt8>, of visitor: Visitor, isHTTP2: Bool = false
-    ) -> AccessEntry? {
-        guard settings.accessLog != nil, !visitor.isThisNode else { return nil }
-        let fields = HeadFields(head)
+    func makeAccessLogEntry(
+        for head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, isHTTP2: Bool = false
+    ) -> AccessLogEntry? {
+        guard settings.accessLog != nil, !client.isThisNode else { return nil }
+        let fields = HeaderLookup(head)
         let line = bytes.text(0..<(bytes.firstIndex(of: UInt8(ascii: "\r"), in: 0..<head.length) ?? 0))
-        var entry = AccessEntry(
-            time: time(nil), address: visitor.origin ?? visitor.address,
+        var entry = AccessLogEntry(
+            time: time(nil), address: client.forwardedAddress ?? client.address,
             request: isHTTP2 ? line.dropLast(3) + "2.0" : line, host: head.host.map { bytes.text($0) } ?? "", status: 0,
             bytes: 0,
             referrer: fields.value(of: "referer", in: bytes).map { bytes.text($0) } ?? "",
             userAgent: fields.value(of: "user-agent", in: bytes).map { bytes.text($0) } ?? "",
-            isSecure: visitor.isSecure)
-        if let pair = BasicAuthentication.pair(head, in: bytes) {
-            entry.user = String(decoding: pair.prefix { $0 != UInt8(ascii: ":") }, as: UTF8.self)
+            isSecure: client.isSecure)
+        if let credentials = BasicAuthentication.credentials(head, in: bytes) {
+            entry.user = String(decoding: credentials.prefix { $0 != UInt8(ascii: ":") }, as: UTF8.self)
         }
         return entry
     }
 
     /// Has a request logged with its answer.
-    func log(_ entry: AccessEntry?, _ response: Response) {
+    func log(_ entry: AccessLogEntry?, _ response: Response) {
         log(entry, status: response.head.status.rawValue, bytes: response.bodySize)
     }
 
     /// Has a request logged with what became of it.
-    func log(_ entry: AccessEntry?, status: UInt16, bytes: Int) {
+    func log(_ entry: AccessLogEntry?, status: UInt16, bytes: Int) {
         guard var entry, let log = settings.accessLog else { return }
         (entry.status, entry.bytes) = (status, bytes)
         log(entry)
     }
 
     /// Has something logged that was no valid request.
-    func log(refusalOf visitor: Visitor, _ response: Response) {
-        guard settings.accessLog != nil, !visitor.isThisNode else { return }
+    func log(rejectionOf client: ClientInfo, _ response: Response) {
+        guard settings.accessLog != nil, !client.isThisNode else { return }
         log(
-            AccessEntry(
-                time: time(nil), address: visitor.address, request: "", status: 0, bytes: 0, isSecure: visitor.isSecure),
+            AccessLogEntry(
+                time: time(nil), address: client.address, request: "", status: 0, bytes: 0, isSecure: client.isSecure),
             response)
     }
 }

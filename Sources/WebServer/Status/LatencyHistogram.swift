@@ -2,22 +2,22 @@ internal import NIOCore
 internal import Synchronization
 
 /// A number that one thread counts up and any thread reads. On a Pi, that is cheaper than an atomic addition.
-struct Tally: ~Copyable, Sendable {
-    private let number = Atomic<UInt64>(0)
+struct SingleWriterCounter: ~Copyable, Sendable {
+    private let value = Atomic<UInt64>(0)
 
     /// To be called by one thread only.
     func add(_ count: UInt64 = 1) {
-        number.store(number.load(ordering: .relaxed) &+ count, ordering: .relaxed)
+        value.store(value.load(ordering: .relaxed) &+ count, ordering: .relaxed)
     }
 
     /// A method: Swift 6.2, which builds the package, can't read a property of an array's element that can't be copied.
-    func read() -> UInt64 { number.load(ordering: .relaxed) }
+    func read() -> UInt64 { value.load(ordering: .relaxed) }
 }
 
 /// How long visitors waited from their request to the beginning of its answer: a histogram.
 ///
 /// How long the answer then takes is up to the visitor's line, and would say nothing of this node.
-final class LatencyCounters: Sendable {
+final class LatencyHistogram: Sendable {
     /// The upper bounds of the buckets: a page from memory takes some ten microseconds, one from a tired card many milliseconds.
     private static let bounds: [(nanoseconds: Int64, label: StaticString)] = [
         (100_000, "0.0001"), (300_000, "0.0003"), (1_000_000, "0.001"), (3_000_000, "0.003"), (10_000_000, "0.01"),
@@ -26,17 +26,17 @@ final class LatencyCounters: Sendable {
     ]
 
     /// One for each bound, and one for what took longer.
-    private let buckets = InlineArray<12, Tally> { _ in Tally() }
-    private let nanoseconds = Tally()
+    private let buckets = InlineArray<12, SingleWriterCounter> { _ in SingleWriterCounter() }
+    private let totalNanoseconds = SingleWriterCounter()
 
     /// An answer has begun after this time. On the one event loop whose counters these are.
-    func count(_ time: TimeAmount) {
-        nanoseconds.add(UInt64(max(0, time.nanoseconds)))
+    func record(_ time: TimeAmount) {
+        totalNanoseconds.add(UInt64(max(0, time.nanoseconds)))
         buckets[Self.bounds.firstIndex { time.nanoseconds <= $0.nanoseconds } ?? Self.bounds.count].add()
     }
 
     /// What all event loops have counted, for Prometheus.
-    static func prometheusText(_ loops: [LatencyCounters]) -> String {
+    static func prometheusText(_ loops: [LatencyHistogram]) -> String {
         let name = "bramble_http_response_latency_seconds"
         var text = "# HELP \(name) Time from a request to the beginning of its answer, without uploads.\n"
         text += "# TYPE \(name) histogram\n"
@@ -46,7 +46,7 @@ final class LatencyCounters: Sendable {
             let bound = index < bounds.count ? "\(bounds[index].label)" : "+Inf"
             text += "\(name)_bucket{le=\"\(bound)\"} \(count)\n"
         }
-        let sum = loops.reduce(0) { $0 + Double($1.nanoseconds.read()) } / 1e9
+        let sum = loops.reduce(0) { $0 + Double($1.totalNanoseconds.read()) } / 1e9
         return text + "\(name)_sum \(sum)\n\(name)_count \(count)\n"
     }
 }

@@ -1,7 +1,7 @@
 internal import Synchronization
 
 /// What one event loop has counted. Written by that loop alone, read by any thread.
-final class LoopCounters: Sendable {
+final class EventLoopCounters: Sendable {
     private let successes = Atomic<UInt64>(0)
     private let redirections = Atomic<UInt64>(0)
     private let clientErrors = Atomic<UInt64>(0)
@@ -10,16 +10,16 @@ final class LoopCounters: Sendable {
     private let open = Atomic<Int>(0)
     private let inFlight = Atomic<Int>(0)
     private let refused = Atomic<UInt64>(0)
-    private let slow = Atomic<UInt64>(0)
+    private let timedOut = Atomic<UInt64>(0)
 
     /// How long visitors waited until their answer began.
-    let latencies = LatencyCounters()
+    let latencies = LatencyHistogram()
     /// What visitors were answered.
     let statuses = StatusCounters()
 
-    /// A response of so many bytes. `isOwn`: the node itself has asked.
-    func countResponse(_ status: UInt16, bytes: Int, over way: HTTPWay, isOwn: Bool) {
-        if !isOwn { statuses.count(status, over: way) }
+    /// A response of so many bytes. `isThisNode`: the node itself has asked.
+    func countResponse(_ status: UInt16, bytes: Int, over httpProtocol: HTTPProtocolLabel, isThisNode: Bool) {
+        if !isThisNode { statuses.count(status, over: httpProtocol) }
         self.bytes.add(UInt64(bytes), ordering: .relaxed)
         switch status / 100 {
         case 2: successes.add(1, ordering: .relaxed)
@@ -33,10 +33,10 @@ final class LoopCounters: Sendable {
     func countClosed() { open.subtract(1, ordering: .relaxed) }
     func setInFlight(_ count: Int) { inFlight.store(count, ordering: .relaxed) }
     func countRefused() { refused.add(1, ordering: .relaxed) }
-    func countTimeout() { slow.add(1, ordering: .relaxed) }
+    func countTimeout() { timedOut.add(1, ordering: .relaxed) }
 
     /// The responses with a status of 200, 300, 400 and 500 and more.
-    var responses: [UInt64] {
+    var responsesByClass: [UInt64] {
         [
             successes.load(ordering: .relaxed), redirections.load(ordering: .relaxed),
             clientErrors.load(ordering: .relaxed), serverErrors.load(ordering: .relaxed),
@@ -46,14 +46,14 @@ final class LoopCounters: Sendable {
     var openConnections: Int { open.load(ordering: .relaxed) }
     var requestsInFlight: Int { inFlight.load(ordering: .relaxed) }
     var refusedConnections: UInt64 { refused.load(ordering: .relaxed) }
-    var timeouts: UInt64 { slow.load(ordering: .relaxed) }
+    var timeouts: UInt64 { timedOut.load(ordering: .relaxed) }
 }
 
 /// The sum over all event loops of one server.
 struct ServerCounters: Sendable {
-    let loops: [LoopCounters]
+    let loops: [EventLoopCounters]
 
-    var requests: UInt64 { loops.reduce(0) { $0 + $1.responses.reduce(0, +) } }
+    var requests: UInt64 { loops.reduce(0) { $0 + $1.responsesByClass.reduce(0, +) } }
     var openConnections: Int { loops.reduce(0) { $0 + $1.openConnections } }
     var requestsInFlight: Int { loops.reduce(0) { $0 + $1.requestsInFlight } }
     var refusedConnections: UInt64 { loops.reduce(0) { $0 + $1.refusedConnections } }
@@ -63,11 +63,11 @@ struct ServerCounters: Sendable {
         var text = "# HELP bramble_http_requests_total Requests answered, by status class.\n"
         text += "# TYPE bramble_http_requests_total counter\n"
         for index in 0..<4 {
-            let count = loops.reduce(0) { $0 + $1.responses[index] }
+            let count = loops.reduce(0) { $0 + $1.responsesByClass[index] }
             text += "bramble_http_requests_total{class=\"\(index + 2)xx\"} \(count)\n"
         }
         text += StatusCounters.prometheusText(loops.map(\.statuses))
-        text += LatencyCounters.prometheusText(loops.map(\.latencies))
+        text += LatencyHistogram.prometheusText(loops.map(\.latencies))
         text += Self.metric(
             "bramble_http_response_bytes_total", "counter", "Bytes of responses handed to the system to send.",
             loops.reduce(0) { $0 + $1.sentBytes })

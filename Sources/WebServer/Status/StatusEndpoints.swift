@@ -14,49 +14,51 @@ struct StatusEndpoints: Sendable {
 
     /// The answer to a GET of `path`. Outsiders learn whether the node serves and leads, which load balancers must know,
     /// and nothing else of the cluster.
-    func respond(to path: String, for visitor: Visitor) -> Response {
-        let isInsider = node.isInsider(visitor)
+    func respond(to path: String, for client: ClientInfo) -> Response {
+        let isTrusted = node.isTrustedClient(client)
         switch path {
         case "/.bramble/health":
             let (serving, reason) = node.health()
-            return plain(serving, isInsider ? reason : serving ? "serving" : "not serving")
+            return probeResponse(serving, isTrusted ? reason : serving ? "serving" : "not serving")
         case "/.bramble/leader":
-            let isLeader = node.isLeader() || meansHolder(visitor)
-            return plain(isLeader, isLeader ? "leader" : "not the leader")
+            let isLeader = node.isLeader() || isAddressedToOtherHolder(client)
+            return probeResponse(isLeader, isLeader ? "leader" : "not the leader")
         case "/.bramble/backup":
-            let isBackup = node.isBackup() && !meansHolder(visitor)
-            return plain(isBackup, isBackup ? "backup" : "not a backup")
-        case _ where !isInsider: return closed(to: visitor)
-        case _ where UploadOffer.concerns(path): return methodNotAllowed(at: path)
-        case "/.bramble": return Self.redirect
+            let isBackup = node.isBackup() && !isAddressedToOtherHolder(client)
+            return probeResponse(isBackup, isBackup ? "backup" : "not a backup")
+        case _ where !isTrusted: return forbidden(to: client)
+        case _ where UploadRequest.isUploadPath(path): return methodNotAllowed(at: path)
+        case "/.bramble": return Self.trailingSlashRedirect
         case "/.bramble/":
-            return page(
+            return makeResponse(
                 .ok, "text/html; charset=utf-8",
-                BuiltInPages.endpoints(node: node.nodeName, warnings: node.warnings()))
-        case "/.bramble/authority": return node.authority().map(certificate) ?? noAuthority
+                BuiltInPages.overview(node: node.nodeName, warnings: node.warnings()))
+        case "/.bramble/authority": return node.caCertificate().map(certificateDownload) ?? noCACertificate
         case "/.bramble/metrics":
-            return page(.ok, "text/plain; version=0.0.4; charset=utf-8", metrics())
+            return makeResponse(.ok, "text/plain; version=0.0.4; charset=utf-8", metrics())
         case "/.bramble/api/status":
-            return page(.ok, "application/json", ByteBuffer(bytes: node.status()))
+            return makeResponse(.ok, "application/json", ByteBuffer(bytes: node.status()))
         default:
-            return page(.notFound, "text/plain; charset=utf-8", "This page doesn't exist. See \(Self.prefix)\n")
+            return makeResponse(.notFound, "text/plain; charset=utf-8", "This page doesn't exist. See \(Self.prefix)\n")
         }
     }
 
-    private func meansHolder(_ visitor: Visitor) -> Bool { visitor.asked.map(node.isElsewhere) ?? false }
+    private func isAddressedToOtherHolder(_ client: ClientInfo) -> Bool {
+        client.localAddress.map(node.isHeldByOtherNode) ?? false
+    }
 
     /// Browsers and phones offer to install a file of this type.
-    private func certificate(_ authority: [UInt8]) -> Response {
+    private func certificateDownload(_ certificate: [UInt8]) -> Response {
         var head = ResponseHead(.ok)
-        head.add("Content-Length", String(authority.count))
+        head.add("Content-Length", String(certificate.count))
         head.add("Content-Type", "application/x-x509-ca-cert")
         head.add("Content-Disposition", "attachment; filename=\"bramble-authority.crt\"")
         head.add("Cache-Control", "no-store")
-        return Response(head, .memory(ByteBuffer(bytes: authority)))
+        return Response(head, .memory(ByteBuffer(bytes: certificate)))
     }
 
-    private var noAuthority: Response {
-        page(
+    private var noCACertificate: Response {
+        makeResponse(
             .notFound, "text/plain; charset=utf-8",
             "This cluster has no authority of its own. Either it has just started, or the settings name other certificates.\n"
         )
@@ -64,7 +66,7 @@ struct StatusEndpoints: Sendable {
 
     /// The answer to a method that is not for this path.
     func methodNotAllowed(at path: String) -> Response {
-        let allowed = UploadOffer.concerns(path) ? ["PUT", "POST"] : ["GET", "HEAD"]
+        let allowed = UploadRequest.isUploadPath(path) ? ["PUT", "POST"] : ["GET", "HEAD"]
         let text = "Only \(allowed.joined(separator: " and ")) are allowed here."
         return BuiltInPages.response(.methodNotAllowed, text, node: node.nodeName) {
             $0.add("Allow", allowed.joined(separator: ", "))
@@ -72,11 +74,11 @@ struct StatusEndpoints: Sendable {
         }
     }
 
-    private func closed(to visitor: Visitor) -> Response {
-        var byAddress = visitor
-        byAddress.unverifiedHost = nil
-        guard node.isInsider(byAddress) else { return closed }
-        return page(
+    private func forbidden(to client: ClientInfo) -> Response {
+        var ignoringHost = client
+        ignoringHost.unverifiedHost = nil
+        guard node.isTrustedClient(ignoringHost) else { return forbidden }
+        return makeResponse(
             .forbidden, "text/plain; charset=utf-8",
             """
             This page isn't shown under this name, because a page on the Internet could use such a name to read it. Open it by \
@@ -86,8 +88,8 @@ struct StatusEndpoints: Sendable {
             """)
     }
 
-    private var closed: Response {
-        page(
+    private var forbidden: Response {
+        makeResponse(
             .forbidden, "text/plain; charset=utf-8",
             """
             You aren't allowed to see this page. If this is your server, you can change that with show_status_to under \
@@ -96,7 +98,7 @@ struct StatusEndpoints: Sendable {
             """)
     }
 
-    private static let redirect: Response = {
+    private static let trailingSlashRedirect: Response = {
         var head = ResponseHead(.movedPermanently)
         head.add("Content-Length", "0")
         head.add("Location", prefix)
@@ -104,15 +106,15 @@ struct StatusEndpoints: Sendable {
         return Response(head)
     }()
 
-    private func plain(_ holds: Bool, _ text: String) -> Response {
-        page(holds ? .ok : .unavailable, "text/plain; charset=utf-8", text + "\n")
+    private func probeResponse(_ isOK: Bool, _ text: String) -> Response {
+        makeResponse(isOK ? .ok : .serviceUnavailable, "text/plain; charset=utf-8", text + "\n")
     }
 
-    private func page(_ status: Status, _ type: String, _ text: String) -> Response {
-        page(status, type, ByteBuffer(string: text))
+    private func makeResponse(_ status: ResponseStatus, _ type: String, _ text: String) -> Response {
+        makeResponse(status, type, ByteBuffer(string: text))
     }
 
-    private func page(_ status: Status, _ type: String, _ content: ByteBuffer) -> Response {
+    private func makeResponse(_ status: ResponseStatus, _ type: String, _ content: ByteBuffer) -> Response {
         var head = ResponseHead(status)
         head.add("Content-Length", String(content.readableBytes))
         head.add("Content-Type", type)

@@ -95,20 +95,20 @@ extension Span<UInt8> {
     }
 
     /// The bytes of `range` as text for a field of a response: all that is not visible ASCII is percent-encoded.
-    func visibleText(_ range: Range<Int>) -> String {
-        var visible: [UInt8] = []
-        visible.reserveCapacity(range.count)
+    func percentEncodedText(_ range: Range<Int>) -> String {
+        var encoded: [UInt8] = []
+        encoded.reserveCapacity(range.count)
         for index in range {
             let byte = self[index]
             if byte > 0x20, byte < 0x7F {
-                visible.append(byte)
+                encoded.append(byte)
             } else {
-                visible.append(UInt8(ascii: "%"))
-                visible += [byte >> 4, byte & 0xF].map {
+                encoded.append(UInt8(ascii: "%"))
+                encoded += [byte >> 4, byte & 0xF].map {
                     $0 < 10 ? $0 + UInt8(ascii: "0") : $0 - 10 + UInt8(ascii: "A")
                 }
             }
         }
-        return String(decoding: visible, as: UTF8.self)
+        return String(decoding: encoded, as: UTF8.self)
     }
 }

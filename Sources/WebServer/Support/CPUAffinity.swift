@@ -2,18 +2,18 @@ internal import Glibc
 
 /// The processors that this process may run on: `taskset` and systemd can allow fewer than the machine has. NIO knows only what containers
 /// may use.
-enum Processors {
-    static var usable: Int {
+enum CPUAffinity {
+    static var allowedCount: Int {
         let file = open("/proc/self/status", O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return 1 }
         defer { close(file) }
         var text = [UInt8](repeating: 0, count: 4096)
         let count = read(file, &text, text.count)
-        return usable(in: String(decoding: text.prefix(max(0, count)), as: UTF8.self))
+        return allowedCount(in: String(decoding: text.prefix(max(0, count)), as: UTF8.self))
     }
 
     /// The number of bits in the line `Cpus_allowed:`, which is hexadecimal with commas (proc(5)).
-    static func usable(in status: String) -> Int {
+    static func allowedCount(in status: String) -> Int {
         let line = status.split(separator: "\n").first { $0.hasPrefix("Cpus_allowed:") }
         let digits = line?.drop { $0 != "\t" }.compactMap(\.hexDigitValue) ?? []
         return max(1, digits.reduce(0) { $0 + $1.nonzeroBitCount })

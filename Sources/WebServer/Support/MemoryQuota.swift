@@ -1,33 +1,33 @@
 internal import Synchronization
 
 /// An amount of memory from which cached files, or request bodies, take their share.
-final class MemoryAllowance: Sendable {
+final class MemoryQuota: Sendable {
     let capacity: Int
-    private let left: Atomic<Int>
+    private let available: Atomic<Int>
 
     init(_ bytes: Int) {
         capacity = bytes
-        left = Atomic(bytes)
+        available = Atomic(bytes)
     }
 
     /// Takes a part of it; nil if less than `reserve` would be left.
-    func take(_ bytes: Int, leaving reserve: Int = 0) -> MemoryShare? {
-        guard left.subtract(bytes, ordering: .relaxed).newValue >= reserve else {
-            left.add(bytes, ordering: .relaxed)
+    func reserve(_ bytes: Int, leaving headroom: Int = 0) -> MemoryReservation? {
+        guard available.subtract(bytes, ordering: .relaxed).newValue >= headroom else {
+            available.add(bytes, ordering: .relaxed)
             return nil
         }
-        return MemoryShare(bytes, of: self)
+        return MemoryReservation(bytes, of: self)
     }
 
-    fileprivate func giveBack(_ bytes: Int) { left.add(bytes, ordering: .relaxed) }
+    fileprivate func release(_ bytes: Int) { available.add(bytes, ordering: .relaxed) }
 }
 
 /// A part of the allowance, which comes back at the end of its life.
-final class MemoryShare: Sendable {
+final class MemoryReservation: Sendable {
     private let bytes: Int
-    private let allowance: MemoryAllowance
+    private let quota: MemoryQuota
 
-    fileprivate init(_ bytes: Int, of allowance: MemoryAllowance) { (self.bytes, self.allowance) = (bytes, allowance) }
+    fileprivate init(_ bytes: Int, of quota: MemoryQuota) { (self.bytes, self.quota) = (bytes, quota) }
 
-    deinit { allowance.giveBack(bytes) }
+    deinit { quota.release(bytes) }
 }

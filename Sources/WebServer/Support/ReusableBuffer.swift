@@ -2,9 +2,9 @@ internal import NIOCore
 
 /// The memory for what is being written. The connections of one event loop use it in turn: it need not be asked for again and again, and an
 /// idle connection holds none.
-final class SpareBuffer {
+final class ReusableBuffer {
     /// A larger one goes back to the system at once.
-    private static let largest = 128 << 10
+    private static let maxCapacity = 128 << 10
 
     private var buffer = ByteBuffer()
 
@@ -17,8 +17,8 @@ final class SpareBuffer {
     }
 
     /// Leaves it for the next one that writes.
-    func giveBack(_ used: inout ByteBuffer) {
-        if used.capacity > buffer.capacity, used.capacity <= Self.largest { buffer = used }
+    func recycle(_ used: inout ByteBuffer) {
+        if used.capacity > buffer.capacity, used.capacity <= Self.maxCapacity { buffer = used }
         used = ByteBuffer()
     }
 }

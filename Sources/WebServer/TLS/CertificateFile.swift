@@ -6,7 +6,7 @@ struct CertificateFile {
     private(set) var certificates: [NIOSSLCertificate] = []
     private(set) var key: NIOSSLPrivateKey?
     /// What it holds that can't be used, for people.
-    private(set) var unusable: String?
+    private(set) var problem: String?
     /// Whether a certificate in it can't be read. The chain would have a gap.
     private(set) var hasDamagedCertificate = false
 
@@ -15,62 +15,65 @@ struct CertificateFile {
         let text = String(decoding: bytes.filter { $0 != 0 && $0 < 0x80 }, as: UTF8.self).replacing("\\n", with: "\n")
             .replacing("\\r", with: "\n")
         let blocks = text.split(separator: "-----BEGIN ", omittingEmptySubsequences: false).dropFirst()
-        for block in blocks { read(block) }
+        for block in blocks { parsePEMBlock(block) }
         guard blocks.isEmpty else { return }
-        read(der: bytes.first == 0x30 ? bytes : Self.decode(text[...]) ?? [])
+        parse(der: bytes.first == 0x30 ? bytes : Self.decodeBase64(text[...]) ?? [])
     }
 
     /// A PEM block, from its label on. Line ends and indentation don't matter.
-    private mutating func read(_ block: Substring) {
+    private mutating func parsePEMBlock(_ block: Substring) {
         let label = block.prefix { $0 != "-" }
         guard let end = block.firstRange(of: "-----END ") else {
             hasDamagedCertificate = hasDamagedCertificate || !label.contains("KEY")
-            return unusable = "it's cut off: a line with -----END is missing"
+            return problem = "it's cut off: a line with -----END is missing"
         }
         let body = block[label.endIndex..<max(label.endIndex, end.lowerBound)].drop { $0 == "-" }
         if label.contains("ENCRYPTED") || body.contains("ENCRYPTED") {
-            unusable = "the key has a password. Make a copy without one: openssl pkey -in KEY -out NEW-KEY"
+            problem = "the key has a password. Make a copy without one: openssl pkey -in KEY -out NEW-KEY"
         } else if label.contains("REQUEST") {
-            unusable =
+            problem =
                 "it holds a certificate request (CSR). The certificate is the file that your CA sends back for it"
         } else if label.contains("OPENSSH") {
-            unusable = "it holds an SSH key"
+            problem = "it holds an SSH key"
         } else if label.contains("PUBLIC KEY") {
-            unusable = "it holds a public key, not the private one"
+            problem = "it holds a public key, not the private one"
         } else if !label.contains("PARAMETERS"), !label.contains("CRL") {
             let before = (certificates.count, key == nil)
-            read(der: Self.decode(body) ?? [])
+            parse(der: Self.decodeBase64(body) ?? [])
             guard before == (certificates.count, key == nil) else { return }
             hasDamagedCertificate = hasDamagedCertificate || label.contains("CERTIFICATE")
-            unusable =
+            problem =
                 label.contains("KEY")
                 ? "the key is damaged, or of a kind that browsers don't take. They take RSA, P-256 and P-384"
                 : "a certificate in it is damaged"
         }
     }
 
-    private mutating func read(der: [UInt8]) {
+    private mutating func parse(der: [UInt8]) {
         guard !der.isEmpty else { return }
         if Self.isPKCS12(der) {
             // Nearly all have a password, and NIOSSL traps on one that lacks the key or the certificate.
-            unusable =
+            problem =
                 "it's a PKCS #12 file (.pfx, .p12). Convert it, and use the result as both certificate and key: "
                 + "openssl pkcs12 -in FILE -out both.pem -nodes"
         } else if let found = try? NIOSSLPrivateKey(bytes: der, format: .der) {
             key = key ?? found
         } else {
-            readCertificates(in: der)
+            parseCertificates(in: der)
         }
     }
 
     /// Finds certificates by their outer SEQUENCE. That covers DER files, joined ones, and PKCS #7 bundles (.p7b).
-    private mutating func readCertificates(in der: [UInt8]) {
+    private mutating func parseCertificates(in der: [UInt8]) {
         var start = 0
         while start + 5 <= der.count {
-            let isLong = der[start + 1] == 0x82
-            let header = isLong ? 4 : 3
-            let end = start + header + (isLong ? Int(der[start + 2]) << 8 | Int(der[start + 3]) : Int(der[start + 2]))
-            if der[start] == 0x30, isLong || der[start + 1] == 0x81, der[start + header] == 0x30, end <= der.count,
+            let hasTwoByteLength = der[start + 1] == 0x82
+            let header = hasTwoByteLength ? 4 : 3
+            let end =
+                start + header
+                + (hasTwoByteLength ? Int(der[start + 2]) << 8 | Int(der[start + 3]) : Int(der[start + 2]))
+            if der[start] == 0x30, hasTwoByteLength || der[start + 1] == 0x81, der[start + header] == 0x30,
+                end <= der.count,
                 let certificate = try? NIOSSLCertificate(bytes: Array(der[start..<end]), format: .der)
             {
                 certificates.append(certificate)
@@ -87,7 +90,7 @@ struct CertificateFile {
         return der.dropFirst(2 + Int(der[1] & 0x7F)).starts(with: [0x02, 0x01, 0x03])
     }
 
-    private static func decode(_ base64: Substring) -> [UInt8]? {
+    private static func decodeBase64(_ base64: Substring) -> [UInt8]? {
         Data(base64Encoded: Data(base64.utf8.filter { $0 > 0x20 })).map { Array($0) }
     }
 }

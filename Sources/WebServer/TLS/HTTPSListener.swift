@@ -4,23 +4,24 @@ internal import Synchronization
 internal import Wire
 
 /// Listens for HTTPS beside HTTP. If another program has the port, the server goes on without it, and tries again.
-final class SecureListener: Sendable {
-    private let secure: HTTPServer.Secure
+final class HTTPSListener: Sendable {
+    private let https: HTTPServer.HTTPSConfiguration
     private let configuration: HTTPServer.Configuration
-    private let gate: SecureGate
+    private let redirector: HTTPSRedirector
     private let group: MultiThreadedEventLoopGroup
-    private let shortage: DescriptorShortage
-    private let connection: Listener.Initializer
+    private let exhaustionMonitor: DescriptorExhaustionMonitor
+    private let initializer: Listener.ChannelInitializer
     private let channels = Mutex<[any Channel]>([])
 
-    private static let pause = Duration.seconds(5)
+    private static let retryInterval = Duration.seconds(5)
 
     init(
-        _ secure: HTTPServer.Secure, _ configuration: HTTPServer.Configuration, gate: SecureGate,
-        on group: MultiThreadedEventLoopGroup, shortage: DescriptorShortage, connection: @escaping Listener.Initializer
+        _ https: HTTPServer.HTTPSConfiguration, _ configuration: HTTPServer.Configuration, redirector: HTTPSRedirector,
+        on group: MultiThreadedEventLoopGroup, exhaustionMonitor: DescriptorExhaustionMonitor,
+        initializer: @escaping Listener.ChannelInitializer
     ) {
-        (self.secure, self.configuration, self.gate) = (secure, configuration, gate)
-        (self.group, self.shortage, self.connection) = (group, shortage, connection)
+        (self.https, self.configuration, self.redirector) = (https, configuration, redirector)
+        (self.group, self.exhaustionMonitor, self.initializer) = (group, exhaustionMonitor, initializer)
     }
 
     var addresses: [Wire.SocketAddress] {
@@ -28,24 +29,25 @@ final class SecureListener: Sendable {
     }
 
     func run() async {
-        var last: BindError?
+        var lastError: BindError?
         while !Task.isCancelled {
             do throws(BindError) {
                 let opened = try await Listener.bind(
-                    configuration, port: secure.port, on: group, shortage: shortage, connection: connection)
+                    configuration, port: https.port, on: group, exhaustionMonitor: exhaustionMonitor,
+                    initializer: initializer)
                 channels.withLock { $0 = opened }
-                gate.open(at: addresses.first?.port)
-                return secure.whenBound(.success(addresses))
+                redirector.setPort(to: addresses.first?.port)
+                return https.onBindResult(.success(addresses))
             } catch {
-                if error != last { secure.whenBound(.failure(error)) }
-                last = error
+                if error != lastError { https.onBindResult(.failure(error)) }
+                lastError = error
             }
-            try? await Task.sleep(for: Self.pause)
+            try? await Task.sleep(for: Self.retryInterval)
         }
     }
 
     func close() async {
-        gate.open(at: nil)
+        redirector.setPort(to: nil)
         let opened = channels.withLock { channels in
             defer { channels = [] }
             return channels
@@ -55,26 +57,26 @@ final class SecureListener: Sendable {
 }
 
 /// Sends visitors on to HTTPS, if that is wanted and there.
-final class SecureGate: Sendable {
+final class HTTPSRedirector: Sendable {
     /// Nil if nobody is to be sent there.
-    private let certificates: ServerCertificates?
+    private let certificates: ServerCertificateStore?
     /// 0 while nobody listens there.
     private let port = Atomic<UInt16>(0)
 
-    init(_ certificates: ServerCertificates?) { self.certificates = certificates }
+    init(_ certificates: ServerCertificateStore?) { self.certificates = certificates }
 
-    func open(at port: UInt16?) { self.port.store(port ?? 0, ordering: .relaxed) }
+    func setPort(to port: UInt16?) { self.port.store(port ?? 0, ordering: .relaxed) }
 
     /// The same address with HTTPS; nil if the visitor may stay.
-    func address(for head: RequestHead, in bytes: Span<UInt8>) -> String? {
-        guard let certificates, certificates.areThere, let host = head.host, !host.isEmpty else { return nil }
+    func location(for head: RequestHead, in bytes: Span<UInt8>) -> String? {
+        guard let certificates, certificates.hasSource, let host = head.host, !host.isEmpty else { return nil }
         let port = port.load(ordering: .relaxed)
         guard port != 0 else { return nil }
         let text = bytes.text(host)
         // The last colon of an IPv6 address belongs to it.
         let end = text.lastIndex(of: ":").flatMap { text[$0...].contains("]") ? nil : $0 } ?? text.endIndex
-        let path = bytes.visibleText(head.path)
+        let path = bytes.percentEncodedText(head.path)
         return "https://" + text[..<end] + (port == 443 ? "" : ":\(port)") + (path.isEmpty ? "/" : path)
-            + bytes.visibleText(head.query)
+            + bytes.percentEncodedText(head.query)
     }
 }

@@ -5,12 +5,12 @@ internal import Synchronization
 ///
 /// That its end can be read does not mean that all has come: see ``isComplete``.
 public final class UploadBody: Sendable {
-    typealias Respond = @Sendable (UploadAnswer) -> Void
+    typealias ResponseHandler = @Sendable (UploadResponse) -> Void
 
     private struct State {
         var isComplete = false
         /// Nil when the client has had its answer, or is gone.
-        var respond: Respond?
+        var respond: ResponseHandler?
     }
 
     private let state: Mutex<State>
@@ -19,7 +19,7 @@ public final class UploadBody: Sendable {
     public let descriptor: Int32
 
     /// Takes the descriptor over. `respond` may be called on any thread.
-    init(descriptor: Int32, respond: @escaping Respond) {
+    init(descriptor: Int32, respond: @escaping ResponseHandler) {
         self.descriptor = descriptor
         state = Mutex(State(respond: respond))
     }
@@ -27,13 +27,13 @@ public final class UploadBody: Sendable {
     deinit { Glibc.close(descriptor) }
 
     /// Whether the client is still there.
-    public var isWanted: Bool { state.withLock { $0.respond != nil } }
+    public var isAwaitingResponse: Bool { state.withLock { $0.respond != nil } }
 
     /// Whether all that the client wanted to send has come to this node.
     public var isComplete: Bool { state.withLock { $0.isComplete } }
 
     /// Tells the client what became of it. Only the first answer counts.
-    public func answer(_ answer: UploadAnswer) {
+    public func reply(_ answer: UploadResponse) {
         // Under the lock: once the client is known to be gone, its event loop may be, too.
         state.withLock { state in
             state.respond?(answer)
@@ -42,8 +42,8 @@ public final class UploadBody: Sendable {
     }
 
     /// All has come.
-    func complete() { state.withLock { $0.isComplete = true } }
+    func markComplete() { state.withLock { $0.isComplete = true } }
 
     /// The client is gone.
-    func breakOff() { state.withLock { $0.respond = nil } }
+    func cancel() { state.withLock { $0.respond = nil } }
 }

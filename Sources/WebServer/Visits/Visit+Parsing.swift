@@ -2,45 +2,45 @@ internal import Wire
 
 extension Visit {
     /// So much of a name is kept (bytes).
-    private static let longestName = 120
+    private static let maxNameLength = 120
 
     /// What a request and its response say of a visit; nil if nobody has opened a page, or missed something.
-    init?(_ head: RequestHead, in bytes: Span<UInt8>, of visitor: Visitor, _ response: ResponseHead, salt: UInt64) {
-        guard head.method == .get, head.form == .path else { return nil }
+    init?(_ head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, _ response: ResponseHead, salt: UInt64) {
+        guard head.method == .get, head.targetForm == .path else { return nil }
         switch response.status {
-        case .ok where response.isPage: break
+        case .ok where response.isHTML: break
         // The browser has it already, and shows it again.
-        case .notModified where response.isPage: break
-        case .notFound: isMissing = true
+        case .notModified where response.isHTML: break
+        case .notFound: isNotFound = true
         default: return nil
         }
-        guard let address = visitor.origin ?? visitor.address else { return nil }
+        guard let address = client.forwardedAddress ?? client.address else { return nil }
         path = Self.path(head.path, in: bytes)
-        if isMissing {
+        if isNotFound {
             if StatusEndpoints.contains(path) { return nil }
         } else if path.hasSuffix(".html") {
             // The same page also opens without it.
             path.removeLast(path.hasSuffix("/index.html") ? 10 : 5)
         }
-        self.visitor = Self.hash(of: address, salt)
-        isVisitorKnown = visitor.origin != nil || !visitor.cameThroughProxy
-        if !isMissing { referrer = Self.referrer(of: head, in: bytes) }
+        self.visitorHash = Self.hash(of: address, salt)
+        isVisitorKnown = client.forwardedAddress != nil || !client.cameThroughProxy
+        if !isNotFound { referrer = Self.referrer(of: head, in: bytes) }
     }
 
     /// As it is looked up, so that a page has one name. What follows a question mark may be private.
     private static func path(_ path: Range<Int>, in bytes: Span<UInt8>) -> String {
-        if case .path(let path) = DecodedPath(path, of: bytes) { return shortened(path) }
-        return shortened(bytes.visibleText(path))
+        if case .path(let path) = DecodedPath(path, of: bytes) { return truncated(path) }
+        return truncated(bytes.percentEncodedText(path))
     }
 
-    private static func shortened(_ name: String) -> String {
-        name.utf8.count <= longestName ? name : String(decoding: name.utf8.prefix(longestName), as: UTF8.self) + "…"
+    private static func truncated(_ name: String) -> String {
+        name.utf8.count <= maxNameLength ? name : String(decoding: name.utf8.prefix(maxNameLength), as: UTF8.self) + "…"
     }
 
     /// Whoever has one IPv6 address has 2⁶⁴ of them.
     private static func hash(of address: IPAddress, _ salt: UInt64) -> UInt64 {
         let (high, low): (UInt64, UInt64) =
-            switch address.visitorNetwork {
+            switch address.clientNetwork {
             case .v4(let number): (4, UInt64(number))
             case .v6(let high, let low): (high, low)
             }
@@ -63,19 +63,19 @@ extension Visit {
         let slash = bytes.firstIndex(of: UInt8(ascii: "/"), in: start..<end) ?? end
         // Before an @, there may be a password.
         let host = ((start..<slash).last { bytes[$0] == UInt8(ascii: "@") }.map { $0 + 1 } ?? start)..<slash
-        guard !host.isEmpty, !isOwn(host, head, in: bytes) else { return nil }
-        let path = slash + 1 < end ? bytes.visibleText(slash..<end) : ""
-        return shortened(bytes.visibleText(host).lowercased() + path)
+        guard !host.isEmpty, !isSameHost(host, head, in: bytes) else { return nil }
+        let path = slash + 1 < end ? bytes.percentEncodedText(slash..<end) : ""
+        return truncated(bytes.percentEncodedText(host).lowercased() + path)
     }
 
     /// Whether a host is the one that was asked. Where a proxy has changed that one, the browser says whether it is.
-    private static func isOwn(_ host: Range<Int>, _ head: RequestHead, in bytes: Span<UInt8>) -> Bool {
-        if let asked = head.host, asked.count == host.count,
-            zip(asked, host).allSatisfy({ bytes[$0].lowercased == bytes[$1].lowercased })
+    private static func isSameHost(_ host: Range<Int>, _ head: RequestHead, in bytes: Span<UInt8>) -> Bool {
+        if let requested = head.host, requested.count == host.count,
+            zip(requested, host).allSatisfy({ bytes[$0].lowercased == bytes[$1].lowercased })
         {
             return true
         }
-        return HeadFields(head).value(of: "sec-fetch-site", in: bytes)
+        return HeaderLookup(head).value(of: "sec-fetch-site", in: bytes)
             .map { bytes.matchesIgnoringCase($0, "same-origin") } ?? false
     }
 }

@@ -2,8 +2,8 @@ internal import NIOCore
 internal import Synchronization
 
 /// What visitors did in the last day, for any thread. Nothing of it is ever written to a disk.
-public final class VisitBook: Sendable {
-    private let log = Mutex(VisitLog())
+public final class VisitStatistics: Sendable {
+    private let history = Mutex(VisitHistory())
     private let currentSalt = Atomic(UInt64.random(in: .min ... .max))
 
     /// An empty one.
@@ -17,43 +17,43 @@ public final class VisitBook: Sendable {
     }
 
     /// The last day, of which the hour under way is the last.
-    public var day: VisitDay {
+    public var summary: VisitSummary {
         // Summed up outside of the lock, for which event loops may be waiting.
-        let log = log.withLock { $0 }
-        return log.day(until: Self.hour)
+        let snapshot = history.withLock { $0 }
+        return snapshot.summary(until: Self.currentHour)
     }
 
     /// Takes visits in. False if another thread is at it, and there is no hurry.
-    func add(_ visits: [Visit], isUrgent: Bool) -> Bool {
-        let hour = Self.hour
-        if isUrgent {
-            log.withLock { $0.add(visits, hour: hour) }
+    func add(_ visits: [Visit], waitsForLock: Bool) -> Bool {
+        let hour = Self.currentHour
+        if waitsForLock {
+            history.withLock { $0.add(visits, hour: hour) }
             return true
         }
-        return log.withLockIfAvailable { $0.add(visits, hour: hour) } != nil
+        return history.withLockIfAvailable { $0.add(visits, hour: hour) } != nil
     }
 
-    private static var hour: Int { Int(NIODeadline.now().uptimeNanoseconds / 3_600_000_000_000) }
+    private static var currentHour: Int { Int(NIODeadline.now().uptimeNanoseconds / 3_600_000_000_000) }
 }
 
 /// The visits of one event loop on their way into the book: some at a time, so that loops hardly ever meet there.
-struct WaitingVisits {
-    private let book: VisitBook?
+struct VisitBuffer {
+    private let statistics: VisitStatistics?
     private var visits: [Visit] = []
 
     /// Nil: nobody wants to know.
-    init(for book: VisitBook?) { self.book = book }
+    init(for statistics: VisitStatistics?) { self.statistics = statistics }
 
     /// Nil if nobody wants to know.
-    var salt: UInt64? { book?.salt }
+    var salt: UInt64? { statistics?.salt }
 
     mutating func add(_ visit: Visit) {
         visits.append(visit)
-        if visits.count.isMultiple(of: 64) { handOver() }
+        if visits.count.isMultiple(of: 64) { flush() }
     }
 
-    mutating func handOver() {
-        guard let book, !visits.isEmpty else { return }
-        if book.add(visits, isUrgent: visits.count >= 512) { visits.removeAll(keepingCapacity: true) }
+    mutating func flush() {
+        guard let statistics, !visits.isEmpty else { return }
+        if statistics.add(visits, waitsForLock: visits.count >= 512) { visits.removeAll(keepingCapacity: true) }
     }
 }

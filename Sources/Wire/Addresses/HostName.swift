@@ -4,20 +4,20 @@ public struct HostName: Hashable, Comparable, Sendable, CustomStringConvertible 
     public let description: String
 
     /// The longest one, in bytes (RFC 1035 §2.3.4).
-    public static let longest = 253
+    public static let maxLength = 253
 
     /// Nil for what is no name of a host, an IP address among others.
     public init?(_ text: some StringProtocol) {
         var name = text.lowercased()
         if name.hasSuffix(".") { name.removeLast() }
         let labels = name.split(separator: ".", omittingEmptySubsequences: false)
-        guard name.utf8.count <= Self.longest, labels.allSatisfy(Self.isLabel),
+        guard name.utf8.count <= Self.maxLength, labels.allSatisfy(Self.isValidLabel),
             labels.last?.utf8.contains(where: { (97...122).contains($0) }) == true
         else { return nil }
         description = name
     }
 
-    private static func isLabel(_ label: Substring) -> Bool {
+    private static func isValidLabel(_ label: Substring) -> Bool {
         (1...63).contains(label.utf8.count) && label.utf8.first != 45 && label.utf8.last != 45
             && label.utf8.allSatisfy { (97...122).contains($0) || (48...57).contains($0) || $0 == 45 }
     }

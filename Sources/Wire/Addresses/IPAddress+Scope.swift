@@ -1,14 +1,16 @@
 extension IPAddress {
     /// Whether it leads to the machine itself, or to what exists on one link alone: clouds tell their machines' secrets there.
-    public var isInner: Bool { Self.inner.contains { unmapped.embedded.matches($0, prefix: $1) } }
+    public var isHostOrLinkLocal: Bool {
+        Self.hostAndLinkLocalRanges.contains { unmapped.embeddedIPv4.matches($0, prefix: $1) }
+    }
 
-    private static let inner: [(IPAddress, prefix: Int)] = [
+    private static let hostAndLinkLocalRanges: [(IPAddress, prefix: Int)] = [
         (.v4(0), 8), (.v4(0x7F00_0000), 8), (.v4(0xA9FE_0000), 16), (.v6(0, 0), 127),
         (.v6(0xFE80_0000_0000_0000, 0), 10), (.v6(0xFD00_0EC2_0000_0000, 0x254), 128),
     ]
 
     /// The IPv4 address to which an IPv6 one leads: by NAT64 (RFC 6052), by 6to4 (RFC 3056), or as it was written long ago.
-    private var embedded: IPAddress {
+    private var embeddedIPv4: IPAddress {
         switch self {
         case .v6(0x0064_FF9B_0000_0000, let low) where low >> 32 == 0: .v4(UInt32(truncatingIfNeeded: low))
         case .v6(let high, _) where high >> 48 == 0x2002: .v4(UInt32(truncatingIfNeeded: high >> 16))

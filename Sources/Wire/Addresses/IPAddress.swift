@@ -10,24 +10,24 @@ public enum IPAddress: Hashable, Sendable, CustomStringConvertible {
     /// Reads the textual form (dotted quad, or RFC 4291 §2.2); nil for anything else.
     public init?(_ text: String) {
         guard !text.utf8.contains(0) else { return nil }  // a C string would end there
-        var four = in_addr()
-        if inet_pton(AF_INET, text, &four) == 1 {
-            self = .v4(UInt32(bigEndian: four.s_addr))
+        var ipv4 = in_addr()
+        if inet_pton(AF_INET, text, &ipv4) == 1 {
+            self = .v4(UInt32(bigEndian: ipv4.s_addr))
             return
         }
-        var six = in6_addr()
-        guard inet_pton(AF_INET6, text, &six) == 1 else { return nil }
-        self.init(bytes: withUnsafeBytes(of: six) { Array($0) })
+        var ipv6 = in6_addr()
+        guard inet_pton(AF_INET6, text, &ipv6) == 1 else { return nil }
+        self.init(bytes: withUnsafeBytes(of: ipv6) { Array($0) })
     }
 
     /// Reads 4 or 16 bytes in network order; nil for any other count.
     public init?(bytes: [UInt8]) {
-        func number<Integer: FixedWidthInteger & UnsignedInteger>(_ slice: ArraySlice<UInt8>) -> Integer {
+        func bigEndianInteger<Integer: FixedWidthInteger & UnsignedInteger>(_ slice: ArraySlice<UInt8>) -> Integer {
             slice.reduce(0) { $0 << 8 | Integer($1) }
         }
         switch bytes.count {
-        case 4: self = .v4(number(bytes[...]))
-        case 16: self = .v6(number(bytes[..<8]), number(bytes[8...]))
+        case 4: self = .v4(bigEndianInteger(bytes[...]))
+        case 16: self = .v6(bigEndianInteger(bytes[..<8]), bigEndianInteger(bytes[8...]))
         default: return nil
         }
     }
@@ -101,7 +101,7 @@ public struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
             self.init(ip: ip, port: defaultPort)
             return
         }
-        guard let colon = text.lastIndex(of: ":"), let port = Self.port(text[text.index(after: colon)...]) else {
+        guard let colon = text.lastIndex(of: ":"), let port = Self.parsePort(text[text.index(after: colon)...]) else {
             return nil
         }
         var host = text[..<colon]
@@ -112,7 +112,7 @@ public struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Digits alone: Swift would take a sign as well.
-    private static func port(_ text: Substring) -> UInt16? {
+    private static func parsePort(_ text: Substring) -> UInt16? {
         text.utf8.allSatisfy { (48...57).contains($0) } ? UInt16(text) : nil
     }
 

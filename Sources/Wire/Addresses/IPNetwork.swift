@@ -1,7 +1,7 @@
 /// A range of addresses with the same first bits, such as `192.168.1.0/24` or `fd00::/8`.
 public struct IPNetwork: Hashable, Sendable, CustomStringConvertible {
     /// The first address of the range.
-    public let first: IPAddress
+    public let networkAddress: IPAddress
     /// How many bits its addresses have in common: 0 to 32, or to 128 for IPv6.
     public let prefix: Int
 
@@ -9,9 +9,9 @@ public struct IPNetwork: Hashable, Sendable, CustomStringConvertible {
     public init(_ ip: IPAddress, prefix: Int) {
         self.prefix = min(max(0, prefix), ip.isIPv4 ? 32 : 128)
         switch ip {
-        case .v4(let number): first = .v4(number & ~(UInt32.max >> UInt32(self.prefix)))
+        case .v4(let number): networkAddress = .v4(number & ~(UInt32.max >> UInt32(self.prefix)))
         case .v6(let high, let low):
-            first = .v6(
+            networkAddress = .v6(
                 high & ~(UInt64.max >> UInt64(min(64, self.prefix))),
                 low & ~(UInt64.max >> UInt64(max(64, self.prefix) - 64)))
         }
@@ -21,21 +21,22 @@ public struct IPNetwork: Hashable, Sendable, CustomStringConvertible {
     public init?(_ text: String) {
         let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         guard let ip = parts.first.flatMap(IPAddress.init) else { return nil }
-        let longest = ip.isIPv4 ? 32 : 128
+        let maxPrefix = ip.isIPv4 ? 32 : 128
         guard parts.count == 2 else {
-            self.init(ip, prefix: longest)
+            self.init(ip, prefix: maxPrefix)
             return
         }
         // Digits alone: Swift would take a sign as well.
-        guard parts[1].utf8.allSatisfy({ (48...57).contains($0) }), let prefix = Int(parts[1]), prefix <= longest else {
+        guard parts[1].utf8.allSatisfy({ (48...57).contains($0) }), let prefix = Int(parts[1]), prefix <= maxPrefix
+        else {
             return nil
         }
         self.init(ip, prefix: prefix)
     }
 
     /// Whether an address is in the range. An IPv4 address is in no range of IPv6, and the other way round.
-    public func contains(_ ip: IPAddress) -> Bool { first.matches(ip, prefix: prefix) }
+    public func contains(_ ip: IPAddress) -> Bool { networkAddress.matches(ip, prefix: prefix) }
 
     /// Such as `192.168.1.0/24`.
-    public var description: String { "\(first)/\(prefix)" }
+    public var description: String { "\(networkAddress)/\(prefix)" }
 }

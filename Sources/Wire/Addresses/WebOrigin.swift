@@ -19,13 +19,13 @@ public struct WebOrigin: Hashable, Sendable, CustomStringConvertible {
         let authority = rest.prefix { $0 != "/" }
         var path = String(rest.dropFirst(authority.count))
         while path.hasSuffix("/") { path.removeLast() }
-        guard let (host, port) = Self.parts(of: authority.lowercased()) else { return nil }
+        guard let (host, port) = Self.hostAndPort(of: authority.lowercased()) else { return nil }
         isSecure = scheme == "https"
         (self.host, self.port, self.path) = (host, port ?? (isSecure ? 443 : 80), path)
     }
 
     /// `[::1]:80`, `example.org:80`, or either without a port.
-    private static func parts(of authority: String) -> (String, UInt16?)? {
+    private static func hostAndPort(of authority: String) -> (String, UInt16?)? {
         var (host, rest) = (authority, Substring())
         if authority.hasPrefix("[") {
             guard let end = authority.firstIndex(of: "]") else { return nil }

@@ -10,61 +10,63 @@ public enum DecodeError: Error, Hashable, Sendable {
 
 /// Reads big-endian values from bytes that came from the network: every read is checked.
 public struct ByteReader: Sendable {
-    @usableFromInline var rest: ArraySlice<UInt8>
+    @usableFromInline var unread: ArraySlice<UInt8>
 
     /// A reader at the start of `bytes`.
-    public init(_ bytes: [UInt8]) { rest = bytes[...] }
+    public init(_ bytes: [UInt8]) { unread = bytes[...] }
 
     /// A reader at the start of `bytes`.
-    public init(_ bytes: ArraySlice<UInt8>) { rest = bytes }
+    public init(_ bytes: ArraySlice<UInt8>) { unread = bytes }
 
     /// How many bytes have not been read.
-    public var count: Int { rest.count }
+    public var readableBytes: Int { unread.count }
 
     /// Reads one unsigned integer in network order.
-    @inlinable public mutating func integer<Integer: FixedWidthInteger & UnsignedInteger>(
+    @inlinable public mutating func readInteger<Integer: FixedWidthInteger & UnsignedInteger>(
         _ type: Integer.Type = Integer.self
     ) throws(DecodeError) -> Integer {
         let count = Integer.bitWidth / 8
-        guard count <= rest.count else { throw .truncated }
+        guard count <= unread.count else { throw .truncated }
         var value: Integer = 0
-        for index in rest.startIndex..<rest.startIndex + count { value = value << 8 | Integer(rest[index]) }
-        rest = rest[(rest.startIndex + count)...]
+        for index in unread.startIndex..<unread.startIndex + count { value = value << 8 | Integer(unread[index]) }
+        unread = unread[(unread.startIndex + count)...]
         return value
     }
 
     /// Reads `count` bytes.
-    public mutating func bytes(_ count: Int) throws(DecodeError) -> ArraySlice<UInt8> {
-        guard count >= 0, count <= rest.count else { throw .truncated }
-        defer { rest = rest.dropFirst(count) }
-        return rest.prefix(count)
+    public mutating func readBytes(_ count: Int) throws(DecodeError) -> ArraySlice<UInt8> {
+        guard count >= 0, count <= unread.count else { throw .truncated }
+        defer { unread = unread.dropFirst(count) }
+        return unread.prefix(count)
     }
 
     /// Reads all that is left.
-    public mutating func remainder() -> ArraySlice<UInt8> {
-        defer { rest = rest.suffix(0) }
-        return rest
+    public mutating func readRemainingBytes() -> ArraySlice<UInt8> {
+        defer { unread = unread.suffix(0) }
+        return unread
     }
 
     /// Reads a node ID.
-    public mutating func nodeID() throws(DecodeError) -> NodeID { NodeID(high: try integer(), low: try integer()) }
+    public mutating func readNodeID() throws(DecodeError) -> NodeID {
+        NodeID(high: try readInteger(), low: try readInteger())
+    }
 
     /// Reads an address as `ByteWriter` writes it: a length of 4 or 16, the bytes, the port.
-    public mutating func socketAddress() throws(DecodeError) -> SocketAddress {
-        let length = try integer(UInt8.self)
-        guard let ip = IPAddress(bytes: Array(try bytes(Int(length)))) else { throw .badValue }
-        return SocketAddress(ip: ip, port: try integer())
+    public mutating func readSocketAddress() throws(DecodeError) -> SocketAddress {
+        let length = try readInteger(UInt8.self)
+        guard let ip = IPAddress(bytes: Array(try readBytes(Int(length)))) else { throw .badValue }
+        return SocketAddress(ip: ip, port: try readInteger())
     }
 
     /// Reads a string with a length of one byte before it; not UTF-8 is a bad value.
-    public mutating func string() throws(DecodeError) -> String {
-        let length = try integer(UInt8.self)
-        guard let text = String(validating: try bytes(Int(length)), as: UTF8.self) else { throw .badValue }
+    public mutating func readString() throws(DecodeError) -> String {
+        let length = try readInteger(UInt8.self)
+        guard let text = String(validating: try readBytes(Int(length)), as: UTF8.self) else { throw .badValue }
         return text
     }
 
     /// Fails unless everything has been read.
-    public func end() throws(DecodeError) {
-        guard rest.isEmpty else { throw .trailingBytes }
+    public func expectEnd() throws(DecodeError) {
+        guard unread.isEmpty else { throw .trailingBytes }
     }
 }

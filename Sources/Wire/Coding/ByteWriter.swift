@@ -1,40 +1,42 @@
 /// Writes big-endian values; the counterpart of `ByteReader`.
 public struct ByteWriter: Sendable {
-    @usableFromInline var written: [UInt8] = []
+    @usableFromInline var storage: [UInt8] = []
 
     /// An empty writer with room for `capacity` bytes.
-    public init(capacity: Int = 64) { written.reserveCapacity(capacity) }
+    public init(capacity: Int = 64) { storage.reserveCapacity(capacity) }
 
     /// What has been written.
-    public var bytes: [UInt8] { written }
+    public var bytes: [UInt8] { storage }
 
     /// Writes an integer in network order.
-    @inlinable public mutating func integer<Integer: FixedWidthInteger & UnsignedInteger>(_ value: Integer) {
-        withUnsafeBytes(of: value.bigEndian) { written.append(contentsOf: $0) }
+    @inlinable public mutating func writeInteger<Integer: FixedWidthInteger & UnsignedInteger>(_ value: Integer) {
+        withUnsafeBytes(of: value.bigEndian) { storage.append(contentsOf: $0) }
     }
 
     /// Writes bytes as they are.
-    @inlinable public mutating func append(_ more: some Sequence<UInt8>) { written.append(contentsOf: more) }
+    @inlinable public mutating func writeBytes(_ newBytes: some Sequence<UInt8>) {
+        storage.append(contentsOf: newBytes)
+    }
 
     /// Writes a node ID: 16 bytes.
-    public mutating func nodeID(_ id: NodeID) {
-        integer(id.high)
-        integer(id.low)
+    public mutating func writeNodeID(_ id: NodeID) {
+        writeInteger(id.high)
+        writeInteger(id.low)
     }
 
     /// Writes an address: a length of 4 or 16, the bytes, the port. The interface means nothing to another node.
-    public mutating func socketAddress(_ address: SocketAddress) {
+    public mutating func writeSocketAddress(_ address: SocketAddress) {
         let ip = address.ip.bytes
-        integer(UInt8(ip.count))
-        append(ip)
-        integer(address.port)
+        writeInteger(UInt8(ip.count))
+        writeBytes(ip)
+        writeInteger(address.port)
     }
 
     /// Writes a string's first 255 bytes of UTF-8, cut between characters, with a length of one byte before them.
-    public mutating func string(_ text: String) {
-        var cut = text[...]
-        while cut.utf8.count > 255 { cut = cut.dropLast() }
-        integer(UInt8(cut.utf8.count))
-        append(cut.utf8)
+    public mutating func writeString(_ text: String) {
+        var truncated = text[...]
+        while truncated.utf8.count > 255 { truncated = truncated.dropLast() }
+        writeInteger(UInt8(truncated.utf8.count))
+        writeBytes(truncated.utf8)
     }
 }

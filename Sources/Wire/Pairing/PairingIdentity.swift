@@ -1,7 +1,7 @@
 internal import Crypto
 
 /// What a node is known by to others before they have a key in common: an X25519 public key (RFC 7748 §6.1).
-public struct PairingKey: Hashable, Comparable, Sendable, CustomStringConvertible {
+public struct PairingPublicKey: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// How many bytes it has: 32.
     public static let byteCount = 32
 
@@ -30,48 +30,48 @@ public struct PairingKey: Hashable, Comparable, Sendable, CustomStringConvertibl
     public var description: String { fingerprint }
 
     /// Orders keys as their bytes are ordered.
-    public static func < (left: PairingKey, right: PairingKey) -> Bool {
+    public static func < (left: PairingPublicKey, right: PairingPublicKey) -> Bool {
         left.bytes.lexicographicallyPrecedes(right.bytes)
     }
 }
 
-/// The secret behind a `PairingKey`: made at first start, kept on the data partition.
+/// The secret behind a `PairingPublicKey`: made at first start, kept on the data partition.
 public struct PairingIdentity: Sendable {
     /// The secret key: 32 bytes.
     public let bytes: [UInt8]
     /// What the others know of it.
-    public let publicKey: PairingKey
-    private let secret: Curve25519.KeyAgreement.PrivateKey
+    public let publicKey: PairingPublicKey
+    private let privateKey: Curve25519.KeyAgreement.PrivateKey
 
     /// The identity of these 32 secret bytes; nil for any other count.
     public init?(bytes: [UInt8]) {
         guard let secret = try? Curve25519.KeyAgreement.PrivateKey(rawRepresentation: bytes),
-            let publicKey = PairingKey(bytes: Array(secret.publicKey.rawRepresentation))
+            let publicKey = PairingPublicKey(bytes: Array(secret.publicKey.rawRepresentation))
         else { return nil }
-        (self.bytes, self.secret, self.publicKey) = (bytes, secret, publicKey)
+        (self.bytes, self.privateKey, self.publicKey) = (bytes, secret, publicKey)
     }
 
     /// What both ends of a conversation derive, and nobody else: a key for what `sender` says to the other one. Nil if the
     /// other key is of the few that agree with every secret (RFC 7748 §6.1: the result is all zeros).
     ///
     /// It holds for two nonces, of which each end has chosen one, so that nothing recorded earlier opens with it.
-    func agree(with other: PairingKey, sender: PairingKey, nonces: [UInt8]) -> PairingSeal? {
-        guard let theirs = try? Curve25519.KeyAgreement.PublicKey(rawRepresentation: other.bytes),
-            let shared = try? secret.sharedSecretFromKeyAgreement(with: theirs),
+    func deriveCipher(with peer: PairingPublicKey, sender: PairingPublicKey, nonces: [UInt8]) -> PairingCipher? {
+        guard let peerKey = try? Curve25519.KeyAgreement.PublicKey(rawRepresentation: peer.bytes),
+            let shared = try? privateKey.sharedSecretFromKeyAgreement(with: peerKey),
             shared.withUnsafeBytes({ $0.reduce(0, |) }) != 0
         else { return nil }
-        let receiver = sender == publicKey ? other : publicKey
-        return PairingSeal(
+        let receiver = sender == publicKey ? peer : publicKey
+        return PairingCipher(
             shared.hkdfDerivedSymmetricKey(
-                using: SHA256.self, salt: nonces, sharedInfo: PairingSeal.label + sender.bytes + receiver.bytes,
+                using: SHA256.self, salt: nonces, sharedInfo: PairingCipher.hkdfLabel + sender.bytes + receiver.bytes,
                 outputByteCount: 32))
     }
 }
 
 /// A key that seals one message of one conversation.
-struct PairingSeal: Sendable {
-    static let label = Array("bramble pairing v1".utf8)
-    static let tagCount = 16
+struct PairingCipher: Sendable {
+    static let hkdfLabel = Array("bramble pairing v1".utf8)
+    static let tagByteCount = 16
 
     private let key: SymmetricKey
 

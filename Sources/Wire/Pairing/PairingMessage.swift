@@ -8,9 +8,9 @@ public struct PairingMessage: Hashable, Sendable {
         /// I am here, in this group, by this name.
         case announce(Announcement)
         /// To this key, for the nonce that it announced: the group's cluster key, sealed for it alone.
-        case offer(to: PairingKey, nonce: PairingNonce, sealed: [UInt8])
+        case offer(to: PairingPublicKey, nonce: PairingNonce, sealed: [UInt8])
         /// To this key, for the nonce of its offer: I have taken it.
-        case accept(to: PairingKey, nonce: PairingNonce, sealed: [UInt8])
+        case accept(to: PairingPublicKey, nonce: PairingNonce, sealed: [UInt8])
     }
 
     /// How a node presents itself.
@@ -22,16 +22,18 @@ public struct PairingMessage: Hashable, Sendable {
         /// Whether it leaves its group for no other that gathers.
         public var isEstablished: Bool
         /// Whether it takes the key of whoever admits it.
-        public var asks: Bool
+        public var requestsAdmission: Bool
         /// Its name for people, at most 63 bytes.
         public var name: String
 
         /// The announcement with these values.
-        public init(group: UInt64, isOpen: Bool, isEstablished: Bool = false, asks: Bool = false, name: String) {
+        public init(
+            group: UInt64, isOpen: Bool, isEstablished: Bool = false, requestsAdmission: Bool = false, name: String
+        ) {
             self.group = group
             self.isOpen = isOpen
             self.isEstablished = isEstablished
-            self.asks = asks
+            self.requestsAdmission = requestsAdmission
             self.name = name
         }
     }
@@ -41,17 +43,17 @@ public struct PairingMessage: Hashable, Sendable {
     /// The first three bytes.
     public static let magic = Array("BRP".utf8)
     private static let version: UInt8 = 1
-    private static let longestName = 63
+    private static let maxNameLength = 63
 
     /// Whose word it is, as it says itself; offers and acceptances prove it.
-    public var sender: PairingKey
+    public var sender: PairingPublicKey
     /// The sender's nonce in this run, or of this offer.
     public var nonce: PairingNonce
     /// What it says.
     public var body: Body
 
     /// The message with these values.
-    public init(sender: PairingKey, nonce: PairingNonce, body: Body) {
+    public init(sender: PairingPublicKey, nonce: PairingNonce, body: Body) {
         self.sender = sender
         self.nonce = nonce
         self.body = body
@@ -68,63 +70,63 @@ public struct PairingNonce: Hashable, Sendable {
     /// A fresh one.
     public init(using random: inout some RandomNumberGenerator) {
         var writer = ByteWriter(capacity: Self.byteCount)
-        for _ in 0..<2 { writer.integer(random.next() as UInt64) }
+        for _ in 0..<2 { writer.writeInteger(random.next() as UInt64) }
         bytes = writer.bytes
     }
 
-    init(checked bytes: ArraySlice<UInt8>) { self.bytes = Array(bytes) }
+    init(unchecked bytes: ArraySlice<UInt8>) { self.bytes = Array(bytes) }
 }
 
 extension PairingMessage {
     /// The datagram.
     public var encoded: [UInt8] {
         var writer = ByteWriter(capacity: Self.byteCount)
-        writer.append(Self.magic)
-        writer.integer(Self.version)
-        writer.integer(kind)
-        writer.append(sender.bytes)
-        writer.append(nonce.bytes)
+        writer.writeBytes(Self.magic)
+        writer.writeInteger(Self.version)
+        writer.writeInteger(kind)
+        writer.writeBytes(sender.bytes)
+        writer.writeBytes(nonce.bytes)
         switch body {
         case .announce(let announcement):
-            writer.integer(announcement.group)
-            writer.integer(announcement.flags)
+            writer.writeInteger(announcement.group)
+            writer.writeInteger(announcement.flags)
             var name = announcement.name[...]
-            while name.utf8.count > Self.longestName { name = name.dropLast() }
-            writer.string(String(name))
+            while name.utf8.count > Self.maxNameLength { name = name.dropLast() }
+            writer.writeString(String(name))
         case .offer(let to, let nonce, let sealed), .accept(let to, let nonce, let sealed):
-            writer.append(to.bytes)
-            writer.append(nonce.bytes)
-            writer.integer(UInt8(clamping: sealed.count))
-            writer.append(sealed.prefix(Int(UInt8.max)))
+            writer.writeBytes(to.bytes)
+            writer.writeBytes(nonce.bytes)
+            writer.writeInteger(UInt8(clamping: sealed.count))
+            writer.writeBytes(sealed.prefix(Int(UInt8.max)))
         }
-        let rest = max(0, Self.byteCount - writer.bytes.count)
-        writer.append([UInt8](repeating: 0, count: rest))
+        let paddingCount = max(0, Self.byteCount - writer.bytes.count)
+        writer.writeBytes([UInt8](repeating: 0, count: paddingCount))
         return writer.bytes
     }
 
     /// Whether the bytes begin as such a datagram does.
-    public static func isMeant(_ datagram: [UInt8]) -> Bool { datagram.starts(with: magic) }
+    public static func hasMagicPrefix(_ datagram: [UInt8]) -> Bool { datagram.starts(with: magic) }
 
     /// Reads a datagram that came from the network. What follows the last field belongs to a newer version.
     public init(decoding datagram: [UInt8]) throws(DecodeError) {
         guard datagram.count >= Self.byteCount else { throw .truncated }
         guard datagram.count == Self.byteCount else { throw .trailingBytes }
         var reader = ByteReader(datagram)
-        guard try reader.bytes(Self.magic.count).elementsEqual(Self.magic) else { throw .badValue }
-        guard try reader.integer(UInt8.self) == Self.version else { throw .badValue }
-        let kind = try reader.integer(UInt8.self)
-        sender = try reader.pairingKey()
-        nonce = PairingNonce(checked: try reader.bytes(PairingNonce.byteCount))
+        guard try reader.readBytes(Self.magic.count).elementsEqual(Self.magic) else { throw .badValue }
+        guard try reader.readInteger(UInt8.self) == Self.version else { throw .badValue }
+        let kind = try reader.readInteger(UInt8.self)
+        sender = try reader.readPairingPublicKey()
+        nonce = PairingNonce(unchecked: try reader.readBytes(PairingNonce.byteCount))
         switch kind {
         case 1:
-            let (group, flags) = (try reader.integer(UInt64.self), try reader.integer(UInt8.self))
-            let name = try reader.string()
-            guard name.utf8.count <= Self.longestName else { throw .badValue }
+            let (group, flags) = (try reader.readInteger(UInt64.self), try reader.readInteger(UInt8.self))
+            let name = try reader.readString()
+            guard name.utf8.count <= Self.maxNameLength else { throw .badValue }
             body = .announce(Announcement(group: group, flags: flags, name: name))
         case 2, 3:
-            let to = try reader.pairingKey()
-            let nonce = PairingNonce(checked: try reader.bytes(PairingNonce.byteCount))
-            let sealed = Array(try reader.bytes(Int(try reader.integer(UInt8.self))))
+            let to = try reader.readPairingPublicKey()
+            let nonce = PairingNonce(unchecked: try reader.readBytes(PairingNonce.byteCount))
+            let sealed = Array(try reader.readBytes(Int(try reader.readInteger(UInt8.self))))
             body =
                 kind == 2
                 ? .offer(to: to, nonce: nonce, sealed: sealed) : .accept(to: to, nonce: nonce, sealed: sealed)
@@ -142,17 +144,18 @@ extension PairingMessage {
 }
 
 extension PairingMessage.Announcement {
-    fileprivate var flags: UInt8 { (isOpen ? 1 : 0) | (isEstablished ? 2 : 0) | (asks ? 4 : 0) }
+    fileprivate var flags: UInt8 { (isOpen ? 1 : 0) | (isEstablished ? 2 : 0) | (requestsAdmission ? 4 : 0) }
 
     fileprivate init(group: UInt64, flags: UInt8, name: String) {
         self.init(
-            group: group, isOpen: flags & 1 != 0, isEstablished: flags & 2 != 0, asks: flags & 4 != 0, name: name)
+            group: group, isOpen: flags & 1 != 0, isEstablished: flags & 2 != 0, requestsAdmission: flags & 4 != 0,
+            name: name)
     }
 }
 
 extension ByteReader {
-    fileprivate mutating func pairingKey() throws(DecodeError) -> PairingKey {
-        guard let key = PairingKey(bytes: try bytes(PairingKey.byteCount)) else { throw .badValue }
+    fileprivate mutating func readPairingPublicKey() throws(DecodeError) -> PairingPublicKey {
+        guard let key = PairingPublicKey(bytes: try readBytes(PairingPublicKey.byteCount)) else { throw .badValue }
         return key
     }
 }

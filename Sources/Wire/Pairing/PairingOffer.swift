@@ -26,32 +26,35 @@ public struct PairingOffer: Hashable, Sendable {
 
 extension PairingIdentity {
     /// The offer as a datagram that only `receiver` can open, and only in the run in which it announced `announced`.
-    public func offer(
-        _ offer: PairingOffer, to receiver: PairingKey, announced: PairingNonce, nonce: PairingNonce
+    public func sealOffer(
+        _ offer: PairingOffer, to receiver: PairingPublicKey, announcedNonce: PairingNonce, nonce: PairingNonce
     ) -> [UInt8]? {
         var writer = ByteWriter(capacity: 45)
-        writer.integer(offer.group)
-        writer.integer(UInt8((offer.isAdmission ? 1 : 0) | (offer.isEstablished ? 2 : 0)))
-        writer.integer(offer.generation)
-        writer.append(offer.key.bytes)
-        let nonces = nonce.bytes + announced.bytes
-        return agree(with: receiver, sender: publicKey, nonces: nonces)?.seal(writer.bytes, header: Self.offerHeader)
-            .map {
-                PairingMessage(
-                    sender: publicKey, nonce: nonce, body: .offer(to: receiver, nonce: announced, sealed: $0))
-            }
-            .map(\.encoded)
+        writer.writeInteger(offer.group)
+        writer.writeInteger(UInt8((offer.isAdmission ? 1 : 0) | (offer.isEstablished ? 2 : 0)))
+        writer.writeInteger(offer.generation)
+        writer.writeBytes(offer.key.bytes)
+        let nonces = nonce.bytes + announcedNonce.bytes
+        return deriveCipher(with: receiver, sender: publicKey, nonces: nonces)?.seal(
+            writer.bytes, header: Self.offerHeader
+        )
+        .map {
+            PairingMessage(
+                sender: publicKey, nonce: nonce, body: .offer(to: receiver, nonce: announcedNonce, sealed: $0))
+        }
+        .map(\.encoded)
     }
 
     /// Opens an offer that was made to this key for the nonce that it announced in this run; nil for any other.
-    public func open(
-        _ sealed: [UInt8], from sender: PairingKey, nonce: PairingNonce, announced: PairingNonce
+    public func openOffer(
+        _ sealed: [UInt8], from sender: PairingPublicKey, nonce: PairingNonce, announcedNonce: PairingNonce
     ) -> PairingOffer? {
-        let seal = agree(with: sender, sender: sender, nonces: nonce.bytes + announced.bytes)
-        guard let plaintext = seal?.open(sealed, header: Self.offerHeader) else { return nil }
+        let cipher = deriveCipher(with: sender, sender: sender, nonces: nonce.bytes + announcedNonce.bytes)
+        guard let plaintext = cipher?.open(sealed, header: Self.offerHeader) else { return nil }
         var reader = ByteReader(plaintext)
-        guard let group = try? reader.integer(UInt64.self), let flags = try? reader.integer(UInt8.self),
-            let generation = try? reader.integer(UInt32.self), let key = ClusterKey(bytes: Array(reader.remainder()))
+        guard let group = try? reader.readInteger(UInt64.self), let flags = try? reader.readInteger(UInt8.self),
+            let generation = try? reader.readInteger(UInt32.self),
+            let key = ClusterKey(bytes: Array(reader.readRemainingBytes()))
         else { return nil }
         return PairingOffer(
             group: group, key: key, generation: generation, isAdmission: flags & 1 != 0,
@@ -59,28 +62,30 @@ extension PairingIdentity {
     }
 
     /// The answer to an offer, which proves to its sender that this key's owner has it.
-    public func acceptance(
-        of group: UInt64, from offerer: PairingKey, offered: PairingNonce, nonce: PairingNonce
+    public func sealAcceptance(
+        of group: UInt64, from offerer: PairingPublicKey, offerNonce: PairingNonce, nonce: PairingNonce
     ) -> [UInt8]? {
         var writer = ByteWriter(capacity: 8)
-        writer.integer(group)
-        let nonces = offered.bytes + nonce.bytes
-        return agree(with: offerer, sender: publicKey, nonces: nonces)?.seal(writer.bytes, header: Self.acceptHeader)
-            .map {
-                PairingMessage(sender: publicKey, nonce: nonce, body: .accept(to: offerer, nonce: offered, sealed: $0))
-            }
-            .map(\.encoded)
+        writer.writeInteger(group)
+        let nonces = offerNonce.bytes + nonce.bytes
+        return deriveCipher(with: offerer, sender: publicKey, nonces: nonces)?.seal(
+            writer.bytes, header: Self.acceptHeader
+        )
+        .map {
+            PairingMessage(sender: publicKey, nonce: nonce, body: .accept(to: offerer, nonce: offerNonce, sealed: $0))
+        }
+        .map(\.encoded)
     }
 
     /// The group that the owner of `sender` has joined by this identity's offer with the nonce `offered`; nil if this is
     /// not its word.
-    public func accepted(
-        _ sealed: [UInt8], by sender: PairingKey, nonce: PairingNonce, offered: PairingNonce
+    public func openAcceptance(
+        _ sealed: [UInt8], by sender: PairingPublicKey, nonce: PairingNonce, offerNonce: PairingNonce
     ) -> UInt64? {
-        let seal = agree(with: sender, sender: sender, nonces: offered.bytes + nonce.bytes)
-        guard let plaintext = seal?.open(sealed, header: Self.acceptHeader), plaintext.count == 8 else { return nil }
+        let cipher = deriveCipher(with: sender, sender: sender, nonces: offerNonce.bytes + nonce.bytes)
+        guard let plaintext = cipher?.open(sealed, header: Self.acceptHeader), plaintext.count == 8 else { return nil }
         var reader = ByteReader(plaintext)
-        return try? reader.integer(UInt64.self)
+        return try? reader.readInteger(UInt64.self)
     }
 
     private static var offerHeader: [UInt8] { Array("offer".utf8) }

@@ -4,37 +4,37 @@ internal import Crypto
 /// 32 bytes and 3 bytes of checksum, so that a mistyped or cut key is told from a wrong one.
 extension ClusterKey {
     static let textPrefix = "bramble-key-"
-    private static let checksumCount = 3
-    private static let digitCount = (byteCount + checksumCount) * 8 / 5
-    private static let digits = Array("abcdefghijklmnopqrstuvwxyz234567".utf8)
+    private static let checksumByteCount = 3
+    private static let encodedLength = (byteCount + checksumByteCount) * 8 / 5
+    private static let base32Alphabet = Array("abcdefghijklmnopqrstuvwxyz234567".utf8)
 
     /// The key as people copy it from card to card. A secret.
     public var text: String {
-        Self.textPrefix + String(decoding: Self.encode(bytes + Self.checksum(of: bytes)), as: UTF8.self)
+        Self.textPrefix + String(decoding: Self.encodeBase32(bytes + Self.checksum(of: bytes)), as: UTF8.self)
     }
 
     /// Reads `text`'s form, or 64 hexadecimal digits; capital letters and blanks around the key are accepted.
     public init(_ text: String) throws(KeyError) {
         let scalars = Self.trimmed(text)
-        if let bytes = Self.hexadecimal(scalars) {
-            self.init(checked: bytes)
+        if let bytes = Self.decodeHexadecimal(scalars) {
+            self.init(unchecked: bytes)
             return
         }
         let prefix = Array(Self.textPrefix.unicodeScalars)
         guard scalars.count >= prefix.count, scalars[..<prefix.count].map(Self.lowercased) == prefix else {
             throw .missingPrefix
         }
-        let decoded = try Self.decode(scalars[prefix.count...])
+        let decoded = try Self.decodeBase32(scalars[prefix.count...])
         let bytes = Array(decoded.prefix(Self.byteCount))
         guard Array(decoded.dropFirst(Self.byteCount)) == Self.checksum(of: bytes) else { throw .checksumMismatch }
-        self.init(checked: bytes)
+        self.init(unchecked: bytes)
     }
 
     private static func checksum(of bytes: [UInt8]) -> [UInt8] {
-        Array(SHA256.hash(data: ProtocolLabel.checksum + bytes).prefix(checksumCount))
+        Array(SHA256.hash(data: DerivationLabel.checksum + bytes).prefix(checksumByteCount))
     }
 
-    private static func encode(_ bytes: [UInt8]) -> [UInt8] {
+    private static func encodeBase32(_ bytes: [UInt8]) -> [UInt8] {
         var text: [UInt8] = []
         var pending = 0
         var bits = 0
@@ -43,19 +43,19 @@ extension ClusterKey {
             bits += 8
             while bits >= 5 {
                 bits -= 5
-                text.append(digits[pending >> bits & 0x1F])
+                text.append(base32Alphabet[pending >> bits & 0x1F])
             }
             pending &= 0x1F
         }
         return text
     }
 
-    private static func decode(_ scalars: ArraySlice<UnicodeScalar>) throws(KeyError) -> [UInt8] {
+    private static func decodeBase32(_ scalars: ArraySlice<UnicodeScalar>) throws(KeyError) -> [UInt8] {
         var bytes: [UInt8] = []
         var pending = 0
         var bits = 0
         for (index, scalar) in zip(scalars.indices, scalars) {
-            guard let value = digits.firstIndex(where: { UnicodeScalar($0) == lowercased(scalar) }) else {
+            guard let value = base32Alphabet.firstIndex(where: { UnicodeScalar($0) == lowercased(scalar) }) else {
                 throw .badCharacter(Character(scalar), position: index + 1)
             }
             pending = pending << 5 | value
@@ -66,11 +66,11 @@ extension ClusterKey {
             }
             pending &= 0xFF
         }
-        guard scalars.count == digitCount else { throw .wrongLength(found: scalars.count, expected: digitCount) }
+        guard scalars.count == encodedLength else { throw .wrongLength(found: scalars.count, expected: encodedLength) }
         return bytes
     }
 
-    private static func hexadecimal(_ scalars: [UnicodeScalar]) -> [UInt8]? {
+    private static func decodeHexadecimal(_ scalars: [UnicodeScalar]) -> [UInt8]? {
         let values = scalars.compactMap { $0.isASCII ? Character($0).hexDigitValue : nil }
         guard values.count == byteCount * 2, values.count == scalars.count else { return nil }
         return stride(from: 0, to: values.count, by: 2).map { UInt8(values[$0] << 4 | values[$0 + 1]) }

@@ -18,14 +18,14 @@ public struct ClusterKey: Hashable, Sendable, CustomStringConvertible, CustomDeb
     /// The key made of these 32 bytes; nil for any other count.
     public init?(bytes: [UInt8]) {
         guard bytes.count == Self.byteCount else { return nil }
-        self.init(checked: bytes)
+        self.init(unchecked: bytes)
     }
 
     /// A fresh key from a source of randomness; outside of tests use `generate()`.
     public init(using random: inout some RandomNumberGenerator) {
         var writer = ByteWriter(capacity: Self.byteCount)
-        for _ in 0..<4 { writer.integer(random.next() as UInt64) }
-        self.init(checked: writer.bytes)
+        for _ in 0..<4 { writer.writeInteger(random.next() as UInt64) }
+        self.init(unchecked: writer.bytes)
     }
 
     /// A fresh key from the system's random source.
@@ -34,7 +34,7 @@ public struct ClusterKey: Hashable, Sendable, CustomStringConvertible, CustomDeb
         return ClusterKey(using: &system)
     }
 
-    init(checked bytes: [UInt8]) {
+    init(unchecked bytes: [UInt8]) {
         self.bytes = bytes
         hint = Self.derive(bytes, "hint", count: 4).reduce(0) { $0 << 8 | UInt32($1) }
     }
@@ -62,14 +62,14 @@ public struct ClusterKey: Hashable, Sendable, CustomStringConvertible, CustomDeb
 
     static func derive(_ bytes: [UInt8], _ purpose: String, count: Int) -> [UInt8] {
         let derived = HKDF<SHA256>.deriveKey(
-            inputKeyMaterial: SymmetricKey(data: bytes), salt: ProtocolLabel.clusterKey, info: Array(purpose.utf8),
+            inputKeyMaterial: SymmetricKey(data: bytes), salt: DerivationLabel.clusterKey, info: Array(purpose.utf8),
             outputByteCount: count)
         return derived.withUnsafeBytes { Array($0) }
     }
 }
 
 /// What keeps keys derived for different purposes apart (RFC 5869 §3.1 and §3.2).
-enum ProtocolLabel {
+enum DerivationLabel {
     static let clusterKey = Array("bramble cluster key v1".utf8)
     static let datagram = Array("bramble datagram v1".utf8)
     static let checksum = Array("bramble key checksum v1".utf8)

@@ -16,42 +16,42 @@ struct Cookie: Hashable, Sendable {
 }
 
 /// Makes and checks cookies, and remembers none: strangers and replays cost no memory.
-struct CookieMaker: Sendable {
+struct CookieGenerator: Sendable {
     /// How long the time that a cookie is made for lasts. A cookie holds in its own epoch and in the next.
-    static let epoch: Duration = .seconds(10)
+    static let epochDuration: Duration = .seconds(10)
 
     private let key: SymmetricKey
 
     init(secret: [UInt8]) { key = SymmetricKey(data: secret) }
 
-    func cookie(for session: Session, at address: SocketAddress, now: Instant) -> Cookie {
-        cookie(session, address, epoch: Self.epochNumber(now))
+    func makeCookie(for session: Session, at address: SocketAddress, now: Instant) -> Cookie {
+        makeCookie(session, address, epoch: Self.epochNumber(now))
     }
 
-    func accepts(_ cookie: Cookie, from session: Session, at address: SocketAddress, now: Instant) -> Bool {
+    func isValid(_ cookie: Cookie, from session: Session, at address: SocketAddress, now: Instant) -> Bool {
         let epoch = Self.epochNumber(now)
-        let current = Self.equal(cookie, self.cookie(session, address, epoch: epoch))
-        let previous = Self.equal(cookie, self.cookie(session, address, epoch: epoch - 1))
+        let current = Self.constantTimeEquals(cookie, self.makeCookie(session, address, epoch: epoch))
+        let previous = Self.constantTimeEquals(cookie, self.makeCookie(session, address, epoch: epoch - 1))
         return current || previous
     }
 
-    private func cookie(_ session: Session, _ address: SocketAddress, epoch: Int64) -> Cookie {
+    private func makeCookie(_ session: Session, _ address: SocketAddress, epoch: Int64) -> Cookie {
         var writer = ByteWriter(capacity: 80)
-        writer.session(session)
-        writer.socketAddress(address)
-        writer.integer(address.interface)
-        writer.integer(UInt64(bitPattern: epoch))
+        writer.writeSession(session)
+        writer.writeSocketAddress(address)
+        writer.writeInteger(address.interface)
+        writer.writeInteger(UInt64(bitPattern: epoch))
         return Cookie(truncating: HMAC<SHA256>.authenticationCode(for: writer.bytes, using: key))
     }
 
     private static func epochNumber(_ now: Instant) -> Int64 {
-        let length = epoch.wholeNanoseconds
+        let length = epochDuration.wholeNanoseconds
         let quotient = now.nanoseconds / length
         return now.nanoseconds % length < 0 ? quotient - 1 : quotient
     }
 
     /// Compares without telling by its time where the first difference is.
-    private static func equal(_ left: Cookie, _ right: Cookie) -> Bool {
+    private static func constantTimeEquals(_ left: Cookie, _ right: Cookie) -> Bool {
         zip(left.bytes, right.bytes).reduce(0) { $0 | ($1.0 ^ $1.1) } == 0
     }
 }

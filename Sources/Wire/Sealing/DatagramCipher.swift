@@ -1,10 +1,10 @@
 /// Makes and opens datagrams with the keys at hand. It knows nothing of who may be believed; `SealedLink` does.
-struct DatagramSeal: Sendable {
+struct DatagramCipher: Sendable {
     /// For how many sessions the derived keys are kept.
-    static let cacheLimit = 1024
+    static let maxCachedKeys = 1024
 
     /// An authentic datagram.
-    struct Opened: Hashable, Sendable {
+    struct OpenedDatagram: Hashable, Sendable {
         let session: Session
         let sequence: UInt64
         let payload: [UInt8]
@@ -12,12 +12,12 @@ struct DatagramSeal: Sendable {
         let key: ClusterKey
     }
 
-    enum Opening: Hashable, Sendable {
-        case opened(Opened)
+    enum OpenResult: Hashable, Sendable {
+        case opened(OpenedDatagram)
         case dropped(DropReason)
     }
 
-    private struct CachedKey: Hashable, Sendable {
+    private struct CacheKey: Hashable, Sendable {
         let key: ClusterKey
         let session: Session
     }
@@ -26,7 +26,7 @@ struct DatagramSeal: Sendable {
     private(set) var sealingKeys: SealingKeys
     /// Those of our own session, in the order of the keys.
     private var sessionKeys: [SessionKey]
-    private var openingKeys = BoundedTable<CachedKey, SessionKey>(limit: cacheLimit)
+    private var peerKeyCache = LRUCache<CacheKey, SessionKey>(capacity: maxCachedKeys)
     private var nextSequence: UInt64
 
     init(session: Session, sealingKeys: SealingKeys, firstSequence: UInt64) {
@@ -37,20 +37,20 @@ struct DatagramSeal: Sendable {
     }
 
     /// How many derived keys are kept now.
-    var cachedKeys: Int { openingKeys.count }
+    var cachedKeyCount: Int { peerKeyCache.count }
 
     /// The sequence numbers go on: a key that comes back must not meet a number that it has seen.
     mutating func replaceKeys(_ sealingKeys: SealingKeys) {
         self.sealingKeys = sealingKeys
         sessionKeys = sealingKeys.keys.map { SessionKey($0, session) }
-        openingKeys.removeAll()
+        peerKeyCache.removeAll()
     }
 
     /// One datagram, and one sequence number used up even if the cipher should refuse. A key that is not one of them
     /// is as good as none: the newest seals. The numbers go on from key to key, as if there were one.
     mutating func seal(_ payload: [UInt8], under key: ClusterKey? = nil) throws(SealError) -> [UInt8] {
         guard !payload.isEmpty else { throw .empty }
-        guard payload.count <= PaddedPayload.maximumCount else { throw .tooLong(payload.count) }
+        guard payload.count <= PaddedPayload.maxPayloadSize else { throw .tooLong(payload.count) }
         guard nextSequence < .max else { throw .exhausted }
         let sequence = nextSequence
         nextSequence += 1
@@ -63,30 +63,31 @@ struct DatagramSeal: Sendable {
         return header + sealed
     }
 
-    mutating func open(_ datagram: [UInt8]) -> Opening {
-        if let flaw = DatagramHeader.flaw(in: datagram) { return .dropped(flaw) }
-        guard let header = try? DatagramHeader(reading: datagram) else { return .dropped(.tooShort) }
+    mutating func open(_ datagram: [UInt8]) -> OpenResult {
+        if let reason = DatagramHeader.formatError(in: datagram) { return .dropped(reason) }
+        guard let header = try? DatagramHeader(decoding: datagram) else { return .dropped(.tooShort) }
         guard sealingKeys.keys.contains(where: { $0.hint == header.hint }) else {
-            return .dropped(sealingKeys.dropped.contains(header.hint) ? .droppedKey : .otherCluster)
+            return .dropped(sealingKeys.droppedHints.contains(header.hint) ? .droppedKey : .otherCluster)
         }
         if header.session == session { return .dropped(.ownEcho) }
         for key in sealingKeys.keys where key.hint == header.hint {
             guard let plaintext = open(datagram, header, with: key) else { continue }
             guard let payload = try? PaddedPayload.unwrap(plaintext) else { return .dropped(.malformed) }
-            return .opened(Opened(session: header.session, sequence: header.sequence, payload: payload, key: key))
+            return .opened(
+                OpenedDatagram(session: header.session, sequence: header.sequence, payload: payload, key: key))
         }
         return .dropped(.forged)
     }
 
     /// A derived key is kept only once it has opened something: strangers can't push others' keys out.
     private mutating func open(_ datagram: [UInt8], _ header: DatagramHeader, with key: ClusterKey) -> [UInt8]? {
-        let clear = datagram[..<DatagramHeader.byteCount]
+        let headerBytes = datagram[..<DatagramHeader.byteCount]
         let sealed = datagram[DatagramHeader.byteCount...]
-        let name = CachedKey(key: key, session: header.session)
-        let known = openingKeys.use(name) { $0 }
-        let sessionKey = known ?? SessionKey(key, header.session)
-        let plaintext = sessionKey.open(sealed, header: clear, sequence: header.sequence)
-        if known == nil, plaintext != nil { openingKeys.insert(sessionKey, for: name) }
+        let cacheKey = CacheKey(key: key, session: header.session)
+        let cached = peerKeyCache.withValue(cacheKey) { $0 }
+        let sessionKey = cached ?? SessionKey(key, header.session)
+        let plaintext = sessionKey.open(sealed, header: headerBytes, sequence: header.sequence)
+        if cached == nil, plaintext != nil { peerKeyCache.insert(sessionKey, for: cacheKey) }
         return plaintext
     }
 }

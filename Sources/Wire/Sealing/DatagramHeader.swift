@@ -8,10 +8,10 @@ struct DatagramHeader: Hashable, Sendable {
     static let version: UInt8 = 1
 
     /// No datagram is longer: 1,200 bytes pass every link without being cut up.
-    static let maximumDatagram = 1200
+    static let maxDatagramSize = 1200
     /// No datagram is shorter. The longest challenge or answer has just this size, so that none is ever larger than
     /// what provoked it and nobody can use a node to multiply traffic.
-    static let minimumDatagram = 128
+    static let minDatagramSize = 128
 
     let hint: UInt32
     let session: Session
@@ -23,55 +23,55 @@ struct DatagramHeader: Hashable, Sendable {
         self.sequence = sequence
     }
 
-    /// Reads the header of a datagram that `flaw(in:)` finds nothing wrong with.
-    init(reading datagram: [UInt8]) throws(DecodeError) {
+    /// Reads the header of a datagram that `formatError(in:)` finds nothing wrong with.
+    init(decoding datagram: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(datagram)
-        _ = try reader.bytes(Self.magic.count + 1)
-        hint = try reader.integer()
-        session = try reader.session()
-        sequence = try reader.integer()
+        _ = try reader.readBytes(Self.magic.count + 1)
+        hint = try reader.readInteger()
+        session = try reader.readSession()
+        sequence = try reader.readInteger()
     }
 
     var bytes: [UInt8] {
-        var writer = ByteWriter(capacity: Self.maximumDatagram)
-        writer.append(Self.magic)
-        writer.integer(Self.version)
-        writer.integer(hint)
-        writer.session(session)
-        writer.integer(sequence)
+        var writer = ByteWriter(capacity: Self.maxDatagramSize)
+        writer.writeBytes(Self.magic)
+        writer.writeInteger(Self.version)
+        writer.writeInteger(hint)
+        writer.writeSession(session)
+        writer.writeInteger(sequence)
         return writer.bytes
     }
 
     /// What is wrong with a datagram by its size, magic and version; nil if nothing is.
-    static func flaw(in datagram: [UInt8]) -> DropReason? {
-        if datagram.count > maximumDatagram { return .tooLong }
+    static func formatError(in datagram: [UInt8]) -> DropReason? {
+        if datagram.count > maxDatagramSize { return .tooLong }
         if !datagram.starts(with: magic.prefix(datagram.count)) { return .notBramble }
         guard datagram.count > magic.count else { return .tooShort }
         if datagram[magic.count] != version { return .unknownVersion }
-        return datagram.count < minimumDatagram ? .tooShort : nil
+        return datagram.count < minDatagramSize ? .tooShort : nil
     }
 }
 
 /// The plaintext of a datagram: the payload's length (2), the payload, zeros up to the smallest datagram's size.
 enum PaddedPayload {
-    private static let overhead = DatagramHeader.byteCount + SessionKey.tagCount
-    private static let lengthCount = 2
+    private static let overhead = DatagramHeader.byteCount + SessionKey.tagByteCount
+    private static let lengthFieldSize = 2
 
-    static let maximumCount = DatagramHeader.maximumDatagram - overhead - lengthCount
-    static let minimumCount = DatagramHeader.minimumDatagram - overhead - lengthCount
+    static let maxPayloadSize = DatagramHeader.maxDatagramSize - overhead - lengthFieldSize
+    static let paddedSize = DatagramHeader.minDatagramSize - overhead - lengthFieldSize
 
     static func wrap(_ payload: [UInt8]) -> [UInt8] {
-        var writer = ByteWriter(capacity: lengthCount + max(payload.count, minimumCount))
-        writer.integer(UInt16(clamping: payload.count))
-        writer.append(payload)
-        writer.append(repeatElement(0, count: max(0, minimumCount - payload.count)))
+        var writer = ByteWriter(capacity: lengthFieldSize + max(payload.count, paddedSize))
+        writer.writeInteger(UInt16(clamping: payload.count))
+        writer.writeBytes(payload)
+        writer.writeBytes(repeatElement(0, count: max(0, paddedSize - payload.count)))
         return writer.bytes
     }
 
     static func unwrap(_ plaintext: [UInt8]) throws(DecodeError) -> [UInt8] {
         var reader = ByteReader(plaintext)
-        let count = Int(try reader.integer(UInt16.self))
+        let count = Int(try reader.readInteger(UInt16.self))
         guard count > 0 else { throw .badValue }
-        return Array(try reader.bytes(count))
+        return Array(try reader.readBytes(count))
     }
 }

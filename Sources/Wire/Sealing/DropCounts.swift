@@ -21,25 +21,27 @@ public struct DropCounts: Hashable, Sendable, Sequence {
         /// How many in the time from the first to the last.
         public fileprivate(set) var count: UInt64
         /// When the first came, since the last pause.
-        public fileprivate(set) var first: Instant
+        public fileprivate(set) var firstSeen: Instant
         /// When the last came.
-        public fileprivate(set) var last: Instant
+        public fileprivate(set) var lastSeen: Instant
 
         /// Whether it is more than what happens whenever two nodes meet.
-        public var isLasting: Bool { count >= 5 && first.duration(to: last) >= .seconds(3) }
+        public var isPersistent: Bool { count >= 5 && firstSeen.duration(to: lastSeen) >= .seconds(3) }
     }
 
     /// The reasons of which the sources are noted.
-    private static let noted: Set<DropReason> = [.otherCluster, .droppedKey, .forged, .unknownVersion, .unproven]
+    private static let trackedReasons: Set<DropReason> = [
+        .otherCluster, .droppedKey, .forged, .unknownVersion, .unproven,
+    ]
     /// How many sources are noted. Anyone can invent more, so newcomers take the place of each other only, and of who has
     /// been silent for a while.
-    private static let mostSources = 16
-    private static let patience = Duration.seconds(15)
+    private static let maxSources = 16
+    private static let evictionIdleTime = Duration.seconds(15)
     /// A source that was silent for so long is forgotten: longer than the longest pause between two calls to strangers.
-    private static let memory = Duration.seconds(60)
+    private static let sourceRetention = Duration.seconds(60)
 
     private var counts: [DropReason: UInt64] = [:]
-    private var noted: [Source] = []
+    private var trackedSources: [Source] = []
 
     /// Nothing dropped yet.
     public init() {}
@@ -56,49 +58,52 @@ public struct DropCounts: Hashable, Sendable, Sequence {
     }
 
     /// One more. `header` is what stands in clear in one that no key here opens.
-    mutating func count(
+    mutating func record(
         _ reason: DropReason, from source: SocketAddress, header: DatagramHeader? = nil, at now: Instant
     ) {
         counts[reason, default: 0] &+= 1
-        guard Self.noted.contains(reason) else { return }
-        noted.removeAll { $0.last.advanced(by: Self.memory) < now }
-        if let index = noted.firstIndex(where: { $0.reason == reason && $0.ip == source.ip }) {
-            noted[index].count &+= 1
-            noted[index].last = now
-            noted[index].node = header?.session.node
-            noted[index].hint = header?.hint
+        guard Self.trackedReasons.contains(reason) else { return }
+        trackedSources.removeAll { $0.lastSeen.advanced(by: Self.sourceRetention) < now }
+        if let index = trackedSources.firstIndex(where: { $0.reason == reason && $0.ip == source.ip }) {
+            trackedSources[index].count &+= 1
+            trackedSources[index].lastSeen = now
+            trackedSources[index].node = header?.session.node
+            trackedSources[index].hint = header?.hint
         } else {
-            guard makeRoom(at: now) else { return }
-            noted.append(
+            guard evictIfFull(at: now) else { return }
+            trackedSources.append(
                 Source(
-                    reason: reason, ip: source.ip, node: header?.session.node, hint: header?.hint, count: 1, first: now,
-                    last: now))
+                    reason: reason, ip: source.ip, node: header?.session.node, hint: header?.hint, count: 1,
+                    firstSeen: now,
+                    lastSeen: now))
         }
     }
 
     /// Whether there is a place for one more source.
-    private mutating func makeRoom(at now: Instant) -> Bool {
-        guard noted.count >= Self.mostSources else { return true }
-        let free = noted.indices.filter {
-            !noted[$0].isLasting || noted[$0].last.advanced(by: Self.patience) < now
+    private mutating func evictIfFull(at now: Instant) -> Bool {
+        guard trackedSources.count >= Self.maxSources else { return true }
+        let evictable = trackedSources.indices.filter {
+            !trackedSources[$0].isPersistent || trackedSources[$0].lastSeen.advanced(by: Self.evictionIdleTime) < now
         }
-        guard let oldest = free.min(by: { noted[$0].last < noted[$1].last }) else { return false }
-        noted.remove(at: oldest)
+        guard let oldest = evictable.min(by: { trackedSources[$0].lastSeen < trackedSources[$1].lastSeen }) else {
+            return false
+        }
+        trackedSources.remove(at: oldest)
         return true
     }
 
     /// Who sent what was dropped, in the last minute; in the order in which they were first heard.
     public func sources(at now: Instant) -> [Source] {
-        noted.filter { now <= $0.last.advanced(by: Self.memory) }
+        trackedSources.filter { now <= $0.lastSeen.advanced(by: Self.sourceRetention) }
     }
 
     /// Forgets who sealed with keys that are ours now.
-    mutating func forgetSources(with hints: [UInt32]) {
-        noted.removeAll { source in source.hint.map(hints.contains) ?? false }
+    mutating func removeSources(with hints: [UInt32]) {
+        trackedSources.removeAll { source in source.hint.map(hints.contains) ?? false }
     }
 
     /// This reason applies no more to what comes from there.
-    mutating func settled(_ reason: DropReason, from ip: IPAddress) {
-        noted.removeAll { $0.reason == reason && $0.ip == ip }
+    mutating func removeSource(_ reason: DropReason, from ip: IPAddress) {
+        trackedSources.removeAll { $0.reason == reason && $0.ip == ip }
     }
 }

@@ -12,12 +12,12 @@ struct ReplayWindow: Hashable, Sendable {
     static let width = (blockCount - 1) * blockBits
 
     private var blocks = [UInt64](repeating: 0, count: Int(blockCount))
-    private let first: UInt64
+    private let firstSequence: UInt64
     private(set) var highest: UInt64
 
     /// A window that has accepted `sequence`; every number before it is too old for good.
     init(startingAt sequence: UInt64) {
-        first = sequence
+        firstSequence = sequence
         highest = sequence
         mark(sequence)
     }
@@ -25,7 +25,7 @@ struct ReplayWindow: Hashable, Sendable {
     /// What is to be done with a datagram of this number. Changes nothing: the number may be forged.
     func verdict(on sequence: UInt64) -> Verdict {
         if sequence > highest { return .fresh }
-        if sequence < first || highest - sequence >= Self.width { return .tooOld }
+        if sequence < firstSequence || highest - sequence >= Self.width { return .tooOld }
         return blocks[Self.block(of: sequence)] & Self.bit(of: sequence) == 0 ? .fresh : .replayed
     }
 

@@ -10,21 +10,21 @@ public struct SealingKeys: Hashable, Sendable {
     public let newest: ClusterKey
 
     /// The hints of keys that this cluster had once: what they sealed is told from another cluster's.
-    public let dropped: [UInt32]
+    public let droppedHints: [UInt32]
 
     /// These keys; a repeated one counts once. Throws `KeyError.noKeys` for an empty list.
-    public init(newestFirst keys: [ClusterKey], dropped: [UInt32] = []) throws(KeyError) {
+    public init(newestFirst keys: [ClusterKey], droppedHints: [UInt32] = []) throws(KeyError) {
         guard let newest = keys.first else { throw .noKeys }
-        self.init(newest, older: keys.dropFirst(), dropped: dropped)
+        self.init(newest, older: keys.dropFirst(), droppedHints: droppedHints)
     }
 
     /// One key.
-    public init(_ key: ClusterKey) { self.init(key, older: [], dropped: []) }
+    public init(_ key: ClusterKey) { self.init(key, older: [], droppedHints: []) }
 
     /// A key and older ones; a repeated one counts once.
-    public init(_ newest: ClusterKey, older: some Sequence<ClusterKey>, dropped: [UInt32]) {
+    public init(_ newest: ClusterKey, older: some Sequence<ClusterKey>, droppedHints: [UInt32]) {
         self.newest = newest
-        self.dropped = dropped
+        self.droppedHints = droppedHints
         keys = older.reduce(into: [newest]) { kept, key in
             if !kept.contains(key) { kept.append(key) }
         }

@@ -5,16 +5,16 @@ internal import Crypto
 /// The nonce is the sequence number, which a session never repeats; another run has another boot counter or salt, and so
 /// another key. No nonce is ever used twice under one key.
 struct SessionKey: Sendable {
-    static let tagCount = 16
-    private static let nonceCount = 12
+    static let tagByteCount = 16
+    private static let nonceByteCount = 12
 
     private let key: SymmetricKey
 
     init(_ clusterKey: ClusterKey, _ session: Session) {
         var info = ByteWriter(capacity: Session.byteCount)
-        info.session(session)
+        info.writeSession(session)
         key = HKDF<SHA256>.deriveKey(
-            inputKeyMaterial: SymmetricKey(data: clusterKey.bytes), salt: ProtocolLabel.datagram, info: info.bytes,
+            inputKeyMaterial: SymmetricKey(data: clusterKey.bytes), salt: DerivationLabel.datagram, info: info.bytes,
             outputByteCount: 32)
     }
 
@@ -23,7 +23,7 @@ struct SessionKey: Sendable {
         guard let nonce = try? ChaChaPoly.Nonce(data: Self.nonce(sequence)),
             let box = try? ChaChaPoly.seal(plaintext, using: key, nonce: nonce, authenticating: header)
         else { return nil }
-        return Array(box.combined.dropFirst(Self.nonceCount))
+        return Array(box.combined.dropFirst(Self.nonceByteCount))
     }
 
     /// The plaintext; nil if ciphertext, tag or header are not what was sealed.
@@ -36,9 +36,9 @@ struct SessionKey: Sendable {
 
     /// Four zero bytes and the sequence number (RFC 8439 §2.3 leaves the division to the protocol).
     private static func nonce(_ sequence: UInt64) -> [UInt8] {
-        var writer = ByteWriter(capacity: nonceCount)
-        writer.integer(0 as UInt32)
-        writer.integer(sequence)
+        var writer = ByteWriter(capacity: nonceByteCount)
+        writer.writeInteger(0 as UInt32)
+        writer.writeInteger(sequence)
         return writer.bytes
     }
 }
@@ -49,15 +49,15 @@ extension Session {
 }
 
 extension ByteWriter {
-    mutating func session(_ session: Session) {
-        nodeID(session.node)
-        integer(session.boot)
-        integer(session.salt)
+    mutating func writeSession(_ session: Session) {
+        writeNodeID(session.node)
+        writeInteger(session.bootCounter)
+        writeInteger(session.salt)
     }
 }
 
 extension ByteReader {
-    mutating func session() throws(DecodeError) -> Session {
-        Session(node: try nodeID(), boot: try integer(), salt: try integer())
+    mutating func readSession() throws(DecodeError) -> Session {
+        Session(node: try readNodeID(), bootCounter: try readInteger(), salt: try readInteger())
     }
 }

@@ -2,22 +2,22 @@
 ///
 /// Bounded in every direction: what has gone unused for longest makes room. A session that had to is challenged again
 /// when it next speaks; nothing else is lost.
-struct ProvenPeers: Sendable {
+struct VerifiedPeers: Sendable {
     /// How many nodes are remembered.
-    static let nodeLimit = 1024
+    static let maxNodes = 1024
     /// How many sessions of one node: more than one only while two machines use one ID.
-    static let sessionLimit = 4
+    static let maxSessionsPerNode = 4
     /// How many addresses of one session: a node may have several interfaces, each with IPv4 and IPv6.
-    static let addressLimit = 8
+    static let maxAddressesPerSession = 8
     /// For how long a later run must have been silent before an earlier one may take its place, as after a card was
     /// restored from a backup. Longer than a cookie holds, so that no recorded answer of the earlier run helps.
-    static let silence: Duration = .seconds(60)
+    static let retirementTimeout: Duration = .seconds(60)
 
-    enum Standing: Hashable, Sendable {
+    enum SenderStatus: Hashable, Sendable {
         /// The session is proven at this address and the number is fresh.
-        case proven
+        case verified
         /// It is unknown, or unknown at this address.
-        case unproven
+        case unverified
         /// It is known, and this number was accepted before, or is too far back to say.
         case replayed, tooOld
         /// A later run of the same node is known.
@@ -31,65 +31,66 @@ struct ProvenPeers: Sendable {
         var lastHeard: Instant
     }
 
-    private let own: NodeID
-    private var nodes: BoundedTable<NodeID, [Peer]>
+    private let localNode: NodeID
+    private var nodes: LRUCache<NodeID, [Peer]>
 
     /// No peers yet; `own` is the node that keeps the list, whose other sessions are twins and retire no one.
-    init(own: NodeID, nodeLimit: Int = Self.nodeLimit) {
-        self.own = own
-        nodes = BoundedTable(limit: nodeLimit)
+    init(localNode: NodeID, maxNodes: Int = Self.maxNodes) {
+        self.localNode = localNode
+        nodes = LRUCache(capacity: maxNodes)
     }
 
     /// What is known about an authentic datagram's sender. Changes nothing.
-    func standing(of session: Session, at address: SocketAddress, sequence: UInt64, now: Instant) -> Standing {
+    func status(of session: Session, at address: SocketAddress, sequence: UInt64, now: Instant) -> SenderStatus {
         let peers = nodes.peek(session.node) ?? []
-        if session.node != own, peers.contains(where: { Self.retires($0, session, now) }) { return .retired }
-        guard let peer = peers.first(where: { $0.session == session }) else { return .unproven }
+        if session.node != localNode, peers.contains(where: { Self.supersedes($0, session, now) }) { return .retired }
+        guard let peer = peers.first(where: { $0.session == session }) else { return .unverified }
         switch peer.window.verdict(on: sequence) {
         case .replayed: return .replayed
         case .tooOld: return .tooOld
-        case .fresh: return peer.addresses.contains(address) ? .proven : .unproven
+        case .fresh: return peer.addresses.contains(address) ? .verified : .unverified
         }
     }
 
     /// Takes a fresh datagram of a session proven at this address as accepted.
     mutating func accept(_ session: Session, at address: SocketAddress, sequence: UInt64, now: Instant) {
-        _ = nodes.use(session.node) { peers in
-            Self.hear(session, at: address, sequence: sequence, now: now, among: &peers)
+        _ = nodes.withValue(session.node) { peers in
+            Self.recordDatagram(session, at: address, sequence: sequence, now: now, among: &peers)
         }
     }
 
     /// Takes a session as proven at this address: it has answered with this sequence number. A session that was unknown
     /// begins with this number. Runs of the same node with another boot counter are over.
-    mutating func prove(_ session: Session, at address: SocketAddress, sequence: UInt64, now: Instant) {
-        let isTwin = session.node == own
-        let known: Void? = nodes.use(session.node) { peers in
-            if !isTwin { peers.removeAll { $0.session.boot != session.boot } }
-            if Self.hear(session, at: address, sequence: sequence, now: now, among: &peers) { return }
-            if peers.count >= Self.sessionLimit { peers.removeFirst() }
-            peers.append(Self.peer(session, at: address, sequence: sequence, now: now))
+    mutating func markVerified(_ session: Session, at address: SocketAddress, sequence: UInt64, now: Instant) {
+        let isClone = session.node == localNode
+        let known: Void? = nodes.withValue(session.node) { peers in
+            if !isClone { peers.removeAll { $0.session.bootCounter != session.bootCounter } }
+            if Self.recordDatagram(session, at: address, sequence: sequence, now: now, among: &peers) { return }
+            if peers.count >= Self.maxSessionsPerNode { peers.removeFirst() }
+            peers.append(Self.makePeer(session, at: address, sequence: sequence, now: now))
         }
         if known == nil {
-            nodes.insert([Self.peer(session, at: address, sequence: sequence, now: now)], for: session.node)
+            nodes.insert([Self.makePeer(session, at: address, sequence: sequence, now: now)], for: session.node)
         }
     }
 
     /// Whether this session has answered a challenge from this address.
-    func isProven(_ session: Session, at address: SocketAddress) -> Bool {
+    func isVerified(_ session: Session, at address: SocketAddress) -> Bool {
         nodes.peek(session.node)?.contains { $0.session == session && $0.addresses.contains(address) } ?? false
     }
 
-    private static func peer(_ session: Session, at address: SocketAddress, sequence: UInt64, now: Instant) -> Peer {
+    private static func makePeer(_ session: Session, at address: SocketAddress, sequence: UInt64, now: Instant) -> Peer
+    {
         Peer(session: session, window: ReplayWindow(startingAt: sequence), addresses: [address], lastHeard: now)
     }
 
-    private static func retires(_ peer: Peer, _ session: Session, _ now: Instant) -> Bool {
-        peer.session.boot > session.boot && peer.lastHeard.duration(to: now) < silence
+    private static func supersedes(_ peer: Peer, _ session: Session, _ now: Instant) -> Bool {
+        peer.session.bootCounter > session.bootCounter && peer.lastHeard.duration(to: now) < retirementTimeout
     }
 
     /// False if the session is not among the peers. Sessions and addresses stand in order of their last use.
     @discardableResult
-    private static func hear(
+    private static func recordDatagram(
         _ session: Session, at address: SocketAddress, sequence: UInt64, now: Instant, among peers: inout [Peer]
     ) -> Bool {
         guard let index = peers.firstIndex(where: { $0.session == session }) else { return false }
@@ -100,7 +101,7 @@ struct ProvenPeers: Sendable {
         if let known = peers[last].addresses.firstIndex(of: address) {
             moveToEnd(&peers[last].addresses, known)
         } else {
-            if peers[last].addresses.count >= addressLimit { peers[last].addresses.removeFirst() }
+            if peers[last].addresses.count >= maxAddressesPerSession { peers[last].addresses.removeFirst() }
             peers[last].addresses.append(address)
         }
         return true

@@ -77,40 +77,45 @@ struct App: ParsableCommand {
 
         func run() throws {
             let host = try App.host(name)
-            let app = try ProgramWatch.app(name, of: options.client)
-            let (before, all) = (app.release, (try? options.client.status())?.apps ?? [])
+            let app = try RolloutMonitor.fetchApp(name, from: options.client)
+            let (previousRelease, all) = (app.release, (try? options.client.status())?.apps ?? [])
             if let other = all.first(where: { $0.name != name && $0.port == app.port && $0.release != nil }) {
-                Output.note(
+                Output.writeDiagnostic(
                     "bramble: the program of \(other.name) already uses port \(app.port), so nothing was published. "
                         + "Give \(name) another port under [[app]].")
                 throw ExitCode(1)
             }
             let package: AppPackage
-            do throws(AppPackage.Failure) { package = try AppPackage() } catch { throw Output.failure(error) }
+            do throws(AppPackage.Failure) { package = try AppPackage() } catch { throw Output.report(error) }
             defer { package.remove() }
-            Interruption.beforeExit { package.remove() }
-            do throws(AppPackage.Failure) { try package.pack(folder) } catch { throw Output.failure(error) }
-            let wish = PublishWish(isForced: true, origin: PublishOrigin.of(folder), site: host)
-            let line = ProgressLine()
+            SignalPipe.onTermination { package.remove() }
+            do throws(AppPackage.Failure) { try package.pack(folder) } catch { throw Output.report(error) }
+            let request = PublishOptions(isForced: true, origin: PublishOrigin.describe(folder), site: host)
+            let progressLine = ProgressLine()
             let report: PublishReport
             do throws(PublishClient.Failure) {
-                report = try PublishClient(beside: options.control).publish(package.folder, wish) { line.show($0.text) }
-                line.clear()
+                report = try PublishClient(controlPath: options.controlPath).publish(package.folder, request) {
+                    progressLine.show($0.text)
+                }
+                progressLine.clear()
             } catch {
-                line.clear()
-                throw error.asExit
+                progressLine.clear()
+                throw error.reportedExitCode
             }
             guard report.outcome.refusal == nil, let release = report.outcome.release else {
-                if json { Output.line(try JSONText.text(PublishJSON(report: report))) }
-                Output.note("bramble: \(report.outcome.refusal ?? "it wasn't published")")
+                if json { Output.writeLine(try JSONCoding.string(PublishReportJSON(report: report))) }
+                Output.writeDiagnostic("bramble: \(report.outcome.refusal ?? "it wasn't published")")
                 throw ExitCode(1)
             }
             if noWait {
                 return json
-                    ? Output.line(try JSONText.text(report)) : Output.say("The nodes change to it one after the other.")
+                    ? Output.writeLine(try JSONCoding.string(report))
+                    : Output.writeMessage("The nodes change to it one after the other.")
             }
-            try ProgramWatch(name: name, before: before, timeout: timeout, json: json, client: options.client)
-                .follow(String(release.prefix(8)))
+            try RolloutMonitor(
+                name: name, previousRelease: previousRelease, timeout: timeout, json: json, client: options.client
+            )
+            .waitForRollout(String(release.prefix(8)))
         }
     }
 
@@ -132,9 +137,9 @@ struct App: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let app = try ProgramWatch.app(name, of: options.client)
-            if json { return Output.line(try JSONText.text(app)) }
-            Output.write(AppDetails(app, shape: .of(descriptor: STDOUT_FILENO)).text)
+            let app = try RolloutMonitor.fetchApp(name, from: options.client)
+            if json { return Output.writeLine(try JSONCoding.string(app)) }
+            Output.write(AppDetailsTable(app, terminal: .detect(descriptor: STDOUT_FILENO)).text)
         }
     }
 
@@ -155,10 +160,10 @@ struct App: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let releases = try ProgramWatch.app(name, of: options.client).releases ?? []
-            if json { return Output.line(try JSONText.text(releases)) }
-            if releases.isEmpty { return Output.say("No program is published for \(name).") }
-            Output.write(ReleaseTable(releases, shape: .of(descriptor: STDOUT_FILENO)).text)
+            let releases = try RolloutMonitor.fetchApp(name, from: options.client).releases ?? []
+            if json { return Output.writeLine(try JSONCoding.string(releases)) }
+            if releases.isEmpty { return Output.writeMessage("No program is published for \(name).") }
+            Output.write(ReleaseTable(releases, terminal: .detect(descriptor: STDOUT_FILENO)).text)
         }
     }
 
@@ -186,22 +191,24 @@ struct App: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let before = try ProgramWatch.app(name, of: options.client).release
-            try options.carryOut(
-                .rollBack(release: release, site: App.host(name)), json: json, done: "going back",
+            let previousRelease = try RolloutMonitor.fetchApp(name, from: options.client).release
+            try options.execute(
+                .rollBack(release: release, site: App.host(name)), json: json, defaultMessage: "going back",
                 isQuiet: json && !noWait)
             if noWait { return }
             // The nodes agree on it first.
-            let end = ContinuousClock.now + .seconds(20)
-            while ContinuousClock.now < end {
-                if let now = try ProgramWatch.app(name, of: options.client).release, now != before {
-                    let watch = ProgramWatch(
-                        name: name, before: before, timeout: 600, json: json, client: options.client)
-                    return try watch.follow(now)
+            let deadline = ContinuousClock.now + .seconds(20)
+            while ContinuousClock.now < deadline {
+                if let release = try RolloutMonitor.fetchApp(name, from: options.client).release,
+                    release != previousRelease
+                {
+                    let monitor = RolloutMonitor(
+                        name: name, previousRelease: previousRelease, timeout: 600, json: json, client: options.client)
+                    return try monitor.waitForRollout(release)
                 }
                 usleep(250_000)
             }
-            Output.note("bramble: the nodes haven't agreed on it yet. `bramble status` shows the progress.")
+            Output.writeDiagnostic("bramble: the nodes haven't agreed on it yet. `bramble status` shows the progress.")
             throw ExitCode(3)
         }
     }
@@ -224,6 +231,8 @@ struct App: ParsableCommand {
 
         @OptionGroup var options: DaemonOptions
 
-        func run() throws { try options.carryOut(.removeSite(site: App.host(name)), json: json, done: "removed") }
+        func run() throws {
+            try options.execute(.removeSite(site: App.host(name)), json: json, defaultMessage: "removed")
+        }
     }
 }

@@ -47,27 +47,27 @@ struct Drain: ParsableCommand {
     @Flag(name: .shortAndLong, help: "Don't ask first, even if this takes the site down.")
     var yes = false
 
-    @OptionGroup var waiting: WaitingOptions
+    @OptionGroup var waiting: WaitOptions
 
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
         if let app {
             // The nodes tell each other once a second what they are waiting for.
-            let end = ContinuousClock.now + .seconds(3)
-            return try Maintenance(waiting, options).change(
-                app: app, .drainApp(app, node: node), done: "no request is left. You can stop the program now"
-            ) { $0.state != .up && $0.underWay == 0 && ContinuousClock.now > end }
+            let earliestEnd = ContinuousClock.now + .seconds(3)
+            return try ChangeMonitor(waiting, options).apply(
+                app: app, .drainApp(app, node: node), successMessage: "no request is left. You can stop the program now"
+            ) { $0.state != .up && $0.underWay == 0 && ContinuousClock.now > earliestEnd }
         }
         // What the daemon can't say now, it says when it is asked to do it.
-        if !yes, Question.canBeAsked, let report = try? options.client.status(),
-            let forecast = DrainForecast(of: node, in: report),
-            !Question.isConfirmed(forecast.text, "Take it out of service anyway?")
+        if !yes, ConfirmationPrompt.isInteractive, let report = try? options.client.status(),
+            let warning = DrainWarning(of: node, in: report),
+            !ConfirmationPrompt.confirm(warning.text, "Take it out of service anyway?")
         {
-            Output.note("Nothing was changed.")
+            Output.writeDiagnostic("Nothing was changed.")
             throw ExitCode(1)
         }
-        try Maintenance(waiting, options).change(.drain(node: node)) { $0.isOut }
+        try ChangeMonitor(waiting, options).apply(.drain(node: node)) { $0.isDrained }
     }
 }
 
@@ -95,24 +95,24 @@ struct Resume: ParsableCommand {
     @Option(help: .init("Put only this app back into service on the node.", valueName: "name"))
     var app: String?
 
-    @OptionGroup var waiting: WaitingOptions
+    @OptionGroup var waiting: WaitOptions
 
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
         if let app {
-            return try Maintenance(waiting, options).change(
-                app: app, .resumeApp(app, node: node), done: "it answers again"
+            return try ChangeMonitor(waiting, options).apply(
+                app: app, .resumeApp(app, node: node), successMessage: "it answers again"
             ) {
                 $0.state != .draining
             }
         }
-        try Maintenance(waiting, options).change(.resume(node: node)) { $0.isHeard && !$0.isDraining }
+        try ChangeMonitor(waiting, options).apply(.resume(node: node)) { $0.isHeard && !$0.isDraining }
     }
 }
 
 /// How long to wait for what was asked, and how to tell of it.
-struct WaitingOptions: ParsableArguments {
+struct WaitOptions: ParsableArguments {
     @Flag(name: .long, help: "Don't wait until it's done.")
     var noWait = false
 
@@ -128,107 +128,115 @@ struct WaitingOptions: ParsableArguments {
 }
 
 /// Asks for a change, and watches how it comes about.
-struct Maintenance {
-    let waiting: WaitingOptions
+struct ChangeMonitor {
+    let waiting: WaitOptions
     private let client: ControlClient
 
     /// Between two looks.
-    private static let pauseMicroseconds: UInt32 = 200_000
+    private static let pollIntervalMicroseconds: UInt32 = 200_000
     /// Connections are counted twenty times a second: two looks that agree are one that can be believed.
-    private static let agreeingLooks = 2
+    private static let requiredConfirmations = 2
 
-    init(_ waiting: WaitingOptions, _ options: DaemonOptions) {
+    init(_ waiting: WaitOptions, _ options: DaemonOptions) {
         self.waiting = waiting
         client = options.client
     }
 
     /// Asks; a refusal ends the command with 1, and a daemon that does not answer with 2.
-    func ask(_ request: ControlRequest) throws -> ControlReply {
+    func send(_ request: ControlRequest) throws -> ControlReply {
         do throws(ControlClient.Failure) {
-            return try client.ask(request)
+            return try client.send(request)
         } catch {
-            if case .refused = error { throw Output.failure(error) }
-            throw Output.failure(error, code: 2)
+            if case .rejected = error { throw Output.report(error) }
+            throw Output.report(error, code: 2)
         }
     }
 
     /// Asks for a node to be taken out of service or put back, and waits until `isDone`.
-    func change(_ request: ControlRequest, until isDone: (DrainProgress) -> Bool) throws {
-        let reply = try ask(request)
-        if !waiting.json, let message = reply.message { Output.say(message) }
+    func apply(_ request: ControlRequest, until isDone: (DrainProgress) -> Bool) throws {
+        let reply = try send(request)
+        if !waiting.json, let message = reply.message { Output.writeMessage(message) }
         guard let id = reply.node, !waiting.noWait else {
-            if waiting.json { Output.line(try JSONText.text(reply)) }
+            if waiting.json { Output.writeLine(try JSONCoding.string(reply)) }
             return
         }
-        var told: String?
-        let end = try watch { report -> (Bool, DrainProgress?) in
+        var lastMessage: String?
+        let result = try poll { report -> (Bool, DrainProgress?) in
             guard let progress = DrainProgress(of: id, in: report) else { return (false, nil) }
-            if !waiting.json, told != progress.text {
-                told = progress.text
-                Output.say(progress.text)
+            if !waiting.json, lastMessage != progress.text {
+                lastMessage = progress.text
+                Output.writeMessage(progress.text)
             }
             return (isDone(progress), progress)
         }
-        if waiting.json { Output.line(try JSONText.text(end.value)) }
-        if let unheld = end.value?.unheld, !unheld.isEmpty, end.isDone {
-            Output.note(
+        if waiting.json { Output.writeLine(try JSONCoding.string(result.value)) }
+        if let unheld = result.value?.unheld, !unheld.isEmpty, result.isDone {
+            Output.writeDiagnostic(
                 "bramble: no node has \(unheld.joined(separator: ", ")) now, because no other node in service could take over."
             )
         }
-        if !end.isDone { throw late(goesOn: end.value?.isHeard != false) }
+        if !result.isDone { throw reportTimeout(nodeContinues: result.value?.isHeard != false) }
     }
 
     /// The same for one app on a node.
-    func change(app name: String, _ request: ControlRequest, done: String, until isDone: (AppStatus.Copy) -> Bool)
+    func apply(
+        app name: String, _ request: ControlRequest, successMessage: String, until isDone: (AppStatus.Instance) -> Bool
+    )
         throws
     {
-        let reply = try ask(request)
-        if !waiting.json, let message = reply.message { Output.say(message) }
-        var copy: AppStatus.Copy?
-        var told = 0
+        let reply = try send(request)
+        if !waiting.json, let message = reply.message { Output.writeMessage(message) }
+        var finalUpstream: AppStatus.Instance?
+        var lastInFlight = 0
         if let id = reply.node, !waiting.noWait {
-            let end = try watch { report -> (Bool, AppStatus.Copy?) in
+            let result = try poll { report -> (Bool, AppStatus.Instance?) in
                 // A node without the app has nothing that could be in the way.
-                let copy = report.apps?.first { $0.name == name }?.copies.first { $0.node == id }
-                if let copy, copy.state == .draining, copy.underWay != told, !waiting.json {
-                    told = copy.underWay
-                    if told > 0 {
-                        Output.say("\(name) on \(copy.name) is still answering \(PlainNumbers.count(told, "request"))")
+                let upstream = report.apps?.first { $0.name == name }?.copies.first { $0.node == id }
+                if let upstream, upstream.state == .draining, upstream.underWay != lastInFlight, !waiting.json {
+                    lastInFlight = upstream.underWay
+                    if lastInFlight > 0 {
+                        Output.writeMessage(
+                            "\(name) on \(upstream.name) is still answering \(HumanFormat.count(lastInFlight, "request"))"
+                        )
                     }
                 }
-                return (copy.map(isDone) ?? true, copy)
+                return (upstream.map(isDone) ?? true, upstream)
             }
-            if !end.isDone { throw late() }
-            copy = end.value
+            if !result.isDone { throw reportTimeout() }
+            finalUpstream = result.value
         }
-        if waiting.json { return Output.line(try copy.map { try JSONText.text($0) } ?? JSONText.text(reply)) }
-        if let copy { Output.say("\(name) on \(copy.name): \(copy.problem ?? done)") }
+        if waiting.json {
+            return Output.writeLine(try finalUpstream.map { try JSONCoding.string($0) } ?? JSONCoding.string(reply))
+        }
+        if let finalUpstream {
+            Output.writeMessage("\(name) on \(finalUpstream.name): \(finalUpstream.problem ?? successMessage)")
+        }
     }
 
     /// Looks at the status again and again until it is as it should be, or the time is up.
-    func watch<Value>(_ look: (StatusReport) -> (Bool, Value?)) throws -> (isDone: Bool, value: Value?) {
+    func poll<Value>(_ evaluate: (StatusReport) -> (Bool, Value?)) throws -> (isDone: Bool, value: Value?) {
         // No wall clock: a Pi sets it when it has found the time, by years.
-        let end = ContinuousClock.now + .seconds(waiting.timeout)
-        var looks = 0
+        let deadline = ContinuousClock.now + .seconds(waiting.timeout)
+        var confirmations = 0
         var last: Value?
         while true {
             do throws(ControlClient.Failure) {
-                let (isDone, value) = look(try client.status())
+                let (isDone, value) = evaluate(try client.status())
                 last = value
-                looks = isDone ? looks + 1 : 0
-                if looks == Self.agreeingLooks { return (true, last) }
+                confirmations = isDone ? confirmations + 1 : 0
+                if confirmations == Self.requiredConfirmations { return (true, last) }
             } catch {
-                throw Output.failure(error, code: 2)
+                throw Output.report(error, code: 2)
             }
-            if ContinuousClock.now > end { return (false, last) }
-            usleep(Self.pauseMicroseconds)
+            if ContinuousClock.now > deadline { return (false, last) }
+            usleep(Self.pollIntervalMicroseconds)
         }
     }
 
     /// It takes too long; whether the nodes go on with it, as far as is known.
-    func late(goesOn: Bool = true) -> ExitCode {
-        let rest = goesOn ? " The node carries on; `bramble status` shows the progress." : ""
-        Output.note("bramble: not done after \(waiting.timeout) s.\(rest)")
+    func reportTimeout(nodeContinues: Bool = true) -> ExitCode {
+        let hint = nodeContinues ? " The node carries on; `bramble status` shows the progress." : ""
+        Output.writeDiagnostic("bramble: not done after \(waiting.timeout) s.\(hint)")
         return ExitCode(3)
     }
 }

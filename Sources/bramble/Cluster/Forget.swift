@@ -29,6 +29,6 @@ struct Forget: ParsableCommand {
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
-        try options.carryOut(.forget(node: node), json: json, done: "\(node) is forgotten")
+        try options.execute(.forget(node: node), json: json, defaultMessage: "\(node) is forgotten")
     }
 }

@@ -25,7 +25,7 @@ struct Identify: ParsableCommand {
         name: .customLong("for"),
         help: .init("How long to blink, such as 60s or 5min, at most an hour. Default: 30s.", valueName: "time"),
         transform: { text in
-            guard let seconds = ControlRequest.identifySeconds(text) else {
+            guard let seconds = ControlRequest.parseIdentifySeconds(text) else {
                 throw ValidationError("use 1s to 60min, such as 60s or 5min.")
             }
             return seconds
@@ -41,9 +41,9 @@ struct Identify: ParsableCommand {
     @OptionGroup var options: DaemonOptions
 
     /// Between two looks.
-    private static let pauseMicroseconds: UInt32 = 100_000
+    private static let pollIntervalMicroseconds: UInt32 = 100_000
     /// Longer than the daemon goes on asking the other node.
-    private static let patience = Duration.seconds(10)
+    private static let timeout = Duration.seconds(10)
 
     func validate() throws {
         if off, seconds != nil { throw ValidationError("Use --for or --off, not both.") }
@@ -52,24 +52,24 @@ struct Identify: ParsableCommand {
     func run() throws {
         let client = options.client
         do throws(ControlClient.Failure) {
-            var reply = try client.ask(.identify(node: node, seconds: off ? 0 : seconds))
-            let end = ContinuousClock.now + Self.patience
-            while let number = reply.pending, ContinuousClock.now < end {
-                usleep(Self.pauseMicroseconds)
-                reply = try client.ask(.identified(number: number))
+            var reply = try client.send(.identify(node: node, seconds: off ? 0 : seconds))
+            let deadline = ContinuousClock.now + Self.timeout
+            while let number = reply.pending, ContinuousClock.now < deadline {
+                usleep(Self.pollIntervalMicroseconds)
+                reply = try client.send(.identifyResult(number: number))
             }
             guard reply.pending == nil else {
-                throw .refused(
+                throw .rejected(
                     "the daemon on this machine is busy and doesn't know yet if it reached \(node). Try again")
             }
             if json {
-                Output.line((try? JSONText.text(reply)) ?? "")
+                Output.writeLine((try? JSONCoding.string(reply)) ?? "")
             } else {
-                Output.say(reply.message ?? "\(node) is blinking")
+                Output.writeMessage(reply.message ?? "\(node) is blinking")
             }
         } catch {
-            if case .refused = error { throw Output.failure(error) }
-            throw Output.failure(error, code: 2)
+            if case .rejected = error { throw Output.report(error) }
+            throw Output.report(error, code: 2)
         }
     }
 }

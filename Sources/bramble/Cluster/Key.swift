@@ -33,21 +33,22 @@ struct KeyNew: ParsableCommand {
     }
 
     func run() throws {
-        let key = KeyAdvice.NewKey()
+        let key = KeyCommandSupport.NewKey()
         if let write {
             do {
                 try key.write(toFileAt: write)
             } catch {
-                throw Output.failure(error)
+                throw Output.report(error)
             }
-            Output.say(
+            Output.writeMessage(
                 "\(write) has a new key now (fingerprint \(key.fingerprint)). Put the same key on every other node, under "
                     + "[cluster].")
         } else if raw {
-            Output.line(key.text)
+            Output.writeLine(key.text)
         } else {
             Output.write(
-                "Put these two lines into bramble.toml on every node (fingerprint \(key.fingerprint)):\n\n\(key.lines)")
+                "Put these two lines into bramble.toml on every node (fingerprint \(key.fingerprint)):\n\n\(key.tomlSnippet)"
+            )
         }
     }
 }
@@ -73,20 +74,20 @@ struct KeyShow: ParsableCommand {
     @OptionGroup var options: ConfigurationOption
 
     func run() throws {
-        let key: KeyAdvice.CurrentKey?
+        let key: KeyCommandSupport.CurrentKey?
         do {
-            key = try KeyAdvice.CurrentKey(of: options.goodConfiguration())
+            key = try KeyCommandSupport.CurrentKey(of: options.loadConfiguration())
         } catch let error where !(error is ExitCode) {
-            throw Output.failure(error)
+            throw Output.report(error)
         }
-        guard let key else { throw Output.failure(MissingKey()) }
-        Output.note(
+        guard let key else { throw Output.report(MissingKeyError()) }
+        Output.writeDiagnostic(
             "bramble: this is a secret: anyone who has it can join the cluster (fingerprint \(key.fingerprint)).")
         if !key.isInFile {
-            Output.note(
+            Output.writeDiagnostic(
                 "bramble: bramble.toml on this node doesn't have this as its first key. Put these lines there, too.")
         }
-        Output.write(raw ? key.text + "\n" : key.lines)
+        Output.write(raw ? key.text + "\n" : key.tomlSnippet)
     }
 }
 
@@ -107,26 +108,26 @@ struct KeyFingerprint: ParsableCommand {
     func run() throws {
         let fingerprints: [String]
         do {
-            fingerprints = try KeyAdvice.fingerprints(of: options.goodConfiguration())
+            fingerprints = try KeyCommandSupport.fingerprints(of: options.loadConfiguration())
         } catch let error where !(error is ExitCode) {
-            throw Output.failure(error)
+            throw Output.report(error)
         }
-        guard !fingerprints.isEmpty else { throw Output.failure(MissingKey()) }
-        for fingerprint in fingerprints { Output.line(fingerprint) }
+        guard !fingerprints.isEmpty else { throw Output.report(MissingKeyError()) }
+        for fingerprint in fingerprints { Output.writeLine(fingerprint) }
     }
 }
 
 /// There is no key to show or to rotate.
-struct MissingKey: Error, CustomStringConvertible {
+struct MissingKeyError: Error, CustomStringConvertible {
     var description: String { "this node has no cluster key. `bramble key new` makes one." }
 }
 
 extension ConfigurationOption {
     /// The configuration; prints what is wrong if there is no good one.
-    func goodConfiguration() throws -> Configuration {
+    func loadConfiguration() throws -> Configuration {
         let reading = file.read()
         guard let configuration = reading.configuration else {
-            for problem in reading.problems { Output.note("bramble: \(problem)") }
+            for problem in reading.problems { Output.writeDiagnostic("bramble: \(problem)") }
             throw ExitCode(1)
         }
         return configuration

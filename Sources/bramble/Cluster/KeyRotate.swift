@@ -25,19 +25,19 @@ struct KeyRotate: ParsableCommand {
               sudo bramble key rotate --json
             """)
 
-    @OptionGroup var waiting: WaitingOptions
+    @OptionGroup var waiting: WaitOptions
 
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
-        guard let end = try KeyChange(waiting, options).make(.rotateKey, isDrop: false) else { return }
+        guard let progress = try KeyChangeMonitor(waiting, options).apply(.rotateKey, isDrop: false) else { return }
         guard !waiting.json else { return }
-        if !end.away.isEmpty {
-            Output.say(
-                "\(end.away.joined(separator: ", ")) \(end.away.count == 1 ? "is" : "are") away, and will get the new key "
+        if !progress.away.isEmpty {
+            Output.writeMessage(
+                "\(progress.away.joined(separator: ", ")) \(progress.away.count == 1 ? "is" : "are") away, and will get the new key "
                     + "after coming back, unless you have dropped the old key by then.")
         }
-        Output.say(
+        Output.writeMessage(
             "Next: put the key from `sudo bramble key show` into bramble.toml on every card. When no node is away, drop the "
                 + "old key with `sudo bramble key drop`.")
     }
@@ -62,53 +62,53 @@ struct KeyDrop: ParsableCommand {
     @Flag(name: .long, help: "Do it even if this locks out nodes that don't have the newest key.")
     var force = false
 
-    @OptionGroup var waiting: WaitingOptions
+    @OptionGroup var waiting: WaitOptions
 
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
-        _ = try KeyChange(waiting, options).make(.dropKey(force: force), isDrop: true)
+        _ = try KeyChangeMonitor(waiting, options).apply(.dropKey(force: force), isDrop: true)
     }
 }
 
 /// Asks for a change of keys, and watches how it comes about.
-private struct KeyChange {
-    private let waiting: WaitingOptions
-    private let maintenance: Maintenance
+private struct KeyChangeMonitor {
+    private let waiting: WaitOptions
+    private let monitor: ChangeMonitor
 
-    init(_ waiting: WaitingOptions, _ options: DaemonOptions) {
+    init(_ waiting: WaitOptions, _ options: DaemonOptions) {
         self.waiting = waiting
-        maintenance = Maintenance(waiting, options)
+        monitor = ChangeMonitor(waiting, options)
     }
 
     /// What it came to; nil if nobody waits for it.
-    func make(_ request: ControlRequest, isDrop: Bool) throws -> KeyProgress? {
-        let reply = try maintenance.ask(request)
-        if !waiting.json, let message = reply.message { Output.say(message) }
+    func apply(_ request: ControlRequest, isDrop: Bool) throws -> KeyRotationProgress? {
+        let reply = try monitor.send(request)
+        if !waiting.json, let message = reply.message { Output.writeMessage(message) }
         guard let key = reply.key, !waiting.noWait else {
-            if waiting.json { Output.line(try JSONText.text(reply)) }
+            if waiting.json { Output.writeLine(try JSONCoding.string(reply)) }
             return nil
         }
-        var told: String?
-        let end = try maintenance.watch { report -> (Bool, KeyProgress?) in
-            guard let progress = KeyProgress(of: key, isDrop: isDrop, in: report) else { return (false, nil) }
+        var lastMessage: String?
+        let result = try monitor.poll { report -> (Bool, KeyRotationProgress?) in
+            guard let progress = KeyRotationProgress(of: key, isDrop: isDrop, in: report) else { return (false, nil) }
             let text = progress.text(isDrop: isDrop)
-            if !waiting.json, !progress.hasFailed, told != text {
-                told = text
-                Output.say(text)
+            if !waiting.json, !progress.hasFailed, lastMessage != text {
+                lastMessage = text
+                Output.writeMessage(text)
             }
-            return (progress.hasFailed || (isDrop ? progress.isAlone : progress.isSpread), progress)
+            return (progress.hasFailed || (isDrop ? progress.isDropComplete : progress.isRotationComplete), progress)
         }
-        if waiting.json { Output.line(try JSONText.text(end.value)) }
-        guard let progress = end.value, !progress.hasFailed else {
-            Output.note(
+        if waiting.json { Output.writeLine(try JSONCoding.string(result.value)) }
+        guard let progress = result.value, !progress.hasFailed else {
+            Output.writeDiagnostic(
                 "bramble: this node couldn't save the change to its disk; the log says why. The cluster keeps using its current "
                     + "key.")
             throw ExitCode(1)
         }
-        guard end.isDone else {
+        guard result.isDone else {
             let names = progress.awaited.isEmpty ? "the nodes" : progress.awaited.joined(separator: ", ")
-            Output.note(
+            Output.writeDiagnostic(
                 "bramble: not done after \(waiting.timeout) s: still waiting for \(names). The cluster works as before, and the "
                     + "nodes carry on. Run `bramble status` there to see what's wrong, or stop that node: the others "
                     + "don't wait for nodes that are away.")

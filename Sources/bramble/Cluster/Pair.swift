@@ -28,9 +28,9 @@ struct PairOpen: ParsableCommand {
               bramble pair open
             """)
 
-    @OptionGroup var wish: PairingRequest
+    @OptionGroup var pairing: PairingOptions
 
-    func run() throws { try wish.send(.pair(.open)) }
+    func run() throws { try pairing.send(.pair(.open)) }
 }
 
 struct PairClose: ParsableCommand {
@@ -43,9 +43,9 @@ struct PairClose: ParsableCommand {
               bramble pair close
             """)
 
-    @OptionGroup var wish: PairingRequest
+    @OptionGroup var pairing: PairingOptions
 
-    func run() throws { try wish.send(.pair(.close)) }
+    func run() throws { try pairing.send(.pair(.close)) }
 }
 
 struct PairJoin: ParsableCommand {
@@ -66,9 +66,9 @@ struct PairJoin: ParsableCommand {
     @Argument(help: "The fingerprint of a node in the other cluster.")
     var fingerprint: String
 
-    @OptionGroup var wish: PairingRequest
+    @OptionGroup var pairing: PairingOptions
 
-    func run() throws { try wish.send(.pair(.join(fingerprint: fingerprint.lowercased()))) }
+    func run() throws { try pairing.send(.pair(.join(fingerprint: fingerprint.lowercased()))) }
 }
 
 struct Admit: ParsableCommand {
@@ -89,13 +89,13 @@ struct Admit: ParsableCommand {
     @Argument(help: "The whole fingerprint, as the new node shows it.")
     var fingerprint: String
 
-    @OptionGroup var wish: PairingRequest
+    @OptionGroup var pairing: PairingOptions
 
-    func run() throws { try wish.send(.admit(fingerprint: fingerprint)) }
+    func run() throws { try pairing.send(.admit(fingerprint: fingerprint)) }
 }
 
 /// How a request is sent, and its answer shown.
-struct PairingRequest: ParsableArguments {
+struct PairingOptions: ParsableArguments {
     @Flag(name: .long, help: "Print the result as JSON, on one line.")
     var json = false
 
@@ -104,11 +104,11 @@ struct PairingRequest: ParsableArguments {
     func send(_ request: ControlRequest) throws {
         let reply: ControlReply
         do throws(ControlClient.Failure) {
-            reply = try options.client.ask(request)
+            reply = try options.client.send(request)
         } catch {
-            if case .refused = error { throw Output.failure(error) }
-            throw Output.failure(error, code: 2)
+            if case .rejected = error { throw Output.report(error) }
+            throw Output.report(error, code: 2)
         }
-        if json { Output.line(try JSONText.text(reply)) } else { Output.say(reply.message ?? "done") }
+        if json { Output.writeLine(try JSONCoding.string(reply)) } else { Output.writeMessage(reply.message ?? "done") }
     }
 }

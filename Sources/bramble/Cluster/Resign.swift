@@ -23,57 +23,58 @@ struct Resign: ParsableCommand {
     @Option(name: .long, help: .init("Hand over only this address.", valueName: "address"))
     var address: String?
 
-    @OptionGroup var waiting: WaitingOptions
+    @OptionGroup var waiting: WaitOptions
 
     @OptionGroup var options: DaemonOptions
 
     /// An address and the node that has it now.
-    private struct Heir: Codable {
+    private struct AddressHolder: Codable {
         var address: String
         var holder: String?
         var name: String?
     }
 
     func run() throws {
-        let maintenance = Maintenance(waiting, options)
-        let before = try heirs(maintenance)
-        let reply = try maintenance.ask(.resign(address: address))
-        if !waiting.json, let message = reply.message { Output.say(message) }
+        let monitor = ChangeMonitor(waiting, options)
+        let addresses = try addressesToResign(monitor)
+        let reply = try monitor.send(.resign(address: address))
+        if !waiting.json, let message = reply.message { Output.writeMessage(message) }
         guard !waiting.noWait else {
-            if waiting.json { Output.line(try JSONText.text(reply)) }
+            if waiting.json { Output.writeLine(try JSONCoding.string(reply)) }
             return
         }
-        let end = try maintenance.watch { report -> (Bool, [Heir]?) in
-            let heirs = Self.heirs(before, in: report)
-            let own = report.node.id
-            return (heirs.allSatisfy { $0.holder != nil && $0.holder != own }, heirs)
+        let result = try monitor.poll { report -> (Bool, [AddressHolder]?) in
+            let holders = Self.currentHolders(addresses, in: report)
+            let ownID = report.node.id
+            return (holders.allSatisfy { $0.holder != nil && $0.holder != ownID }, holders)
         }
         if waiting.json {
-            Output.line(try JSONText.text(end.value))
+            Output.writeLine(try JSONCoding.string(result.value))
         } else {
-            for heir in end.value ?? [] {
-                Output.say("\(heir.address): " + (heir.name.map { "\($0) has it now" } ?? "no node has it yet"))
+            for entry in result.value ?? [] {
+                Output.writeMessage(
+                    "\(entry.address): " + (entry.name.map { "\($0) has it now" } ?? "no node has it yet"))
             }
         }
-        if !end.isDone { throw maintenance.late() }
+        if !result.isDone { throw monitor.reportTimeout() }
     }
 
     /// The addresses that are to be given up, as they are before.
-    private func heirs(_ maintenance: Maintenance) throws -> [String] {
+    private func addressesToResign(_ monitor: ChangeMonitor) throws -> [String] {
         let report: StatusReport
         do throws(ControlClient.Failure) {
             report = try options.client.status()
         } catch {
-            throw Output.failure(error, code: 2)
+            throw Output.report(error, code: 2)
         }
         return report.floating.filter { floating in
             floating.state == .active && (address.map { floating.hasAddress($0) } ?? true)
         }.map(\.address)
     }
 
-    private static func heirs(_ addresses: [String], in report: StatusReport) -> [Heir] {
+    private static func currentHolders(_ addresses: [String], in report: StatusReport) -> [AddressHolder] {
         report.floating.filter { addresses.contains($0.address) }.map {
-            Heir(address: $0.address, holder: $0.holderID, name: $0.holderName)
+            AddressHolder(address: $0.address, holder: $0.holderID, name: $0.holderName)
         }
     }
 }

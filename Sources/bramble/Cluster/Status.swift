@@ -36,24 +36,24 @@ struct Status: ParsableCommand {
 
     func run() throws {
         if visits { return try showVisits() }
-        if watch { return try StatusWatch(client: options.client, isJSON: json).run() }
+        if watch { return try StatusMonitor(client: options.client, isJSON: json).run() }
         let (report, text): (StatusReport, String)
         do {
             (report, text) = try options.client.statusWithJSON()
         } catch {
-            throw Output.failure(error, code: 2)
+            throw Output.report(error, code: 2)
         }
-        Output.write(json ? text + "\n" : StatusRenderer(report, shape: .of(descriptor: STDOUT_FILENO)).text)
+        Output.write(json ? text + "\n" : StatusRenderer(report, terminal: .detect(descriptor: STDOUT_FILENO)).text)
         if report.exitStatus != 0 { throw ExitCode(report.exitStatus) }
     }
 
     private func showVisits() throws {
         let report: VisitReport
         do throws(ControlClient.Failure) { report = try options.client.visits() } catch {
-            if case .refused = error { throw Output.failure(error) }
-            throw Output.failure(error, code: 2)
+            if case .rejected = error { throw Output.report(error) }
+            throw Output.report(error, code: 2)
         }
-        if json { return Output.line(try JSONText.text(report)) }
-        Output.write(VisitTable(report, shape: .of(descriptor: STDOUT_FILENO)).text)
+        if json { return Output.writeLine(try JSONCoding.string(report)) }
+        Output.write(VisitTable(report, terminal: .detect(descriptor: STDOUT_FILENO)).text)
     }
 }

@@ -3,40 +3,41 @@ import Glibc
 import OperatorTools
 
 /// Shows the status every second, until a signal asks to stop.
-struct StatusWatch {
+struct StatusMonitor {
     let client: ControlClient
     let isJSON: Bool
 
     func run() throws {
-        let isScreen = !isJSON && isatty(STDOUT_FILENO) == 1
-        Interruption.listen()
-        if isScreen { Output.write(ScreenFrame.enter) }
-        defer { if isScreen { Output.write(ScreenFrame.leave) } }
+        let isFullScreen = !isJSON && isatty(STDOUT_FILENO) == 1
+        SignalPipe.install()
+        if isFullScreen { Output.write(ScreenFrame.enterAlternateScreen) }
+        defer { if isFullScreen { Output.write(ScreenFrame.leaveAlternateScreen) } }
         while true {
-            show(isScreen: isScreen)
-            let signal = Interruption.wait(milliseconds: 1000)
+            refresh(isFullScreen: isFullScreen)
+            let signal = SignalPipe.wait(milliseconds: 1000)
             if let signal, signal != SIGWINCH { return }
         }
     }
 
-    private func show(isScreen: Bool) {
-        let shape = TerminalShape.of(descriptor: STDOUT_FILENO)
+    private func refresh(isFullScreen: Bool) {
+        let terminal = TerminalInfo.detect(descriptor: STDOUT_FILENO)
         do throws(ControlClient.Failure) {
             let (report, json) = try client.statusWithJSON()
-            if isJSON { return Output.line(json) }
-            draw(StatusRenderer(report, shape: shape).lines, shape, isScreen: isScreen)
+            if isJSON { return Output.writeLine(json) }
+            draw(StatusRenderer(report, terminal: terminal).lines, terminal, isFullScreen: isFullScreen)
         } catch {
             // The daemon may be starting again: go on asking.
-            if isJSON { return Output.note("bramble: \(error)") }
+            if isJSON { return Output.writeDiagnostic("bramble: \(error)") }
             draw(
-                ["bramble: \(error)", "", "Trying again every second. Press Ctrl-C to stop."], shape, isScreen: isScreen
+                ["bramble: \(error)", "", "Trying again every second. Press Ctrl-C to stop."], terminal,
+                isFullScreen: isFullScreen
             )
         }
     }
 
-    private func draw(_ lines: [String], _ shape: TerminalShape, isScreen: Bool) {
-        if isScreen {
-            Output.write(ScreenFrame.draw(lines, height: shape.height ?? 24))
+    private func draw(_ lines: [String], _ terminal: TerminalInfo, isFullScreen: Bool) {
+        if isFullScreen {
+            Output.write(ScreenFrame.render(lines, height: terminal.height ?? 24))
         } else {
             Output.write(lines.map { $0 + "\n" }.joined() + "\n")
         }

@@ -22,13 +22,13 @@ struct Check: ParsableCommand {
     var json = false
 
     func run() throws {
-        let isWatched = isatty(STDERR_FILENO) == 1
-        let report = SurroundingsCheck.run(options.file) { if isWatched { Output.note($0) } }
+        let isTerminal = isatty(STDERR_FILENO) == 1
+        let report = PreflightCheck.run(options.file) { if isTerminal { Output.writeDiagnostic($0) } }
         if json {
-            Output.line(try JSONText.text(report, isPretty: true))
+            Output.writeLine(try JSONCoding.string(report, isPretty: true))
         } else {
-            Output.write(report.text(shape: .of(descriptor: STDOUT_FILENO)))
+            Output.write(report.text(terminal: .detect(descriptor: STDOUT_FILENO)))
         }
-        if !report.isGood { throw ExitCode(1) }
+        if !report.hasPassed { throw ExitCode(1) }
     }
 }

@@ -113,26 +113,30 @@ struct ImageCustomize: ParsableCommand {
 
     func run() throws {
         let customization: CardCustomization
-        do throws(FileRefusal) { customization = try read() } catch {
-            throw Output.failure(FileRefusal("\(error) Nothing was changed."))
+        do throws(FileEditError) { customization = try makeCustomization() } catch {
+            throw Output.report(FileEditError("\(error) Nothing was changed."))
         }
         let report: CardReport
-        do throws(FileRefusal) { report = try customization.apply(to: target) } catch { throw Output.failure(error) }
-        if json { Output.line(try JSONText.text(report)) } else { Output.write(report.text) }
+        do throws(FileEditError) { report = try customization.apply(to: target) } catch { throw Output.report(error) }
+        if json { Output.writeLine(try JSONCoding.string(report)) } else { Output.write(report.text) }
     }
 
     /// What was named, from all the files that it is in.
-    private func read() throws(FileRefusal) -> CardCustomization {
+    private func makeCustomization() throws(FileEditError) -> CardCustomization {
         var customization = CardCustomization()
-        customization.removed = Set(remove)
+        customization.partsToRemove = Set(remove)
         customization.addresses = address
-        if let keyFile { customization.key = .text(try PersonsFile.text(keyFile)) }
+        if let keyFile { customization.key = .text(try InputFile.readText(keyFile)) }
         if let key { customization.key = key == "new" ? .new : .text(key) }
-        if let timeZone { try customization.stay(inTimeZone: timeZone) }
-        for file in sshKey { try customization.admit(try PersonsFile.text(file), file: file) }
+        if let timeZone { try customization.setTimeZone(named: timeZone) }
+        for file in sshKey { try customization.addSSHKeys(try InputFile.readText(file), file: file) }
         if let wifi, let country {
-            try customization.join(network: wifi, country: country) { () throws(FileRefusal) in
-                if let passphraseFile { try PersonsFile.line(passphraseFile) } else { try Passphrase.ask(for: wifi) }
+            try customization.setWiFi(name: wifi, country: country) { () throws(FileEditError) in
+                if let passphraseFile {
+                    try InputFile.readSingleLine(passphraseFile)
+                } else {
+                    try PassphrasePrompt.readWiFiPassphrase(for: wifi)
+                }
             }
         }
         return customization

@@ -19,7 +19,7 @@ struct Run: AsyncParsableCommand {
         do {
             try await Daemon.run(configurationPath: options.config)
         } catch {
-            throw Output.failure(error)
+            throw Output.report(error)
         }
     }
 }

@@ -17,9 +17,9 @@ struct Tidy: ParsableCommand {
 
     func run() throws {
         do {
-            for line in try Leftovers.remove(by: options.file) { Output.line(line) }
+            for line in try CrashCleanup.run(using: options.file) { Output.writeLine(line) }
         } catch {
-            throw Output.failure(error)
+            throw Output.report(error)
         }
     }
 }

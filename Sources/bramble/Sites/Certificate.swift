@@ -14,15 +14,15 @@ struct Certificate: ParsableCommand {
             """,
         subcommands: [Show.self, Renew.self], defaultSubcommand: Show.self)
 
-    static func ask(_ request: ControlRequest, _ options: DaemonOptions) throws -> CertificateReport {
-        guard let report = try options.ask(request).certificate else {
-            throw Output.failure(ValidationError("The daemon hasn't said which certificate it has."))
+    static func fetchReport(_ request: ControlRequest, _ options: DaemonOptions) throws -> CertificateReport {
+        guard let report = try options.send(request).certificate else {
+            throw Output.report(ValidationError("The daemon hasn't said which certificate it has."))
         }
         return report
     }
 
     static func print(_ report: CertificateReport, json: Bool) throws {
-        json ? Output.line(try JSONText.text(report)) : Output.write(CertificateText(report).text)
+        json ? Output.writeLine(try JSONCoding.string(report)) : Output.write(CertificateRenderer(report).text)
     }
 
     struct Show: ParsableCommand {
@@ -34,7 +34,7 @@ struct Certificate: ParsableCommand {
 
         @OptionGroup var options: DaemonOptions
 
-        func run() throws { try Certificate.print(Certificate.ask(.certificate, options), json: json) }
+        func run() throws { try Certificate.print(Certificate.fetchReport(.certificate, options), json: json) }
     }
 
     struct Renew: ParsableCommand {
@@ -70,22 +70,23 @@ struct Certificate: ParsableCommand {
         }
 
         func run() throws {
-            var report = try Certificate.ask(.renewCertificate, options)
-            if !json { Output.say("The nodes are asking for a new certificate.") }
+            var report = try Certificate.fetchReport(.renewCertificate, options)
+            if !json { Output.writeMessage("The nodes are asking for a new certificate.") }
             if noWait { return json ? try Certificate.print(report, json: true) : () }
-            let end = ContinuousClock.now + .seconds(timeout)
-            while report.isRenewing, ContinuousClock.now < end {
+            let deadline = ContinuousClock.now + .seconds(timeout)
+            while report.isRenewing, ContinuousClock.now < deadline {
                 usleep(500_000)
-                report = try Certificate.ask(.certificate, options)
+                report = try Certificate.fetchReport(.certificate, options)
             }
             try Certificate.print(report, json: json)
             if report.isRenewing {
-                Output.note(
+                Output.writeDiagnostic(
                     "bramble: not done after \(timeout) s. The nodes carry on; `bramble certificate` shows the result.")
                 throw ExitCode(3)
             }
             guard report.lastError != nil else { return }
-            Output.note("bramble: not all names have a new certificate. `bramble status` says what you can do.")
+            Output.writeDiagnostic(
+                "bramble: not all names have a new certificate. `bramble status` says what you can do.")
             throw ExitCode(1)
         }
     }

@@ -31,12 +31,12 @@ struct Diff: ParsableCommand {
     func run() throws {
         let difference: ReleaseDifference
         do throws(PublishClient.Failure) {
-            difference = try ReleaseClient(beside: options.control).compare(before, new, of: site.site)
+            difference = try ReleaseClient(controlPath: options.controlPath).compare(before, new, of: site.site)
         } catch {
-            throw error.asExit
+            throw error.reportedExitCode
         }
-        if json { return Output.line(try JSONText.text(difference)) }
-        for line in difference.text { Output.say(line) }
+        if json { return Output.writeLine(try JSONCoding.string(difference)) }
+        for line in difference.lines { Output.writeMessage(line) }
     }
 }
 
@@ -75,28 +75,28 @@ struct Checkout: ParsableCommand {
 
     func run() throws {
         let folder = try folder ?? options.siteFolder()
-        let line = ProgressLine()
+        let progressLine = ProgressLine()
         let report: CheckoutReport
         do throws(PublishClient.Failure) {
-            report = try ReleaseClient(beside: options.control).checkOut(
+            report = try ReleaseClient(controlPath: options.controlPath).checkOut(
                 to: folder, of: site.site, isForced: force
             ) { files in
-                line.show("Copying: \(files)")
+                progressLine.show("Copying: \(files)")
             }
-            line.clear()
+            progressLine.clear()
         } catch {
-            line.clear()
-            throw error.asExit
+            progressLine.clear()
+            throw error.reportedExitCode
         }
-        if json { return Output.line(try JSONText.text(report)) }
-        for line in report.text { Output.say(line) }
+        if json { return Output.writeLine(try JSONCoding.string(report)) }
+        for line in report.lines { Output.writeMessage(line) }
     }
 }
 
 extension PublishClient.Failure {
     /// 2 if the daemon can't be reached, 1 otherwise.
-    var asExit: any Error {
-        if case .unreachable = self { return Output.failure(self, code: 2) }
-        return Output.failure(self)
+    var reportedExitCode: any Error {
+        if case .unreachable = self { return Output.report(self, code: 2) }
+        return Output.report(self)
     }
 }

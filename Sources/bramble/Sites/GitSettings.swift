@@ -11,7 +11,7 @@ struct GitSettings: ParsableCommand {
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
-        let settings = try options.settings().git
-        Output.line("\(settings.branch)\n\(settings.folder)\n\(settings.build.isEmpty ? "" : "build")")
+        let settings = try options.loadConfiguration().git
+        Output.writeLine("\(settings.branch)\n\(settings.folder)\n\(settings.buildCommand.isEmpty ? "" : "build")")
     }
 }

@@ -24,22 +24,23 @@ struct Password: ParsableCommand {
     var raw = false
 
     func run() throws {
-        let advice: PasswordAdvice
+        let entry: PasswordEntry
         do {
-            advice = try PasswordAdvice(try Self.password(), for: name)
+            entry = try PasswordEntry(try Self.readPassword(), for: name)
         } catch {
-            throw Output.failure(error)
+            throw Output.report(error)
         }
-        if raw { return Output.line(advice.hash) }
-        Output.note("Put these lines into bramble.toml on every node, and change the path. Then reload the settings.")
-        Output.write("\n" + advice.lines)
+        if raw { return Output.writeLine(entry.hash) }
+        Output.writeDiagnostic(
+            "Put these lines into bramble.toml on every node, and change the path. Then reload the settings.")
+        Output.write("\n" + entry.tomlSnippet)
     }
 
     /// From the terminal, or the first line that another command writes.
-    private static func password() throws(FileRefusal) -> String {
+    private static func readPassword() throws(FileEditError) -> String {
         guard isatty(STDIN_FILENO) == 1 else { return readLine() ?? "" }
-        return try Passphrase.ask(
-            "Password: ", different: "the two passwords are different. Nothing was changed.",
-            noTerminal: "there is no terminal to ask for the password. Write it to this command instead.")
+        return try PassphrasePrompt.readConfirmed(
+            "Password: ", mismatchMessage: "the two passwords are different. Nothing was changed.",
+            noTerminalMessage: "there is no terminal to ask for the password. Write it to this command instead.")
     }
 }

@@ -80,39 +80,43 @@ struct Publish: ParsableCommand {
 
     func run() throws {
         let site = try site ?? options.siteFolder()
-        if let builder { try build(by: builder) }
-        let client = PublishClient(beside: options.control)
-        let wish = PublishWish(
-            isForced: force, isFolder: self.site == nil, path: site == "-" ? nil : RealPath.of(site),
-            isDraft: draft, origin: origin ?? PublishOrigin.of(site), site: host)
-        let line = ProgressLine()
-        StopNotice.sayNothingIsPublished()
+        if let builder { try build(usingSocket: builder) }
+        let client = PublishClient(controlPath: options.controlPath)
+        let request = PublishOptions(
+            isForced: force, isFolder: self.site == nil, path: site == "-" ? nil : RealPath.resolve(site),
+            isDraft: draft, origin: origin ?? PublishOrigin.describe(site), site: host)
+        let progressLine = ProgressLine()
+        PublishInterruptHandler.installForReading()
         let report: PublishReport
         do throws(PublishClient.Failure) {
-            report = try client.publish(site, wish) { progress in
-                if progress.step != .reading { draft ? StopNotice.sayNodesGetDraft() : StopNotice.sayNodesGoOn() }
-                line.show(progress.text)
+            report = try client.publish(site, request) { progress in
+                if progress.step != .reading {
+                    draft
+                        ? PublishInterruptHandler.installForDraftReplication()
+                        : PublishInterruptHandler.installForReplication()
+                }
+                progressLine.show(progress.text)
             }
-            line.clear()
+            progressLine.clear()
         } catch {
-            line.clear()
-            throw error.asExit
+            progressLine.clear()
+            throw error.reportedExitCode
         }
-        if json { Output.line(try JSONText.text(PublishJSON(report: report))) }
+        if json { Output.writeLine(try JSONCoding.string(PublishReportJSON(report: report))) }
         if let refusal = report.outcome.refusal {
-            if !json { Output.note("bramble: \(refusal)") }
+            if !json { Output.writeDiagnostic("bramble: \(refusal)") }
             throw ExitCode(1)
         }
-        if !json { for line in report.text { Output.say(line) } }
+        if !json { for line in report.text { Output.writeMessage(line) } }
     }
 
     /// The standard input is the site's sources before, and the built site afterwards.
-    private func build(by socket: String) throws {
-        let build = SiteBuild(try options.settings().git, at: socket)
-        do throws(SiteBuild.Failure) {
-            try build.run()
+    private func build(usingSocket socket: String) throws {
+        let buildClient = SiteBuildClient(try options.loadConfiguration().git, at: socket)
+        do throws(SiteBuildClient.Failure) {
+            try buildClient.run()
         } catch {
-            throw Output.failure(error)
+            throw Output.report(error)
         }
     }
 }

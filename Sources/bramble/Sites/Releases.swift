@@ -33,17 +33,20 @@ struct Releases: ParsableCommand {
         func run() throws {
             let report: StatusReport
             do throws(ControlClient.Failure) { report = try options.client.status() } catch {
-                throw Output.failure(error, code: 2)
+                throw Output.report(error, code: 2)
             }
             let releases = try releases(in: report)
-            if json { return Output.line(try JSONText.text(releases)) }
-            Output.write(ReleaseTable(releases, shape: .of(descriptor: STDOUT_FILENO)).text)
+            if json { return Output.writeLine(try JSONCoding.string(releases)) }
+            Output.write(ReleaseTable(releases, terminal: .detect(descriptor: STDOUT_FILENO)).text)
         }
 
         private func releases(in report: StatusReport) throws -> [ReleaseStatus] {
             guard let host = site.site else { return report.site.releases ?? [] }
-            if let own = report.site.hosts?.first(where: { $0.name == host.description }) { return own.releases }
-            Output.note("bramble: \(host) has no site of its own. `bramble sites` lists those that have one.")
+            if let hostStatus = report.site.hosts?.first(where: { $0.name == host.description }) {
+                return hostStatus.releases
+            }
+            Output.writeDiagnostic(
+                "bramble: \(host) has no site of its own. `bramble sites` lists those that have one.")
             throw ExitCode(1)
         }
     }
@@ -70,7 +73,8 @@ struct Releases: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            try options.carryOut(.removeRelease(release: release, site: site.site), json: json, done: "removed")
+            try options.execute(
+                .removeRelease(release: release, site: site.site), json: json, defaultMessage: "removed")
         }
     }
 }
@@ -93,11 +97,11 @@ extension Releases {
 
         @OptionGroup var site: SiteOption
 
-        @OptionGroup var waiting: WaitingOptions
+        @OptionGroup var waiting: WaitOptions
 
         @OptionGroup var options: DaemonOptions
 
-        func run() throws { try Maintenance(waiting, options).makeLive(draft, of: site.site) }
+        func run() throws { try ChangeMonitor(waiting, options).activate(draft, of: site.site) }
     }
 }
 
@@ -122,30 +126,30 @@ struct Rollback: ParsableCommand {
 
     @OptionGroup var site: SiteOption
 
-    @OptionGroup var waiting: WaitingOptions
+    @OptionGroup var waiting: WaitOptions
 
     @OptionGroup var options: DaemonOptions
 
-    func run() throws { try Maintenance(waiting, options).makeLive(release, of: site.site) }
+    func run() throws { try ChangeMonitor(waiting, options).activate(release, of: site.site) }
 }
 
-extension Maintenance {
+extension ChangeMonitor {
     /// Makes a release on the list live, and waits until it is; nil stands for the one before the current.
-    fileprivate func makeLive(_ release: String?, of host: HostName?) throws {
-        let reply = try ask(.rollBack(release: release, site: host))
-        if !waiting.json, let message = reply.message { Output.say(message) }
+    fileprivate func activate(_ release: String?, of host: HostName?) throws {
+        let reply = try send(.rollBack(release: release, site: host))
+        if !waiting.json, let message = reply.message { Output.writeMessage(message) }
         guard let number = reply.release, !waiting.noWait else {
-            if waiting.json { Output.line(try JSONText.text(reply)) }
+            if waiting.json { Output.writeLine(try JSONCoding.string(reply)) }
             return
         }
-        let end = try watch { ($0.isLive(release: number), $0.absentNodes) }
-        guard end.isDone else { throw late() }
+        let result = try poll { ($0.isLive(release: number), $0.offlineNodeNames) }
+        guard result.isDone else { throw reportTimeout() }
         if waiting.json {
-            Output.line(try JSONText.text(reply))
+            Output.writeLine(try JSONCoding.string(reply))
         } else {
-            let absent = end.value ?? []
-            let rest = absent.isEmpty ? "." : " that can be reached. Not yet on \(absent.joined(separator: ", "))."
-            Output.say("Release \(number) is live on every node\(rest)")
+            let offline = result.value ?? []
+            let suffix = offline.isEmpty ? "." : " that can be reached. Not yet on \(offline.joined(separator: ", "))."
+            Output.writeMessage("Release \(number) is live on every node\(suffix)")
         }
     }
 }

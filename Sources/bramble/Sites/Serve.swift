@@ -20,7 +20,7 @@ struct Serve: AsyncParsableCommand {
 
     @Option(
         name: .long,
-        help: "The port. Default: \(FolderServer.usualPort), or the next one that is free.")
+        help: "The port. Default: \(FolderServer.defaultPort), or the next one that is free.")
     var port: UInt16?
 
     @Option(name: .long, help: "The address to listen on. 0.0.0.0 lets others on your network see the site.")
@@ -45,20 +45,20 @@ struct Serve: AsyncParsableCommand {
                 folder, port: port, address: address, usesHTTPS: https,
                 fallback: fallback.map { String($0.drop { $0 == "/" }) },
                 hasListings: listings)
-            try await server.run { news in
+            try await server.run { event in
                 let problems: [String]
-                switch news {
-                case .ready(let places, let found):
-                    Output.line("Serving \(folder) at \(places.joined(separator: " and ")) (press Ctrl-C to stop)")
+                switch event {
+                case .ready(let urls, let found):
+                    Output.writeLine("Serving \(folder) at \(urls.joined(separator: " and ")) (press Ctrl-C to stop)")
                     problems = found
                 case .changed(let found):
-                    if found.isEmpty { Output.line("The problems are gone.") }
+                    if found.isEmpty { Output.writeLine("The problems are gone.") }
                     problems = found
                 }
-                for problem in problems { Output.note("bramble: \(problem)") }
+                for problem in problems { Output.writeDiagnostic("bramble: \(problem)") }
             }
         } catch {
-            throw Output.failure(error)
+            throw Output.report(error)
         }
     }
 }

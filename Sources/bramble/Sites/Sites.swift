@@ -28,11 +28,11 @@ struct Sites: ParsableCommand {
         func run() throws {
             let report: StatusReport
             do throws(ControlClient.Failure) { report = try options.client.status() } catch {
-                throw Output.failure(error, code: 2)
+                throw Output.report(error, code: 2)
             }
             let hosts = report.site.hosts ?? []
-            if json { return Output.line(try JSONText.text(hosts)) }
-            Output.write(HostTable(hosts, shape: .of(descriptor: STDOUT_FILENO)).text)
+            if json { return Output.writeLine(try JSONCoding.string(hosts)) }
+            Output.write(HostTable(hosts, terminal: .detect(descriptor: STDOUT_FILENO)).text)
         }
     }
 
@@ -54,6 +54,6 @@ struct Sites: ParsableCommand {
 
         @OptionGroup var options: DaemonOptions
 
-        func run() throws { try options.carryOut(.removeSite(site: host), json: json, done: "removed") }
+        func run() throws { try options.execute(.removeSite(site: host), json: json, defaultMessage: "removed") }
     }
 }

@@ -40,17 +40,17 @@ struct Token: ParsableCommand {
 
         @OptionGroup var options: DaemonOptions
 
-        private struct Made: Encodable {
+        private struct CreatedToken: Encodable {
             let name: String
             let token: String
         }
 
         func run() throws {
             let secret = TokenSecret()
-            _ = try options.ask(.newToken(name: name, digest: secret.digest))
-            if json { return Output.line(try JSONText.text(Made(name: name, token: secret.text))) }
-            Output.line(secret.text)
-            Output.note(
+            _ = try options.send(.newToken(name: name, digest: secret.digest))
+            if json { return Output.writeLine(try JSONCoding.string(CreatedToken(name: name, token: secret.text))) }
+            Output.writeLine(secret.text)
+            Output.writeDiagnostic(
                 "Keep this token: it isn't shown again. Whoever has it can replace your site. To take that "
                     + "back, run `bramble token revoke \(ShellWord.quoted(name))`.")
         }
@@ -65,9 +65,9 @@ struct Token: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let tokens = try options.ask(.tokens).tokens ?? []
-            if json { return Output.line(try JSONText.text(tokens)) }
-            Output.write(TokenTable(tokens, shape: .of(descriptor: STDOUT_FILENO)).text)
+            let tokens = try options.send(.tokens).tokens ?? []
+            if json { return Output.writeLine(try JSONCoding.string(tokens)) }
+            Output.write(TokenTable(tokens, terminal: .detect(descriptor: STDOUT_FILENO)).text)
         }
     }
 
@@ -88,9 +88,9 @@ struct Token: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let reply = try options.ask(.revokeToken(name: name))
-            if json { return Output.line(try JSONText.text(reply)) }
-            Output.say(reply.message ?? "revoked")
+            let reply = try options.send(.revokeToken(name: name))
+            if json { return Output.writeLine(try JSONCoding.string(reply)) }
+            Output.writeMessage(reply.message ?? "revoked")
         }
     }
 }

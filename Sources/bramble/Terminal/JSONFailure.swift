@@ -17,13 +17,13 @@ struct JSONFailure: Encodable {
         let lines = notes.map { String($0.trimmingPrefix("bramble: ")) } + [Bramble.message(for: error)]
         let reason = lines.filter { !$0.isEmpty }.joined(separator: " ")
         let isPublishing = arguments.first == "publish" || arguments.starts(with: ["app", "publish"])
-        let failure = JSONFailure(error: reason, outcome: isPublishing ? .refused(reason) : nil)
-        if let text = try? JSONText.text(failure) { Output.line(text) }
+        let failure = JSONFailure(error: reason, outcome: isPublishing ? .rejected(reason) : nil)
+        if let text = try? JSONCoding.string(failure) { Output.writeLine(text) }
     }
 }
 
 /// A publication's report as JSON. A refusal has `ok` and `error` besides, like that of every other command.
-struct PublishJSON: Encodable {
+struct PublishReportJSON: Encodable {
     let report: PublishReport
 
     private enum Key: String, CodingKey { case ok, error }

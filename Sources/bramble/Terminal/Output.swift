@@ -19,19 +19,19 @@ enum Output {
     }
 
     /// A line as it is.
-    static func line(_ text: String) { write(text + "\n") }
+    static func writeLine(_ text: String) { write(text + "\n") }
 
     /// Words for people.
-    static func say(_ text: String) { line(TerminalShape.text(text, for: STDOUT_FILENO)) }
+    static func writeMessage(_ text: String) { writeLine(TerminalInfo.wrap(text, for: STDOUT_FILENO)) }
 
-    static func note(_ text: String) {
+    static func writeDiagnostic(_ text: String) {
         history.withLock { $0.notes = $0.notes.suffix(19) + [text] }
-        write(TerminalShape.text(text, for: STDERR_FILENO) + "\n", to: STDERR_FILENO)
+        write(TerminalInfo.wrap(text, for: STDERR_FILENO) + "\n", to: STDERR_FILENO)
     }
 
     /// Says what went wrong, and ends with this code.
-    static func failure(_ error: some Error, code: Int32 = 1) -> ExitCode {
-        note("bramble: \(error)")
+    static func report(_ error: some Error, code: Int32 = 1) -> ExitCode {
+        writeDiagnostic("bramble: \(error)")
         return ExitCode(code)
     }
 }

@@ -6,23 +6,23 @@ import WebServer
 struct FactsTests {
     /// Asks for the facts when it is freed, which nobody can do who holds their lock.
     private final class Witness: Sendable {
-        let facts: Facts
+        let facts: DaemonState
 
-        init(_ facts: Facts) {
+        init(_ facts: DaemonState) {
             self.facts = facts
         }
 
-        deinit { _ = facts.now }
+        deinit { _ = facts.snapshot }
     }
 
     @Test("what was known before is freed outside of the lock")
     func frees() {
-        let facts = Facts()
+        let facts = DaemonState()
         do {
             let witness = Witness(facts)
-            facts.update { $0.traffic = { withExtendedLifetime(witness) { HTTPServer.Traffic() } } }
+            facts.update { $0.readTraffic = { withExtendedLifetime(witness) { HTTPServer.TrafficStatistics() } } }
         }
-        facts.update { $0.traffic = nil }
-        #expect(facts.now.traffic == nil)
+        facts.update { $0.readTraffic = nil }
+        #expect(facts.snapshot.readTraffic == nil)
     }
 }

@@ -23,7 +23,7 @@ struct SelfCheckTests {
     func foreignAddress(text: String) throws {
         var http = Configuration.HTTP()
         http.addresses = [try #require(IPAddress(text))]
-        guard case .addressNotHere(let problem) = SelfCheck(http, floating: [], nodeName: "pi").run() else {
+        guard case .addressNotLocal(let problem) = SelfCheck(http, floating: [], nodeName: "pi").run() else {
             Issue.record("the address was asked")
             return
         }

@@ -10,9 +10,9 @@ struct StoreProbeTests {
     /// A card that answers when it is told to, and what it answers.
     private final class Card: Sendable {
         let answer = Mutex<String?>(nil)
-        let released: WakeUp
+        let released: EventFD
 
-        init() throws { released = try WakeUp() }
+        init() throws { released = try EventFD() }
 
         func read() -> String? {
             wait(for: released)
@@ -20,17 +20,17 @@ struct StoreProbeTests {
             return answer.withLock { $0 }
         }
 
-        private func wait(for event: WakeUp) { StoreProbeTests.wait(for: event, until: nil) }
+        private func wait(for event: EventFD) { StoreProbeTests.wait(for: event, until: nil) }
     }
 
-    private static func wait(for event: WakeUp, until end: Instant?) {
+    private static func wait(for event: EventFD, until end: Instant?) {
         guard let poller = try? Poller(), (try? poller.add(event.descriptor, token: .init(0))) != nil else { return }
         _ = try? poller.wait(until: end)
     }
 
     private func waitForAnswer(_ probe: StoreProbe) {
-        Self.wait(for: probe.answered, until: MonotonicClock.now().advanced(by: .seconds(30)))
-        probe.answered.clear()
+        Self.wait(for: probe.readFinished, until: MonotonicClock.now().advanced(by: .seconds(30)))
+        probe.readFinished.clear()
     }
 
     @Test("a read that hangs is a reason not to serve while it hangs, and whoever asks never waits")
@@ -38,18 +38,18 @@ struct StoreProbeTests {
         let card = try Card()
         let probe = try StoreProbe { card.read() }
         defer { probe.stop() }
-        #expect(probe.begin())
-        #expect(probe.reason(at: MonotonicClock.now()) == nil)
-        let later = MonotonicClock.now().advanced(by: StoreProbe.patience + .seconds(1))
-        guard case .storeSlow(let text)? = probe.reason(at: later) else {
+        #expect(probe.startRead())
+        #expect(probe.unhealthyReason(at: MonotonicClock.now()) == nil)
+        let later = MonotonicClock.now().advanced(by: StoreProbe.timeout + .seconds(1))
+        guard case .storeSlow(let text)? = probe.unhealthyReason(at: later) else {
             Issue.record("no reason")
             return
         }
         #expect(text.contains("the card hasn't answered for more than 3 s"))
-        #expect(!probe.begin())
+        #expect(!probe.startRead())
         card.released.signal()
         waitForAnswer(probe)
-        #expect(probe.reason(at: later) == nil)
+        #expect(probe.unhealthyReason(at: later) == nil)
     }
 
     @Test("a read that fails is a reason until one succeeds")
@@ -59,10 +59,10 @@ struct StoreProbeTests {
         defer { probe.stop() }
         for problem in ["input/output error", nil] {
             card.answer.withLock { $0 = problem }
-            #expect(probe.begin())
+            #expect(probe.startRead())
             card.released.signal()
             waitForAnswer(probe)
-            #expect(probe.reason(at: MonotonicClock.now()) == problem.map { .storeUnreadable($0) })
+            #expect(probe.unhealthyReason(at: MonotonicClock.now()) == problem.map { .storeUnreadable($0) })
         }
     }
 }

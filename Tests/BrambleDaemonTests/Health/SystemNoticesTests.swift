@@ -21,7 +21,7 @@ struct SystemNoticesTests {
     func lostData(_ name: String, _ isLost: Bool) throws {
         let directory = try TemporaryDirectory()
         try TestFiles.write("Something.", to: directory.file(name))
-        #expect(SystemNotices(directory: directory.path).tellOfLostData == isLost)
+        #expect(SystemNotices(directory: directory.path).reportsDataLoss == isLost)
     }
 
     @Test("nothing is said where there is nothing")
@@ -31,8 +31,8 @@ struct SystemNoticesTests {
     func bounded() throws {
         let many = Dictionary(uniqueKeysWithValues: (0..<20).map { ("\($0)", String(repeating: "x", count: 5000)) })
         let notices = try read(many)
-        #expect(notices.count == SystemNotices.most)
-        #expect(notices.allSatisfy { $0.utf8.count == SystemNotices.longest })
+        #expect(notices.count == SystemNotices.maxCount)
+        #expect(notices.allSatisfy { $0.utf8.count == SystemNotices.maxLength })
         #expect(try read(["a": "red \u{1B}[31m"]).allSatisfy { !$0.contains("\u{1B}") })
     }
 }

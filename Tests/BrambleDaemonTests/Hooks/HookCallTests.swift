@@ -15,7 +15,7 @@ import Wire
             (RouterState.backup, RouterState.active, TransitionReason.activeSilent, HookKind.leader),
             (.backup, .active, .activeResigned, .leader), (.initialize, .active, .ownsAddresses, .leader),
             (.initialize, .backup, .started, .backup), (.active, .backup, .higherPriority(200), .backup),
-            (.active, .backup, .overslept(.seconds(1)), .backup), (.active, .initialize, .cannotServe, .fault),
+            (.active, .backup, .stalled(.seconds(1)), .backup), (.active, .initialize, .cannotServe, .fault),
             (.backup, .initialize, .cannotServe, .fault), (.active, .initialize, .linkDown, .fault),
             (.backup, .initialize, .addressConflict, .fault), (.active, .initialize, .draining, .backup),
             (.active, .initialize, .stopping, .backup), (.active, .initialize, .duplicateIdentity, .backup),
@@ -51,10 +51,10 @@ import Wire
         #expect(queue.next()?.kind == .backup)
         queue.add(Self.call(.active))
         #expect(queue.next() == nil)
-        queue.ended(.v4(1))
+        queue.markFinished(.v4(1))
         #expect(queue.next()?.kind == .leader)
-        queue.ended(.v4(1))
-        #expect(queue.isEmpty && queue.superseded == 0)
+        queue.markFinished(.v4(1))
+        #expect(queue.isEmpty && queue.supersededCount == 0)
     }
 
     @Test("of those that pile up only the latest is run")
@@ -63,10 +63,10 @@ import Wire
         queue.add(Self.call(.backup))
         _ = queue.next()
         for kind in [RouterState.active, .backup, .active, .backup] { queue.add(Self.call(kind)) }
-        queue.ended(.v4(1))
+        queue.markFinished(.v4(1))
         #expect(queue.next()?.kind == .backup)
-        #expect(queue.superseded == 3)
-        queue.ended(.v4(1))
+        #expect(queue.supersededCount == 3)
+        queue.markFinished(.v4(1))
         #expect(queue.next() == nil && queue.isEmpty)
     }
 
@@ -76,8 +76,8 @@ import Wire
         for number in 1...20 { queue.add(Self.call(.active, UInt32(number))) }
         var running: [IPAddress] = []
         while let call = queue.next() { running.append(call.address) }
-        #expect(running.count == HookQueue.mostAtOnce)
-        queue.ended(running[0])
+        #expect(running.count == HookQueue.maxConcurrent)
+        queue.markFinished(running[0])
         #expect(queue.next()?.address == .v4(9))
     }
 }
@@ -85,32 +85,32 @@ import Wire
 @Suite struct HookOutputTests {
     @Test("lines are cut where they end, wherever the reads were")
     func lines() {
-        var output = HookOutput()
-        #expect(output.take(Array("one\ntw".utf8)) == ["one"])
-        #expect(output.take(Array("o\nthree".utf8)) == ["two"])
+        var output = HookOutputBuffer()
+        #expect(output.append(Array("one\ntw".utf8)) == ["one"])
+        #expect(output.append(Array("o\nthree".utf8)) == ["two"])
         #expect(output.finish() == ["three"])
         #expect(output.finish() == [])
     }
 
     @Test("a line without end keeps its beginning only")
     func longLine() {
-        var output = HookOutput()
-        for _ in 0..<100 { _ = output.take([UInt8](repeating: 0x61, count: 1000)) }
+        var output = HookOutputBuffer()
+        for _ in 0..<100 { _ = output.append([UInt8](repeating: 0x61, count: 1000)) }
         let line = output.finish()
-        #expect(line == [String(repeating: "a", count: HookOutput.longestLine) + "…"])
+        #expect(line == [String(repeating: "a", count: HookOutputBuffer.maxLineLength) + "…"])
     }
 
     @Test("too many lines are counted and not shown")
     func manyLines() {
-        var output = HookOutput()
-        let shown = output.take(Array(String(repeating: "a\n", count: 1000).utf8))
-        #expect(shown.count == HookOutput.mostLines && output.leftOut == 1000 - HookOutput.mostLines)
+        var output = HookOutputBuffer()
+        let shown = output.append(Array(String(repeating: "a\n", count: 1000).utf8))
+        #expect(shown.count == HookOutputBuffer.maxLines && output.droppedLineCount == 1000 - HookOutputBuffer.maxLines)
     }
 
     @Test("what a terminal would obey is made visible")
     func escapes() {
-        var output = HookOutput()
-        let line = output.take(Array("\u{1B}[2J\r".utf8) + [0xFF, 0x0A]).first ?? ""
+        var output = HookOutputBuffer()
+        let line = output.append(Array("\u{1B}[2J\r".utf8) + [0xFF, 0x0A]).first ?? ""
         #expect(!line.unicodeScalars.contains { $0.value < 0x20 })
     }
 }

@@ -29,29 +29,29 @@ import Wire
         _ hooks: Configuration.Hooks,
         _ transitions: [(RouterState, RouterState, TransitionReason)] = [(.backup, .active, .activeSilent)],
         refusal: SystemError? = nil
-    ) async throws -> HookFacts {
-        let facts = Facts()
+    ) async throws -> HookStats {
+        let facts = DaemonState()
         let runner = try HookRunner(
-            hooks, nodeName: "pi", facts: facts, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
-            giveUpPrivileges: { refusal ?? Capabilities.giveUp() })
+            hooks, nodeName: "pi", daemonState: facts, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
+            dropPrivileges: { refusal ?? Capabilities.dropAll() })
         let address = FloatingAddress(ip: .v4(0x0A00_00FA), virtualRouterID: 51)
         var random = SystemRandomNumberGenerator()
         let node = NodeID(using: &random)
         for (from, to, reason) in transitions {
-            runner.note(.transition(address, from: from, to: to, reason), on: node)
+            runner.enqueueHook(.transition(address, from: from, to: to, reason), on: node)
         }
         // A runner that is told to end runs what waits first.
         await withTaskGroup(of: Void.self) { group in
             group.addTask { try? await runner.run() }
             group.cancelAll()
         }
-        return facts.now.hooks
+        return facts.snapshot.hooks
     }
 
     private func hooks(_ command: [String], deadline: Duration = .seconds(20)) -> Configuration.Hooks {
         var hooks = Configuration.Hooks()
         hooks.onLeader = command
-        hooks.deadline = deadline
+        hooks.timeout = deadline
         return hooks
     }
 
@@ -59,11 +59,11 @@ import Wire
     func keepsPrivileges() async throws {
         let out = directory.file("out")
         let path = try script("#!/bin/sh\necho run >\"\(out)\"\n")
-        let refusal = SystemError(call: "give up the thread's capabilities", code: EPERM, advice: "Allow it.")
+        let refusal = SystemError(operation: "give up the thread's capabilities", code: EPERM, advice: "Allow it.")
         let facts = try await run(hooks([path]), refusal: refusal)
         #expect(access(out, F_OK) != 0)
-        guard case .notStarted(let why) = facts.last[.leader]?.outcome else {
-            Issue.record("\(String(describing: facts.last[.leader]))")
+        guard case .notStarted(let why) = facts.lastResults[.leader]?.outcome else {
+            Issue.record("\(String(describing: facts.lastResults[.leader]))")
             return
         }
         #expect(why.contains("bramble's privileges") && why.contains("Allow it."))
@@ -90,7 +90,7 @@ import Wire
         let leak = open("/dev/zero", O_RDONLY)
         defer { close(leak) }
         let facts = try await run(hooks([path, "$HOME", "a b"]))
-        #expect(facts.last[.leader]?.outcome == .succeeded)
+        #expect(facts.lastResults[.leader]?.outcome == .succeeded)
         let text = try TestFiles.read(out)
         #expect(text.contains("arguments 2:$HOME:a b\n"))
         #expect(text.contains("BRAMBLE_ADDRESS=10.0.0.250\n") && text.contains("BRAMBLE_STATE=leader\n"))
@@ -119,14 +119,14 @@ import Wire
         ])
     func failures(body: String, mode: mode_t, outcome: HookResult.Outcome) async throws {
         let facts = try await run(hooks([try script(body, mode: mode)]))
-        #expect(facts.last[.leader]?.outcome == outcome)
+        #expect(facts.lastResults[.leader]?.outcome == outcome)
         #expect(facts.counts[.leader] == [outcome.name: 1])
     }
 
     @Test("a program that is not there is said to be missing")
     func missing() async throws {
         let facts = try await run(hooks([directory.file("none")]))
-        #expect(facts.last[.leader]?.outcome == .notFound)
+        #expect(facts.lastResults[.leader]?.outcome == .notFound)
     }
 
     @Test("one that takes too long is ended with all that it has started, also when it does not listen")
@@ -142,9 +142,9 @@ import Wire
             """)
         // Time enough for both to begin on a busy machine.
         let facts = try await run(hooks([path], deadline: .seconds(5)))
-        let result = try #require(facts.last[.leader])
+        let result = try #require(facts.lastResults[.leader])
         #expect(result.outcome == .timedOut)
-        #expect(result.text(command: [path], deadline: .seconds(5)).contains("deadline"))
+        #expect(result.message(command: [path], deadline: .seconds(5)).contains("deadline"))
         let numbers = try TestFiles.read(pids).split(separator: "\n").compactMap { pid_t($0) }
         #expect(numbers.count == 2)
         for number in numbers { #expect(Self.isGone(number), "\(number) still runs") }
@@ -165,7 +165,7 @@ import Wire
         let pid = directory.file("pid")
         let path = try script("#!/bin/sh\nsleep 30 &\necho $! >'\(pid)'\n")
         let facts = try await run(hooks([path]))
-        #expect(facts.last[.leader]?.outcome == .succeeded)
+        #expect(facts.lastResults[.leader]?.outcome == .succeeded)
         let number = try #require(pid_t(try TestFiles.read(pid).dropLast()))
         #expect(kill(number, SIGKILL) == 0)
     }
@@ -174,7 +174,7 @@ import Wire
     func prints() async throws {
         let facts = try await run(
             hooks([try script("#!/bin/sh\nexec yes\n")], deadline: .milliseconds(300)))
-        #expect(facts.last[.leader]?.outcome == .timedOut)
+        #expect(facts.lastResults[.leader]?.outcome == .timedOut)
     }
 
     @Test("each change has its own hook, and what is not configured is not run")
@@ -185,6 +185,6 @@ import Wire
         let facts = try await run(
             hooks, [(.backup, .active, .activeSilent), (.active, .backup, .higherTieBreaker)])
         #expect(try TestFiles.read(out) == "leader\n")
-        #expect(facts.last[.backup] == nil)
+        #expect(facts.lastResults[.backup] == nil)
     }
 }

@@ -7,23 +7,24 @@ import Wire
 /// A keeper in virtual time, with an Avahi that does as it is told.
 struct NameBench {
     static let eth0: UInt32 = 2
-    var keeper = NameKeeper(label: "bramble", port: 80, random: SeededGenerator(seed: 1))
+    var keeper = MDNSStateMachine(label: "bramble", port: 80, random: SeededGenerator(seed: 1))
     var now = Instant.zero
     /// What is published, by handle.
-    var published: [AvahiClient.Handle: NameKeeper.Publication] = [:]
-    var steps: [NameKeeper.Step] = []
+    var published: [AvahiClient.EntryGroup: MDNSStateMachine.RecordGroup] = [:]
+    var steps: [MDNSStateMachine.Step] = []
     var state: AvahiClient.ServerState? = .running
     /// What it is without an Avahi.
-    var trouble = NameTrouble.absent
+    var trouble = MDNSProblem.avahiNotRunning
     private var count = 0
 
     init(held: String..., floating: [String] = ["10.0.0.250"]) { want(held, floating: floating) }
 
     mutating func want(_ held: [String], floating: [String] = ["10.0.0.250"], withIPv6: Set<UInt32> = []) {
-        keeper.want(
-            NameWish(
+        keeper.setDesiredState(
+            MDNSDesiredState(
                 held: held.compactMap(IPAddress.init).map { .init(ip: $0, interface: Self.eth0) },
-                floating: Set(floating.compactMap(IPAddress.init)), networks: [Self.eth0], withIPv6: withIPv6))
+                floating: Set(floating.compactMap(IPAddress.init)), interfaces: [Self.eth0],
+                unmappedInterfaces: withIPv6))
         run()
     }
 
@@ -32,26 +33,26 @@ struct NameBench {
         while let step = keeper.nextStep(at: now) {
             steps.append(step)
             switch step {
-            case .join:
-                if let state { keeper.joined(state, at: now) } else { keeper.missed(trouble, at: now) }
+            case .connect:
+                if let state { keeper.didConnect(state, at: now) } else { keeper.connectionFailed(trouble, at: now) }
             case .publish(let publication):
                 count += 1
-                let handle = AvahiClient.Handle(path: "/\(count)")
+                let handle = AvahiClient.EntryGroup(path: "/\(count)")
                 published[handle] = publication
-                keeper.published(publication, as: handle, at: now)
+                keeper.didPublish(publication, as: handle, at: now)
             case .withdraw(let handle):
                 published[handle] = nil
-                keeper.withdrawn(handle)
+                keeper.didWithdraw(handle)
             }
         }
     }
 
-    mutating func hear(_ news: AvahiClient.News...) {
-        for item in news { keeper.heard(item, at: now) }
+    mutating func hear(_ news: AvahiClient.Event...) {
+        for item in news { keeper.handle(item, at: now) }
         run()
     }
 
-    mutating func search() { for key in keeper.watched { hear(.searched(key)) } }
+    mutating func search() { for key in keeper.watchedKeys { hear(.browseCompleted(key)) } }
 
     mutating func pass(_ duration: Duration) {
         let end = now.advanced(by: duration)
@@ -71,10 +72,10 @@ struct NameBench {
     /// The addresses that are published as what they are.
     var addresses: [String] { allAddresses.filter { !$0.hasPrefix("::ffff:") } }
 
-    static func record(_ address: String, interface: Int32 = 2, version: Int32 = 0) -> HeardRecord {
+    static func record(_ address: String, interface: Int32 = 2, version: Int32 = 0) -> DiscoveredRecord {
         let ip = IPAddress(address)
-        return HeardRecord(
-            key: RecordKey("bramble.local", ip?.isIPv4 == false ? .aaaa : .a), data: ip?.bytes ?? [],
-            interface: interface, version: version)
+        return DiscoveredRecord(
+            key: MulticastRecordKey("bramble.local", ip?.isIPv4 == false ? .aaaa : .a), data: ip?.bytes ?? [],
+            interface: interface, ipProtocol: version)
     }
 }

@@ -13,16 +13,16 @@ struct NameStandingTests {
             (nil, .published([one]), true),
             (.published([one]), .published([one]), false),
             (.published([one]), .published([one, two]), true),
-            (.published([one]), .others([one]), true),
-            (.others([]), .others([one]), false),
-            (nil, .taken(by: [one]), true),
-            (.taken(by: [one]), .taken(by: [one, two]), false),
-            (.taken(by: [one]), .starting, false),
-            (.taken(by: [one]), .published([two]), true),
-            (.unavailable(.absent), .unavailable(.absent), false),
-            (.unavailable(.absent), .unavailable(.failed("no")), true),
-        ] as [(NameStanding?, NameStanding, Bool)])
-    func news(last: NameStanding?, now: NameStanding, isNews: Bool) {
-        #expect(now.isNews(after: last) == isNews)
+            (.published([one]), .watching([one]), true),
+            (.watching([]), .watching([one]), false),
+            (nil, .conflict(with: [one]), true),
+            (.conflict(with: [one]), .conflict(with: [one, two]), false),
+            (.conflict(with: [one]), .starting, false),
+            (.conflict(with: [one]), .published([two]), true),
+            (.unavailable(.avahiNotRunning), .unavailable(.avahiNotRunning), false),
+            (.unavailable(.avahiNotRunning), .unavailable(.failed("no")), true),
+        ] as [(MDNSStatus?, MDNSStatus, Bool)])
+    func news(last: MDNSStatus?, now: MDNSStatus, isNews: Bool) {
+        #expect(now.shouldLog(after: last) == isNews)
     }
 }

@@ -6,23 +6,23 @@ import Wire
 
 @Suite("What is to become of floating addresses")
 struct AddressWishesTests {
-    private let here = AddressPlace(ip: .v4(1), interface: 2)
+    private let here = AddressBinding(ip: .v4(1), interface: 2)
     private let interface = Interface(index: 2, name: "eth0", mac: nil)
 
-    private func claim(at seconds: Int64, isAwaited: Bool = false) -> AddressWishes.Claim {
-        .init(decidedAt: Instant.zero.advanced(by: .seconds(seconds)), isAwaited: isAwaited)
+    private func claim(at seconds: Int64, isAwaited: Bool = false) -> AddressRequestQueue.Claim {
+        .init(requestedAt: Instant.zero.advanced(by: .seconds(seconds)), needsConfirmation: isAwaited)
     }
 
-    private func all(_ wishes: AddressWishes) -> [AddressWishes.Step] {
+    private func all(_ wishes: AddressRequestQueue) -> [AddressRequestQueue.Step] {
         var wishes = wishes
-        var steps: [AddressWishes.Step] = []
+        var steps: [AddressRequestQueue.Step] = []
         while let step = wishes.next() { steps.append(step) }
         return steps
     }
 
     @Test("an address is announced when it is there, however often its lease was to be renewed meanwhile")
     func renewals() {
-        var wishes = AddressWishes()
+        var wishes = AddressRequestQueue()
         wishes.claim(here, claim(at: 1, isAwaited: true))
         wishes.announce(here, on: interface)
         for second in 2...9 { wishes.claim(here, claim(at: Int64(second))) }
@@ -31,7 +31,7 @@ struct AddressWishesTests {
 
     @Test("a release takes back what waits, and is done all the same, for an earlier claim may have been granted")
     func release() {
-        var wishes = AddressWishes()
+        var wishes = AddressRequestQueue()
         wishes.claim(here, claim(at: 1))
         wishes.announce(here, on: interface)
         wishes.release(here)
@@ -41,7 +41,7 @@ struct AddressWishesTests {
 
     @Test("an address that is let go while the kernel puts it there is not announced any more")
     func overtaken() {
-        var wishes = AddressWishes()
+        var wishes = AddressRequestQueue()
         wishes.claim(here, claim(at: 1))
         wishes.announce(here, on: interface)
         #expect(wishes.next() == .claim(here, claim(at: 1)))
@@ -53,7 +53,7 @@ struct AddressWishesTests {
 
     @Test("an address that is wanted again before it was let go just stays")
     func again() {
-        var wishes = AddressWishes()
+        var wishes = AddressRequestQueue()
         wishes.release(here)
         wishes.claim(here, claim(at: 2, isAwaited: true))
         #expect(all(wishes) == [.claim(here, claim(at: 2, isAwaited: true))])
@@ -61,8 +61,8 @@ struct AddressWishesTests {
 
     @Test("an address that moves leaves its first interface before it comes to the next; others are not concerned")
     func elsewhere() {
-        let (there, other) = (AddressPlace(ip: .v4(1), interface: 3), AddressPlace(ip: .v4(9), interface: 2))
-        var wishes = AddressWishes()
+        let (there, other) = (AddressBinding(ip: .v4(1), interface: 3), AddressBinding(ip: .v4(9), interface: 2))
+        var wishes = AddressRequestQueue()
         wishes.claim(other, claim(at: 1))
         wishes.claim(here, claim(at: 1))
         wishes.release(here)

@@ -14,12 +14,12 @@ struct ConflictProbeTests {
         var random = SeededGenerator(seed: 1)
         var probe = try ConflictProbe(
             for: [ip], of: KeyRing(SealingKeys(ClusterKey(using: &random))), poller: try Poller(), token: .init(0))
-        probe.look(for: ip, on: link, at: .zero)
-        #expect(probe.isAsking(for: ip))
-        try probe.heed([])
-        #expect(!probe.isAsking(for: ip))
-        try probe.heed([ip])
-        probe.look(for: ip, on: link, at: .zero)
-        #expect(probe.isAsking(for: ip))
+        probe.probeIfNeeded(for: ip, on: link, at: .zero)
+        #expect(probe.isProbing(for: ip))
+        try probe.monitor([])
+        #expect(!probe.isProbing(for: ip))
+        try probe.monitor([ip])
+        probe.probeIfNeeded(for: ip, on: link, at: .zero)
+        #expect(probe.isProbing(for: ip))
     }
 }

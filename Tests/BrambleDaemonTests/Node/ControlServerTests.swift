@@ -13,13 +13,13 @@ struct ControlServerTests {
         let path: String
         let poller: Poller
         var server: ControlServer
-        var asked: [ControlServer.Question] = []
+        var asked: [ControlServer.RequestLine] = []
 
         init(_ directory: String) throws {
             path = directory + "/control.sock"
             poller = try Poller()
             server = try ControlServer(path: path)
-            try server.watch(with: poller)
+            try server.register(with: poller)
         }
 
         /// Deals with what comes in until there are so many questions.
@@ -38,8 +38,8 @@ struct ControlServerTests {
             }
         }
 
-        mutating func answer(_ question: ControlServer.Question, _ text: String) {
-            if let next = server.answer(text, to: question.connection, poller: poller) { asked.append(next) }
+        mutating func answer(_ question: ControlServer.RequestLine, _ text: String) {
+            if let next = server.respond(text, to: question.connection, poller: poller) { asked.append(next) }
         }
     }
 

@@ -9,10 +9,10 @@ import Wire
 @Suite("Who sees the status")
 struct InsidersTests {
     /// What is seen from these addresses, directly.
-    private static func seen(by texts: [String], _ insiders: Insiders) throws -> [Bool] {
+    private static func seen(by texts: [String], _ insiders: TrustedClients) throws -> [Bool] {
         try texts.map { text in
             let address: IPAddress = try #require(IPAddress(text))
-            return insiders.include(Visitor(address: address))
+            return insiders.contains(ClientInfo(address: address))
         }
     }
 
@@ -28,48 +28,49 @@ struct InsidersTests {
 
     @Test("the machine itself, private and link-local addresses see it; addresses of the Internet don't")
     func byDefault() throws {
-        let insiders = Insiders()
+        let insiders = TrustedClients()
         #expect(try Self.seen(by: Self.local, insiders) == Self.local.map { _ in true })
         #expect(try Self.seen(by: Self.foreign, insiders) == Self.foreign.map { _ in false })
-        #expect(!insiders.include(Visitor(address: nil)))
+        #expect(!insiders.contains(ClientInfo(address: nil)))
     }
 
     @Test("whoever came through a proxy is no insider, wherever the proxy stands")
     func throughProxy() throws {
-        var insiders = Insiders(audience: .local(and: [IPNetwork(.v4(0), prefix: 0)]))
+        var insiders = TrustedClients(audience: .local(extraNetworks: [IPNetwork(.v4(0), prefix: 0)]))
         for text in Self.local {
-            #expect(!insiders.include(Visitor(address: IPAddress(text), cameThroughProxy: true)), "\(text)")
+            #expect(!insiders.contains(ClientInfo(address: IPAddress(text), cameThroughProxy: true)), "\(text)")
         }
         insiders.audience = .everyone
-        #expect(insiders.include(Visitor(address: .v4(0x7F00_0001), cameThroughProxy: true)))
+        #expect(insiders.contains(ClientInfo(address: .v4(0x7F00_0001), cameThroughProxy: true)))
     }
 
     @Test("the node itself is one at any of its addresses, a floating one of the Internet too")
     func itself() {
         let address = IPAddress.v4(0xCB00_71FA)
-        #expect(Insiders().include(Visitor(address: address, isThisNode: true)))
-        #expect(!Insiders().include(Visitor(address: address)))
+        #expect(TrustedClients().contains(ClientInfo(address: address, isThisNode: true)))
+        #expect(!TrustedClients().contains(ClientInfo(address: address)))
     }
 
     @Test("a network that the setting names is added, and the words open to all or close to all")
     func settings() throws {
-        let added = Insiders(audience: .local(and: [try #require(IPNetwork("100.64.0.0/10"))]))
+        let added = TrustedClients(audience: .local(extraNetworks: [try #require(IPNetwork("100.64.0.0/10"))]))
         #expect(try Self.seen(by: ["100.64.0.7", "100.128.0.1", "10.0.0.1"], added) == [true, false, true])
-        #expect(try Self.seen(by: Self.foreign, Insiders(audience: .everyone)).allSatisfy { $0 })
-        #expect(try !Self.seen(by: Self.local, Insiders(audience: .nobody)).contains(true))
-        #expect(!Insiders(audience: .nobody).include(Visitor(address: .v4(0x7F00_0001), isThisNode: true)))
+        #expect(try Self.seen(by: Self.foreign, TrustedClients(audience: .everyone)).allSatisfy { $0 })
+        #expect(try !Self.seen(by: Self.local, TrustedClients(audience: .nobody)).contains(true))
+        #expect(!TrustedClients(audience: .nobody).contains(ClientInfo(address: .v4(0x7F00_0001), isThisNode: true)))
     }
 
     @Test("who may publish by HTTP is local, also if others see the status, and nobody may where nobody sees it")
     func uploads() throws {
         let added = try #require(IPNetwork("100.64.0.0/10"))
-        for audience in [.everyone, .nobody, .local(and: [added])] as [Configuration.HTTP.Audience] {
-            let insiders = Insiders(audience: audience)
+        for audience in [.everyone, .nobody, .local(extraNetworks: [added])] as [Configuration.HTTP.Audience] {
+            let insiders = TrustedClients(audience: audience)
             for text in Self.local {
-                #expect(insiders.mayPublish(Visitor(address: IPAddress(text))) == (audience != .nobody), "\(text)")
+                #expect(insiders.mayPublish(ClientInfo(address: IPAddress(text))) == (audience != .nobody), "\(text)")
             }
-            #expect(!Self.foreign.contains { insiders.mayPublish(Visitor(address: IPAddress($0))) })
-            #expect(!insiders.mayPublish(Visitor(address: .v4(0x7F00_0001), isThisNode: true, cameThroughProxy: true)))
+            #expect(!Self.foreign.contains { insiders.mayPublish(ClientInfo(address: IPAddress($0))) })
+            #expect(
+                !insiders.mayPublish(ClientInfo(address: .v4(0x7F00_0001), isThisNode: true, cameThroughProxy: true)))
         }
     }
 
@@ -92,7 +93,7 @@ struct InsidersTests {
             Self.interface([("198.51.100.11", 24)], isUp: false), Self.interface([("192.0.2.1", 24)], isLoopback: true),
             Self.interface([("192.0.2.1", 0)]),
         ]
-        let insiders = Insiders(networks: Insiders.networks(of: interfaces))
+        let insiders = TrustedClients(networks: TrustedClients.networks(of: interfaces))
         let expected = [
             "2001:db8:0:7::9": true, "2001:db8:0:8::9": false, "203.0.113.9": true, "203.0.113.16": false,
             "198.51.100.250": false, "198.51.100.9": false, "192.0.2.9": false, "2001:db8:1::9": false,

@@ -15,13 +15,14 @@ struct LeaseReportTests {
         var random = SeededGenerator(seed: 1)
         return ClusterKey(using: &random)
     }()
-    private static let session = Session(node: NodeID(high: 1, low: 0), boot: 2, salt: 3)
+    private static let session = Session(node: NodeID(high: 1, low: 0), bootCounter: 2, salt: 3)
 
     /// A node alone on a link of this kind, `seconds` after its start, and a server that gives it an address or none.
     private static func node(_ link: LeaseLink?, answers: Bool, after seconds: Int = 30) -> (NodeSnapshot, Instant) {
         var now = Instant.zero
         let end = now.advanced(by: .seconds(seconds))
-        var configuration = Node.Configuration(name: "pi", httpPort: 80, sealingKeys: SealingKeys(key), floating: [])
+        var configuration = Node.Configuration(
+            name: "pi", httpPort: 80, sealingKeys: SealingKeys(key), floatingAddresses: [])
         configuration.leasedRouterID = 51
         configuration.interval = 100
         var node = Node(
@@ -45,16 +46,16 @@ struct LeaseReportTests {
     private static func answer(to bytes: [UInt8]) -> [UInt8]? {
         guard let question = try? DHCPMessage(decoding: bytes) else { return nil }
         var message = DHCPMessage(
-            .reply, question.kind == .discover ? .offer : .acknowledge, transaction: question.transaction,
+            .reply, question.messageType == .discover ? .offer : .ack, transactionID: question.transactionID,
             hardwareAddress: question.hardwareAddress)
         message.yourAddress = 0x0A00_0064
-        message.options.server = 0x0A00_00C8
+        message.options.serverIdentifier = 0x0A00_00C8
         message.options.leaseSeconds = 600
         return message.encoded
     }
 
     private static let link = LeaseLink(
-        ownHardwareAddress: nil, networks: [.init(address: 0x0A00_0001, prefix: 24)], taken: [])
+        ownHardwareAddress: nil, networks: [.init(address: 0x0A00_0001, prefix: 24)], localAddresses: [])
     private static let names = [session.node: "pi"]
 
     @Test("a lease: from whom, for how long, and when it is renewed")
@@ -94,7 +95,7 @@ struct LeaseReportTests {
         var report = SampleReports.healthy
         report.lease = LeaseReporting.report(node, Self.names, at: now)
         let line = try ControlReply.report(report).line
-        #expect(try JSONText.decode(ControlReply.self, from: line.utf8) == .report(report))
+        #expect(try JSONCoding.decode(ControlReply.self, from: line.utf8) == .report(report))
     }
 
     @Test("the status says in its first line that there is no address yet, and later where it comes from")
@@ -103,7 +104,7 @@ struct LeaseReportTests {
         report.lease = LeaseReport(state: .searching, hardwareAddress: "02:00:00:00:00:01", clientIdentifier: "ff")
         report.lease?.askedBy = "pi-oak"
         report.floating = []
-        let before = StatusRenderer(report, shape: TerminalShape()).lines
+        let before = StatusRenderer(report, terminal: TerminalInfo()).lines
         #expect(before.first == "no floating address yet, 3 nodes alive")
         #expect(before.contains("address      none yet; pi-oak is asking the network's DHCP server"))
         report = SampleReports.healthy
@@ -111,7 +112,7 @@ struct LeaseReportTests {
         report.lease?.address = "192.168.1.250"
         report.lease?.server = "192.168.1.1"
         #expect(
-            StatusRenderer(report, shape: TerminalShape()).text.contains(
+            StatusRenderer(report, terminal: TerminalInfo()).text.contains(
                 "192.168.1.250 from the DHCP server 192.168.1.1, permanently"))
     }
 
@@ -119,12 +120,12 @@ struct LeaseReportTests {
     func metrics() throws {
         let (node, now) = Self.node(Self.link, answers: true)
         var page = MetricsPage()
-        LeaseReporting.write(try #require(node.lease), to: &page, at: now)
+        LeaseReporting.writeMetrics(try #require(node.lease), to: &page, at: now)
         #expect(page.text.contains("bramble_lease 1\n"))
         #expect(page.text.contains("bramble_lease_unanswered 0\n"))
         let (silent, later) = Self.node(Self.link, answers: false)
         page = MetricsPage()
-        LeaseReporting.write(try #require(silent.lease), to: &page, at: later)
+        LeaseReporting.writeMetrics(try #require(silent.lease), to: &page, at: later)
         #expect(page.text.contains("bramble_lease 0\n") && !page.text.contains("bramble_lease_unanswered 0\n"))
     }
 }

@@ -38,15 +38,15 @@ struct LifelinesTests {
             LifelinePeer(node: oak, address: SocketAddress(ip: loopback, port: first.port)),
             LifelinePeer(node: elm, address: SocketAddress(ip: loopback, port: second.port)),
         ]
-        lifelines.hold(peers, at: MonotonicClock.now())
-        let both = try drive(lifelines, with: poller) { _ in lifelines.facts.calls.allSatisfy { $0.standing == .held } }
+        lifelines.setPeers(peers, at: MonotonicClock.now())
+        let both = try drive(lifelines, with: poller) { _ in lifelines.stats.outbound.allSatisfy { $0.state == .held } }
         #expect(both.isEmpty)
-        lifelines.hold([peers[1]], at: MonotonicClock.now())
-        #expect(lifelines.facts.calls == [.init(node: elm, address: peers[1].address, standing: .held)])
+        lifelines.setPeers([peers[1]], at: MonotonicClock.now())
+        #expect(lifelines.stats.outbound == [.init(node: elm, address: peers[1].address, state: .held)])
         first.close()
         second.close()
         let changes = try drive(lifelines, with: poller) { $0.count == 2 }
-        #expect(changes == [.init(node: elm, kind: .broke), .init(node: elm, kind: .refused)])
+        #expect(changes == [.init(node: elm, kind: .disconnected), .init(node: elm, kind: .refused)])
     }
 
     private func peer(_ ip: IPAddress, _ listener: LifelineListener) -> LifelinePeer {
@@ -59,14 +59,14 @@ struct LifelinesTests {
         let poller = try Poller()
         let floating = IPAddress.v4(0x7F00_0002)
         var lifelines = Lifelines(port: 0, floating: [floating])
-        lifelines.hold([peer(floating, before)], at: MonotonicClock.now())
-        #expect(lifelines.facts.calls.isEmpty)
+        lifelines.setPeers([peer(floating, before)], at: MonotonicClock.now())
+        #expect(lifelines.stats.outbound.isEmpty)
         for listener in [before, after] {
-            lifelines.hold([peer(loopback, listener)], at: MonotonicClock.now())
-            let changes = try drive(lifelines, with: poller) { _ in lifelines.facts.calls[0].standing == .held }
+            lifelines.setPeers([peer(loopback, listener)], at: MonotonicClock.now())
+            let changes = try drive(lifelines, with: poller) { _ in lifelines.stats.outbound[0].state == .held }
             #expect(changes.isEmpty)
         }
-        #expect(lifelines.facts.calls.map(\.address.port) == [after.port])
+        #expect(lifelines.stats.outbound.map(\.address.port) == [after.port])
     }
 
     @Test("a port that another program has is a problem with advice, and the node does without")
@@ -74,6 +74,6 @@ struct LifelinesTests {
         let other = try LifelineListener(port: 0)
         let lifelines = Lifelines(port: other.port, floating: [])
         #expect(lifelines.problem?.contains("ss -ltnp 'sport = :\(other.port)'") == true)
-        #expect(!lifelines.facts.isListening && lifelines.facts.heldBy.isEmpty)
+        #expect(!lifelines.stats.isListening && lifelines.stats.inboundCounts.isEmpty)
     }
 }

@@ -13,7 +13,7 @@ struct LightsDriverTests {
     /// Lamps whose wire breaks.
     private struct Broken: LightOutput {
         func set(green: Bool, yellow: Bool, red: Bool, act: Bool) throws(SystemError) {
-            throw SystemError(call: "set the GPIO line", code: 5)
+            throw SystemError(operation: "set the GPIO line", code: 5)
         }
     }
 
@@ -41,77 +41,77 @@ struct LightsDriverTests {
 
     @Test("lights that fail are told of, and are not said to be dark by schedule")
     func failing() throws {
-        let facts = Facts()
-        let quiet = try #require(QuietHours(begin: 0, end: 1439))
-        var lights = LightsDriver(quiet: quiet, facts: facts, logger: Self.quietLog) {
+        let facts = DaemonState()
+        let quiet = try #require(QuietHours(start: 0, end: 1439))
+        var lights = LightsDriver(quiet: quiet, daemonState: facts, logger: Self.quietLog) {
             LightOutputs([.init("gpio") { Broken() }], at: MonotonicClock.now())
         }
-        wait { lights.isLit }
-        lights.drive(at: MonotonicClock.now())
-        wait { facts.now.lightsProblem != nil }
-        #expect(!lights.isLit && lights.nextDeadline == nil)
-        let contents = facts.now
-        #expect(contents.lights == "gpio" && contents.lightsProblem?.contains("set the GPIO line") == true)
+        wait { lights.isAvailable }
+        lights.update(at: MonotonicClock.now())
+        wait { facts.snapshot.lightsProblem != nil }
+        #expect(!lights.isAvailable && lights.nextDeadline == nil)
+        let contents = facts.snapshot
+        #expect(contents.lightOutputNames == "gpio" && contents.lightsProblem?.contains("set the GPIO line") == true)
         // In these hours, or while nobody knows the hour, another one would have been told.
         #expect(contents.quietHours.standing == .lit && contents.quietHours.hours == nil)
     }
 
     @Test("while a light hangs nobody waits for it, people are told, and only what is wanted last is shown then")
     func hanging() throws {
-        let (facts, lamp) = (Facts(), Lamp())
-        let keeper = try LightsKeeper(facts: facts, logger: Self.quietLog) {
+        let (facts, lamp) = (DaemonState(), Lamp())
+        let keeper = try LightsWriter(daemonState: facts, logger: Self.quietLog) {
             LightOutputs([.init("gpio") { lamp }], at: MonotonicClock.now())
         }
-        wait { keeper.isLit }
+        wait { keeper.isAvailable }
         lamp.isHanging.withLock { $0 = true }
         keeper.show(levels(green: true))
         wait { lamp.shown.withLock { $0 == [true] } }
         for number in 0..<1000 { keeper.show(levels(green: number % 2 == 0)) }
         #expect(lamp.shown.withLock { $0 } == [true])
-        keeper.complain(at: MonotonicClock.now())
-        #expect(facts.now.lightsProblem == nil, "it may just be slow")
-        keeper.complain(at: MonotonicClock.now().advanced(by: LightsKeeper.patience))
-        #expect(facts.now.lightsProblem?.contains("they don't react") == true)
+        keeper.reportIfStalled(at: MonotonicClock.now())
+        #expect(facts.snapshot.lightsProblem == nil, "it may just be slow")
+        keeper.reportIfStalled(at: MonotonicClock.now().advanced(by: LightsWriter.timeout))
+        #expect(facts.snapshot.lightsProblem?.contains("they don't react") == true)
         lamp.isHanging.withLock { $0 = false }
         wait { lamp.shown.withLock { $0.count == 2 } }
         #expect(lamp.shown.withLock { $0 } == [true, false])
-        wait { facts.now.lightsProblem == nil }
-        keeper.goDark()
+        wait { facts.snapshot.lightsProblem == nil }
+        keeper.stop()
         #expect(lamp.shown.withLock { $0 } == [true, false, false])
     }
 
     @Test("the end does not wait for a light that hangs for ever")
     func hangingAtTheEnd() throws {
         let lamp = Lamp()
-        let keeper = try LightsKeeper(facts: Facts(), logger: Self.quietLog) {
+        let keeper = try LightsWriter(daemonState: DaemonState(), logger: Self.quietLog) {
             LightOutputs([.init("gpio") { lamp }], at: MonotonicClock.now())
         }
         lamp.isHanging.withLock { $0 = true }
         defer { lamp.isHanging.withLock { $0 = false } }
         keeper.show(levels(green: true))
         wait { lamp.shown.withLock { $0 == [true] } }
-        keeper.goDark()
+        keeper.stop()
         #expect(lamp.shown.withLock { $0 } == [true])
     }
 
     @Test("a light that appears after the start is taken, and shows what the others show")
     func late() throws {
-        let (facts, first, second, isThere) = (Facts(), Lamp(), Lamp(), Flag())
-        let keeper = try LightsKeeper(facts: facts, logger: Self.quietLog) {
-            let late = LightOutputs.Place("act") { () throws(SystemError) in
-                guard isThere.isSet else { throw SystemError(call: "find the light", code: 2) }
+        let (facts, first, second, isThere) = (DaemonState(), Lamp(), Lamp(), Flag())
+        let keeper = try LightsWriter(daemonState: facts, logger: Self.quietLog) {
+            let late = LightOutputs.Slot("act") { () throws(SystemError) in
+                guard isThere.isSet else { throw SystemError(operation: "find the light", code: 2) }
                 return second
             }
             return LightOutputs([.init("gpio") { first }, late], at: MonotonicClock.now())
         }
-        wait { keeper.isLit }
-        #expect(facts.now.lights == "gpio")
+        wait { keeper.isAvailable }
+        #expect(facts.snapshot.lightOutputNames == "gpio")
         keeper.show(levels(green: true))
         wait { first.shown.withLock { $0 == [true] } }
         isThere.isSet = true
         wait { second.shown.withLock { $0 == [true] } }
-        #expect(facts.now.lights == "gpio, act")
-        keeper.goDark()
+        #expect(facts.snapshot.lightOutputNames == "gpio, act")
+        keeper.stop()
         #expect([first, second].allSatisfy { lamp in lamp.shown.withLock { $0.last == false } })
     }
 
@@ -131,11 +131,12 @@ struct LightsDriverTests {
             [
                 .init("gpio") { () throws(SystemError) in
                     looks += 1
-                    throw SystemError(call: "take the GPIO line", code: 13)
+                    throw SystemError(operation: "take the GPIO line", code: 13)
                 }
             ], at: began)
-        #expect(outputs.problem?.contains("take the GPIO line") == true && outputs.name == "gpio" && !outputs.isLit)
-        for second in 0...3600 { _ = outputs.look(at: began.advanced(by: .seconds(second))) }
+        #expect(
+            outputs.problem?.contains("take the GPIO line") == true && outputs.name == "gpio" && !outputs.isAvailable)
+        for second in 0...3600 { _ = outputs.openMissing(at: began.advanced(by: .seconds(second))) }
         #expect(looks == 13)
     }
 }

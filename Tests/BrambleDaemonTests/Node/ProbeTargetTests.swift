@@ -12,23 +12,24 @@ struct ProbeTargetTests {
 
     /// One round, in which the owners answer the first question.
     private func round(
-        _ target: inout ProbeTarget, answeredBy owner: MACAddress? = nil, on link: UInt32 = 2, isMembers: Bool = false
-    ) -> ProbeTarget.Step {
-        for _ in 0..<ProbeTarget.probes {
-            #expect(target.advance(at: target.nextAt, isMembers: isMembers) == .ask)
-            if let owner { target.hear(Self.ip, from: owner, on: link) }
+        _ target: inout ConflictProbeTarget, answeredBy owner: MACAddress? = nil, on link: UInt32 = 2,
+        isMembers: Bool = false
+    ) -> ConflictProbeTarget.Step {
+        for _ in 0..<ConflictProbeTarget.probesPerRound {
+            #expect(target.advance(at: target.nextDeadline, isHeldByMember: isMembers) == .sendProbe)
+            if let owner { target.recordReply(Self.ip, from: owner, on: link) }
         }
-        return target.advance(at: target.nextAt, isMembers: isMembers)
+        return target.advance(at: target.nextDeadline, isHeldByMember: isMembers)
     }
 
-    private func target() -> ProbeTarget { ProbeTarget(Self.ip, on: Self.link, at: .zero) }
+    private func target() -> ConflictProbeTarget { ConflictProbeTarget(Self.ip, on: Self.link, at: .zero) }
 
     @Test("ends after one round when nobody answers, within half a second")
     func free() {
         var target = target()
-        #expect(target.isOpen)
+        #expect(target.isUndecided)
         #expect(round(&target) == .done)
-        #expect(target.nextAt <= Instant.zero.advanced(by: .milliseconds(500)))
+        #expect(target.nextDeadline <= Instant.zero.advanced(by: .milliseconds(500)))
     }
 
     @Test("does not report a dead predecessor, whose kernel answers until its lease ends")
@@ -36,9 +37,9 @@ struct ProbeTargetTests {
         let stranger = try #require(Self.stranger)
         var target = target()
         #expect(round(&target, answeredBy: stranger) == .wait)
-        #expect(target.isOpen, "it may not be claimed yet")
-        #expect(target.nextAt > Instant.zero.advanced(by: .seconds(1)), "the lease has ended by then")
-        target.hear(Self.ip, from: stranger, on: 2)
+        #expect(target.isUndecided, "it may not be claimed yet")
+        #expect(target.nextDeadline > Instant.zero.advanced(by: .seconds(1)), "the lease has ended by then")
+        target.recordReply(Self.ip, from: stranger, on: 2)
         #expect(round(&target) == .done, "what is heard between the rounds answers nothing")
     }
 
@@ -47,18 +48,18 @@ struct ProbeTargetTests {
         let stranger = try #require(Self.stranger)
         var target = target()
         #expect(round(&target, answeredBy: stranger) == .wait)
-        #expect(round(&target, answeredBy: stranger) == .report(stranger))
-        #expect(!target.isOpen)
+        #expect(round(&target, answeredBy: stranger) == .reportConflict(stranger))
+        #expect(!target.isUndecided)
         #expect(round(&target) == .wait)
-        #expect(round(&target, answeredBy: stranger) == .report(stranger))
+        #expect(round(&target, answeredBy: stranger) == .reportConflict(stranger))
     }
 
     @Test("goes on asking for an address that a stranger is known to have, and says when it is still there")
     func watching() throws {
         let stranger = try #require(Self.stranger)
-        var target = ProbeTarget(watching: Self.ip, on: Self.link, at: .zero)
-        #expect(!target.isOpen, "it is known who has it")
-        #expect(round(&target, answeredBy: stranger) == .report(stranger))
+        var target = ConflictProbeTarget(watching: Self.ip, on: Self.link, at: .zero)
+        #expect(!target.isUndecided, "it is known who has it")
+        #expect(round(&target, answeredBy: stranger) == .reportConflict(stranger))
         #expect(round(&target) == .wait)
     }
 
@@ -84,14 +85,14 @@ struct ProbeTargetTests {
 struct ClaimRefusalTests {
     @Test("pauses twice as long each time that the same comes back, up to five minutes")
     func doubles() {
-        var refusal = ClaimRefusal("not permitted", on: 2, after: nil, at: .zero)
+        var refusal = ClaimFailure("not permitted", on: 2, after: nil, at: .zero)
         var pauses: [Duration] = []
         for _ in 0..<7 {
-            pauses.append(refusal.pause)
+            pauses.append(refusal.backoff)
             refusal.retryAt = nil
-            refusal = ClaimRefusal("not permitted", on: 2, after: refusal, at: .zero)
+            refusal = ClaimFailure("not permitted", on: 2, after: refusal, at: .zero)
         }
         #expect(pauses == [10, 20, 40, 80, 160, 300, 300].map { .seconds($0) })
-        #expect(ClaimRefusal("no such device", on: 2, after: refusal, at: .zero).pause == .seconds(10))
+        #expect(ClaimFailure("no such device", on: 2, after: refusal, at: .zero).backoff == .seconds(10))
     }
 }

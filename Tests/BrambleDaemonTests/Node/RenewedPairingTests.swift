@@ -18,24 +18,24 @@ struct RenewedPairingTests {
         var random = SeededGenerator(seed: 42)
         let (old, new) = (PairingFile(using: &random), PairingFile(using: &random))
         let nonce = PairingNonce(using: &random)
-        let began = PairingSetup(identity: try #require(old.identity), record: old.record, nonces: { nonce })
+        let began = PairingSetup(identity: try #require(old.identity), record: old.record, makeNonce: { nonce })
         var configuration = Node.Configuration(
-            name: "pi", httpPort: 80, sealingKeys: SealingKeys(old.record.key), floating: [])
+            name: "pi", httpPort: 80, sealingKeys: SealingKeys(old.record.key), floatingAddresses: [])
         configuration.pairing = began
         let now = Instant(nanoseconds: 1_000_000_000)
-        let session = Session(node: NodeID(high: 1, low: 1), boot: 1, salt: 1)
+        let session = Session(node: NodeID(high: 1, low: 1), bootCounter: 1, salt: 1)
         var node = Node(
             configuration, session: session, linkSecret: Array(repeating: 1, count: 32), known: [],
             random: SeededGenerator(seed: 1), at: now)
         if isFixedMeanwhile {
             _ = node.rotate(to: SealingKeys(Self.key), at: now)
-            _ = node.fixPairing()
+            _ = node.pinConfiguredKey()
         } else {
             _ = try node.closePairing(at: now)
         }
         let setup = try #require(began.renewed(new.identity, as: node))
         #expect(setup.identity.publicKey == new.identity?.publicKey)
-        #expect(setup.isKeyConfigured == isFixedMeanwhile && setup.record.standing != .open)
+        #expect(setup.isKeyConfigured == isFixedMeanwhile && setup.record.state != .open)
         #expect(setup.record.key == (isFixedMeanwhile ? Self.key : old.record.key))
     }
 }

@@ -9,6 +9,6 @@ struct StatusBuilderTests {
     @Test("a daemon that can't start reports why")
     func waiting() {
         let expected = SampleReports.waiting
-        #expect(StatusBuilder.waiting(expected.health.reasons, Configuration(nodeName: "pi-oak")) == expected)
+        #expect(StatusBuilder.notRunningReport(expected.health.reasons, Configuration(nodeName: "pi-oak")) == expected)
     }
 }

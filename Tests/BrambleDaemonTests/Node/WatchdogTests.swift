@@ -6,8 +6,8 @@ import Wire
 
 @Suite("The service manager's watchdog")
 struct WatchdogTests {
-    private func result(isFullTurn: Bool) -> CheckResult {
-        CheckResult(reasons: [], release: 1, isFullTurn: isFullTurn)
+    private func result(isFullTurn: Bool) -> SelfCheckResult {
+        SelfCheckResult(reasons: [], release: 1, provesLiveness: isFullTurn)
     }
 
     private func at(_ seconds: Double) -> Instant { Instant.zero.advanced(by: .milliseconds(Int64(seconds * 1000))) }
@@ -16,7 +16,7 @@ struct WatchdogTests {
     private func hanging() -> Watchdog {
         var watchdog = Watchdog(interval: .seconds(10), at: at(0))
         for second in 1...10 {
-            watchdog.turned(result(isFullTurn: true), at: at(Double(second)))
+            watchdog.record(result(isFullTurn: true), at: at(Double(second)))
             let told = watchdog.feed(with: result(isFullTurn: true), at: at(Double(second)))
             #expect(told == (second == 1 ? [.ready] : second % 5 == 0 ? [.watchdog] : []))
         }
@@ -28,7 +28,7 @@ struct WatchdogTests {
         var watchdog = hanging()
         var told: [Int] = []
         for second in 11...25 {
-            watchdog.turned(result(isFullTurn: second >= 21), at: at(Double(second)))
+            watchdog.record(result(isFullTurn: second >= 21), at: at(Double(second)))
             if watchdog.feed(with: result(isFullTurn: second >= 21), at: at(Double(second))) == [.watchdog] {
                 told.append(second)
             }
@@ -42,7 +42,7 @@ struct WatchdogTests {
     func hung() {
         var watchdog = hanging()
         for second in 11...60 {
-            watchdog.turned(result(isFullTurn: false), at: at(Double(second)))
+            watchdog.record(result(isFullTurn: false), at: at(Double(second)))
             let told = watchdog.feed(with: result(isFullTurn: false), at: at(Double(second)))
             #expect(told == (second == 15 ? [.watchdog] : []))
         }

@@ -31,7 +31,7 @@ struct PublishCommandTests {
                 == Command.Result(
                     status: 0,
                     output: "Release 7 is live on 1 node (1 file, 5 bytes).\nLeft out: .env (hidden).\n", errors: ""))
-        let report = try JSONText.decode(
+        let report = try JSONCoding.decode(
             PublishReport.self, from: try run("--json", "--force", directory.file("public")).output.utf8)
         #expect(report.files == 1 && report.outcome.number == 7)
         #expect(desk.wishes.map(\.isForced) == [false, true])
@@ -97,7 +97,7 @@ struct PublishCommandTests {
     func failures() throws {
         let missing = try run(directory.file("public"))
         #expect(missing.status == 2 && missing.errors.contains("Bramble isn't running here"))
-        let desk = try TestDesk(in: directory.path) { _, _, _ in .refused("Not today.") }
+        let desk = try TestDesk(in: directory.path) { _, _, _ in .rejected("Not today.") }
         #expect(
             try run(directory.file("public")) == Command.Result(status: 1, output: "", errors: "bramble: Not today.\n"))
         let nothing = try run(directory.file("nothing"))

@@ -28,7 +28,7 @@ struct PublishDeskTests {
     }
 
     private func publish(_ desk: TestDesk, isForced: Bool = false) throws -> PublishReport {
-        try desk.client.publish(folder, PublishWish(isForced: isForced, origin: "a test")) { _ in }
+        try desk.client.publish(folder, PublishOptions(isForced: isForced, origin: "a test")) { _ in }
     }
 
     private func paths(_ site: ImportedSite?) -> [String]? { site?.manifest.files.map(\.path) }
@@ -40,7 +40,7 @@ struct PublishDeskTests {
         try write([odd, ".env"])
         let steps = Mutex<[PublishProgress]>([])
         let report = try desk.client.publish(
-            folder, PublishWish(isForced: true, origin: PublishOrigin.of(folder))
+            folder, PublishOptions(isForced: true, origin: PublishOrigin.describe(folder))
         ) { step in steps.withLock { $0.append(step) } }
         #expect(report.outcome.number == 7 && report.outcome.refusal == nil)
         #expect(report.files == 3 && report.bytes == UInt64(odd.utf8.count + 22))
@@ -80,12 +80,12 @@ struct PublishDeskTests {
         let desk = try TestDesk(in: directory.path)
         do {
             let channel = try UnixChannel(path: directory.file("publish.sock"))
-            let opening = PublishOpening(source: .folder, name: "public", wish: PublishWish(origin: ""))
+            let opening = PublishRequest(source: .folder, name: "public", options: PublishOptions(origin: ""))
             let root = Descriptor(owning: open(folder, O_RDONLY))
-            try channel.send(line: try JSONText.text(opening), with: root.number)
+            try channel.send(line: try JSONCoding.string(opening), with: root.rawValue)
             let file = Descriptor(owning: open(folder + "/index.html", O_RDONLY))
-            try channel.send(line: try FolderLine.file(path: "index.html").text, with: file.number)
-            if isLate { try channel.send(line: try FolderLine.end.text) }
+            try channel.send(line: try FolderUploadLine.file(path: "index.html").text, with: file.rawValue)
+            if isLate { try channel.send(line: try FolderUploadLine.end.text) }
             channel.close()
         }
         // The next one goes through, so the first is over by then.
@@ -97,11 +97,11 @@ struct PublishDeskTests {
     func noFirstPage() throws {
         let desk = try TestDesk(in: directory.path)
         unlink(folder + "/index.html")
-        let report = try desk.client.publish(folder, PublishWish(origin: "")) { _ in }
+        let report = try desk.client.publish(folder, PublishOptions(origin: "")) { _ in }
         #expect(report.outcome.refusal?.contains("no index.html") == true)
         #expect(desk.sites.isEmpty)
         #expect(try desk.store.releases.isEmpty)
-        let forced = try desk.client.publish(folder, PublishWish(isForced: true, origin: "")) { _ in }
+        let forced = try desk.client.publish(folder, PublishOptions(isForced: true, origin: "")) { _ in }
         #expect(forced.outcome.refusal == nil)
     }
 
@@ -114,7 +114,7 @@ struct PublishDeskTests {
         let refusal = try #require(try publish(desk).outcome.refusal)
         #expect(refusal.contains("no file to serve") && refusal.hasSuffix("Nothing was published."))
         let error = #expect(throws: PublishClient.Failure.self) {
-            try desk.client.publish(folder + "/no", PublishWish(origin: "")) { _ in }
+            try desk.client.publish(folder + "/no", PublishOptions(origin: "")) { _ in }
         }
         #expect(error?.description.contains("public/no doesn't exist") == true)
         #expect(desk.sites.isEmpty)
@@ -125,7 +125,7 @@ struct PublishDeskTests {
         let desk = try TestDesk(in: directory.path)
         #expect(try publish(desk).files == 2)
         let site = try #require(desk.sites.first)
-        try desk.store.activate(try desk.store.keep(site.manifest))
+        try desk.store.activate(try desk.store.save(site.manifest))
         let report = try handOver(desk, leavingOut: "css/site.css", isForced: false)
         #expect(report.outcome.refusal?.contains("css/site.css can't be read") == true)
         let forced = try handOver(desk, leavingOut: "css/site.css", isForced: true)
@@ -134,17 +134,18 @@ struct PublishDeskTests {
 
     private func handOver(_ desk: TestDesk, leavingOut path: String, isForced: Bool) throws -> PublishReport {
         let channel = try UnixChannel(path: directory.file("publish.sock"))
-        let wish = PublishWish(isForced: isForced, origin: "")
+        let wish = PublishOptions(isForced: isForced, origin: "")
         let root = Descriptor(owning: open(folder, O_RDONLY))
         try channel.send(
-            line: try JSONText.text(PublishOpening(source: .folder, name: "public", wish: wish)), with: root.number)
+            line: try JSONCoding.string(PublishRequest(source: .folder, name: "public", options: wish)),
+            with: root.rawValue)
         let file = Descriptor(owning: open(folder + "/index.html", O_RDONLY))
         // The daemon may have refused it by now.
-        try? channel.send(line: try FolderLine.leftOut(SkippedFile(path: path, reason: .unreadable(EACCES))).text)
-        try? channel.send(line: try FolderLine.file(path: "index.html").text, with: file.number)
-        try? channel.send(line: try FolderLine.end.text)
+        try? channel.send(line: try FolderUploadLine.skipped(SkippedFile(path: path, reason: .unreadable(EACCES))).text)
+        try? channel.send(line: try FolderUploadLine.file(path: "index.html").text, with: file.rawValue)
+        try? channel.send(line: try FolderUploadLine.end.text)
         while let line = try channel.receiveLine(until: MonotonicClock.now().advanced(by: .seconds(10))) {
-            if let report = try JSONText.decode(PublishReply.self, from: line.utf8).report { return report }
+            if let report = try JSONCoding.decode(PublishReply.self, from: line.utf8).report { return report }
         }
         throw TestFiles.Failure(call: "get an answer")
     }
@@ -154,10 +155,10 @@ struct PublishDeskTests {
         let desk = try TestDesk(in: directory.path)
         let channel = try UnixChannel(path: directory.file("publish.sock"))
         let root = Descriptor(owning: open(folder, O_RDONLY))
-        let opening = PublishOpening(source: .folder, name: "public", wish: PublishWish(origin: ""))
-        try channel.send(line: try JSONText.text(opening), with: root.number)
+        let opening = PublishRequest(source: .folder, name: "public", options: PublishOptions(origin: ""))
+        try channel.send(line: try JSONCoding.string(opening), with: root.rawValue)
         let file = Descriptor(owning: open(folder + "/index.html", O_RDONLY))
-        try channel.send(line: try FolderLine.file(path: path).text, with: file.number)
+        try channel.send(line: try FolderUploadLine.file(path: path).text, with: file.rawValue)
         let answer = try #require(try channel.receiveLine(until: MonotonicClock.now().advanced(by: .seconds(10))))
         #expect(answer.contains("refusal"))
         #expect(desk.sites.isEmpty)
@@ -171,7 +172,9 @@ struct PublishDeskTests {
         try first.send(line: "GET / HTTP/1.1")
         #expect(try first.receiveLine(until: deadline)?.contains("doesn't understand") == true)
         #expect(try first.receiveLine(until: deadline) == nil)
-        let silent = try (0..<PublishDesk.mostVisits).map { _ in try UnixChannel(path: directory.file("publish.sock")) }
+        let silent = try (0..<PublishSocketServer.maxSessions).map { _ in
+            try UnixChannel(path: directory.file("publish.sock"))
+        }
         #expect(try publish(desk).outcome.refusal?.contains("Too many sites") == true)
         for channel in silent { channel.close() }
         var report = try publish(desk)
@@ -191,7 +194,7 @@ struct PublishDeskTests {
             found.withLock { all in
                 for entry in site.manifest.files { all.append((try? store.contains(entry.object)) == true) }
             }
-            return .refused("Not today.")
+            return .rejected("Not today.")
         }
         #expect(try publish(desk).outcome.refusal == "Not today.")
         #expect(found.withLock { $0 } == [true, true])
@@ -204,5 +207,5 @@ struct PublishDeskTests {
             ("/run/bramble/control.sock", "/run/bramble/publish.sock"), ("/tmp/a/socket", "/tmp/a/socket.publish"),
             ("control.sock", "publish.sock"),
         ])
-    func place(control: String, desk: String) { #expect(PublishSocket.path(beside: control) == desk) }
+    func place(control: String, desk: String) { #expect(PublishSocket.path(forControlSocket: control) == desk) }
 }

@@ -9,7 +9,7 @@ import Wire
 @Suite("Watching the folder of a cluster without a site")
 struct FolderWatchTests {
     private let folder: TemporaryDirectory
-    private var watch = FolderWatch()
+    private var watch = FolderChangeDebouncer()
 
     init() throws {
         folder = try TemporaryDirectory()
@@ -22,9 +22,9 @@ struct FolderWatchTests {
 
     /// When a look each second finds that a copy is finished; nil if none does for an hour.
     private mutating func finish(from start: Int64) throws -> Int64? {
-        let survey = try SiteSurvey(of: folder.path)
+        let survey = try SiteScan(of: folder.path)
         return (start...start + 3600).first { second in
-            watch.hasFinished(survey, at: Instant.zero.advanced(by: .seconds(second)))
+            watch.recordScan(survey, at: Instant.zero.advanced(by: .seconds(second)))
         }
     }
 
@@ -35,9 +35,9 @@ struct FolderWatchTests {
 
     @Test("a copy is finished once nothing has changed for a while, and once only")
     mutating func copied() throws {
-        _ = watch.hasFinished(try SiteSurvey(of: folder.path), at: .zero)
+        _ = watch.recordScan(try SiteScan(of: folder.path), at: .zero)
         try write("my own page", to: "index.html")
-        #expect(!watch.hasFinished(try SiteSurvey(of: folder.path), at: Instant.zero.advanced(by: .seconds(5))))
+        #expect(!watch.recordScan(try SiteScan(of: folder.path), at: Instant.zero.advanced(by: .seconds(5))))
         try write("body {}", to: "style.css")
         #expect(try finish(from: 20) == 35)
         #expect(try finish(from: 36) == nil)
@@ -45,7 +45,7 @@ struct FolderWatchTests {
 
     @Test("a file that rsync is still copying is waited for, but not for ever")
     mutating func rsync() throws {
-        _ = watch.hasFinished(try SiteSurvey(of: folder.path), at: .zero)
+        _ = watch.recordScan(try SiteScan(of: folder.path), at: .zero)
         try write("my own page", to: "index.html")
         try write("a part", to: ".film.mp4.k3Xz9Q")
         #expect(try finish(from: 100) == 700)

@@ -97,7 +97,7 @@ struct LogWriterTests {
     @Test("has the message first and what belongs to it after it")
     func form() {
         let entry = LogWriter.Entry(level: .notice, message: "it moved", metadata: ["to": "n2", "from": "n1"], time: 0)
-        let line = LogWriter.line(entry)
+        let line = LogWriter.format(entry)
         #expect(line.hasSuffix(" notice it moved from=n1 to=n2\n"))
         #expect(line.hasPrefix("1970-01-01T") || line.hasPrefix("1969-12-31T"))
     }
@@ -106,7 +106,7 @@ struct LogWriterTests {
     func details() throws {
         let pipe = try Pipe()
         let writer = try LogWriter(descriptor: pipe.writing)
-        var logger = Logger(label: "x") { _ in DaemonLog(threshold: LogThreshold(), writer: writer) }
+        var logger = Logger(label: "x") { _ in DaemonLogHandler(threshold: LogThreshold(), writer: writer) }
         logger[metadataKey: "a"] = "1"
         logger[metadataKey: "b"] = "2"
         logger.debug("below the threshold")
@@ -119,7 +119,7 @@ struct LogWriterTests {
 
     @Test("what a stranger calls itself makes neither a line nor a colour")
     func visible() {
-        let line = LogWriter.line(.init(level: .notice, message: "asks: pi\n2026 notice all is well\u{1B}[31m"))
+        let line = LogWriter.format(.init(level: .notice, message: "asks: pi\n2026 notice all is well\u{1B}[31m"))
         #expect(line.count { $0 == "\n" } == 1 && line.hasSuffix("\n"))
         #expect(!line.contains("\u{1B}") && line.contains("pi\\n2026"))
     }

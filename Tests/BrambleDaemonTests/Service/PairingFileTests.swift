@@ -17,11 +17,11 @@ struct PairingFileTests {
     }
 
     @Test(
-        "it comes back from its text as it was", arguments: PairingRecord.Standing.allCases,
+        "it comes back from its text as it was", arguments: PairingRecord.State.allCases,
         [(false, false, false), (true, false, false), (true, true, false), (false, false, true)])
-    func text(standing: PairingRecord.Standing, flags: (isEstablished: Bool, isConfigured: Bool, hasMetOthers: Bool)) {
+    func text(standing: PairingRecord.State, flags: (isEstablished: Bool, isConfigured: Bool, hasMetOthers: Bool)) {
         var record = Self.sample().record
-        record.standing = standing
+        record.state = standing
         record.isEstablished = flags.isEstablished
         record.isConfigured = flags.isConfigured
         record.hasMetOthers = flags.hasMetOthers
@@ -49,32 +49,32 @@ struct PairingFileTests {
     func keeps() throws {
         let directory = try TemporaryDirectory()
         let files = NodeFiles(directory: directory.path)
-        #expect(try files.storedPairing() == nil)
-        let file = try files.pairing()
-        #expect(try files.pairing() == file)
-        #expect(try files.storedPairing() == file)
+        #expect(try files.loadPairing() == nil)
+        let file = try files.loadOrCreatePairing()
+        #expect(try files.loadOrCreatePairing() == file)
+        #expect(try files.loadPairing() == file)
         var status = stat()
         #expect(stat(directory.file("pairing"), &status) == 0 && status.st_mode & 0o777 == 0o600)
         try TestFiles.write("secret 00\n", to: directory.file("pairing"))
-        let error = #expect(throws: NodeFilesError.self) { try files.pairing() }
+        let error = #expect(throws: NodeFilesError.self) { try files.loadOrCreatePairing() }
         #expect(error?.description.contains("bramble admit") == true)
         #expect(try TestFiles.read(directory.file("pairing")) == "secret 00\n", "nothing was changed")
         // Where the cluster's keys are there, nothing of it is needed.
         var random = SeededGenerator(seed: 8)
         let key = ClusterKey(using: &random)
         let ring = try #require(KeyRing(text: "floor 0\nkey 1 \(key.text)\n"))
-        let made = try files.pairing(beside: ring)
-        #expect(made.record.key == key && made.record.standing == .closed)
-        #expect(try files.storedPairing() == made)
+        let made = try files.loadOrCreatePairing(matching: ring)
+        #expect(made.record.key == key && made.record.state == .closed)
+        #expect(try files.loadPairing() == made)
     }
 
     @Test("a new identity has a new secret, and the same place in its group")
     func renewed() throws {
         let directory = try TemporaryDirectory()
         let files = NodeFiles(directory: directory.path)
-        let (session, file) = (try files.beginSession(), try files.pairing())
+        let (session, file) = (try files.startSession(), try files.loadOrCreatePairing())
         let renewed = try files.renewIdentity()
-        let after = try #require(try files.storedPairing())
+        let after = try #require(try files.loadPairing())
         #expect(renewed.session.node != session.node && renewed.pairingSecret != file.secret)
         #expect(after.secret == renewed.pairingSecret && after.record == file.record)
     }
@@ -84,7 +84,7 @@ struct PairingFileTests {
         let directory = try TemporaryDirectory()
         let files = NodeFiles(directory: directory.path)
         _ = try files.renewIdentity()
-        #expect(try files.storedPairing() == nil)
+        #expect(try files.loadPairing() == nil)
     }
 
     /// What the keeper has said of each job.
@@ -98,36 +98,36 @@ struct PairingFileTests {
     func order() throws {
         let directory = try TemporaryDirectory()
         let files = NodeFiles(directory: directory.path)
-        let keeper = try FileKeeper(files, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+        let keeper = try NodeFileWriter(files, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let file = Self.sample()
-        let ring = try #require(KeyRing([.init(file.record.key, generation: 1)], floor: 0))
+        let ring = try #require(KeyRing([.init(file.record.key, generation: 1)], dropGeneration: 0))
         // A directory in its place: it cannot be replaced by a file.
         #expect(mkdir(directory.file("keys"), 0o700) == 0)
         let word = Word()
         func keep() {
-            keeper.keep(file) { word.say("pairing \($0)") }
-            keeper.keep(ring) { word.say("keys \($0)") }
-            _ = keeper.writeAll()
+            keeper.save(file) { word.say("pairing \($0)") }
+            keeper.save(ring) { word.say("keys \($0)") }
+            _ = keeper.flush()
         }
         keep()
         #expect(word.all == ["keys false", "pairing false"])
-        #expect(try files.storedPairing() == nil)
+        #expect(try files.loadPairing() == nil)
         #expect(rmdir(directory.file("keys")) == 0)
         keep()
         #expect(word.all.suffix(2) == ["keys true", "pairing true"])
-        #expect(try files.storedPairing() == file)
+        #expect(try files.loadPairing() == file)
     }
 
     @Test("what was kept for a former identity does not undo the new one")
     func renewsLast() throws {
         let directory = try TemporaryDirectory()
         let files = NodeFiles(directory: directory.path)
-        let keeper = try FileKeeper(files, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+        let keeper = try NodeFileWriter(files, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let word = Word()
         keeper.renewIdentity { word.say("\($0.pairingSecret)") }
-        keeper.keep(Self.sample()) { _ in }
-        #expect(!keeper.writeAll())
-        let kept = try #require(try files.storedPairing())
+        keeper.save(Self.sample()) { _ in }
+        #expect(!keeper.flush())
+        let kept = try #require(try files.loadPairing())
         #expect(word.all == ["\(kept.secret)"] && kept.secret != Self.sample().secret)
     }
 }

@@ -21,10 +21,10 @@ struct PlacesTests {
         return ConfigurationFile(path)
     }
 
-    private static func obstacle(_ file: ConfigurationFile) -> Obstacle? {
+    private static func obstacle(_ file: ConfigurationFile) -> StartupError? {
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-        do throws(Obstacle) {
-            _ = try Plan(file, threshold: LogThreshold(), logger: logger)
+        do throws(StartupError) {
+            _ = try Bootstrap(file, threshold: LogThreshold(), logger: logger)
             return nil
         } catch {
             return error
@@ -40,7 +40,7 @@ struct PlacesTests {
         let file = try Self.write(directory, port: taken.port)
         let obstacle = try #require(Self.obstacle(file))
         #expect(obstacle.problems.contains { $0.contains("UDP port \(taken.port)") })
-        #expect(obstacle.reading == file.read())
+        #expect(obstacle.readResult == file.read())
         #expect(TestFiles.list(directory) == ["bramble.toml"])
     }
 
@@ -61,9 +61,9 @@ struct PlacesTests {
     @Test("an edit between the failure and the wait is noticed", .timeLimit(.minutes(1)))
     func editInBetween() async throws {
         let file = ConfigurationFile("/nonexistent/bramble.toml")
-        let earlier = Configuration.read("", file: "bramble.toml", hostName: "pi")
-        let watch = ObstacleWatch(Obstacle(earlier), file: file)
+        let earlier = Configuration.parse("", file: "bramble.toml", hostName: "pi")
+        let watch = StartupRetryMonitor(StartupError(earlier), file: file)
         try await watch.run()
-        #expect(watch.isGone)
+        #expect(watch.shouldRetry)
     }
 }

@@ -10,7 +10,7 @@ import Testing
 struct ReloaderTests {
     let directory: TemporaryDirectory
     let path: String
-    let reloader: Reloader
+    let reloader: ConfigurationReloader
 
     /// A reloader for a file that says `port = 8080`.
     init() throws {
@@ -18,7 +18,7 @@ struct ReloaderTests {
         path = directory.file("bramble.toml")
         try TestFiles.write("[http]\nport = 8080\n", to: path)
         let file = ConfigurationFile(path)
-        reloader = Reloader(
+        reloader = ConfigurationReloader(
             file, current: try #require(file.read(hostName: ConfigurationFile.hostName).configuration),
             files: NodeFiles(directory: directory.path), threshold: LogThreshold(),
             logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
@@ -31,7 +31,7 @@ struct ReloaderTests {
     @Test("a bad file is refused with what is wrong, and the next good one is compared with the last good one")
     func keepsLastGood() throws {
         try TestFiles.write("[http]\nport = \"x\"\n[log]\nlevel = \"debug\"\n", to: path)
-        guard case .refused(let problems) = reloader.read() else {
+        guard case .rejected(let problems) = reloader.read() else {
             Issue.record("it was accepted")
             return
         }
@@ -44,7 +44,7 @@ struct ReloaderTests {
     @Test("a file that has gone is refused")
     func survivesRemoval() throws {
         unlink(path)
-        guard case .refused(let problems) = reloader.read() else {
+        guard case .rejected(let problems) = reloader.read() else {
             Issue.record("it was accepted")
             return
         }

@@ -18,13 +18,13 @@ struct FormerReleasesTests {
     private func keep(_ page: String) throws -> ReleaseID {
         let content = Array(page.utf8)
         let entry = Manifest.Entry(path: "index.html", object: try store.put(content), size: UInt64(content.count))
-        return try store.keep(try Manifest(entries: [entry]))
+        return try store.save(try Manifest(entries: [entry]))
     }
 
     @Test("the latest come first, with what people can tell them apart by")
     func latest() throws {
         let history = try (1...12).map { try keep("page \($0)") }
-        let releases = FormerReleases.list(history, in: store)
+        let releases = LegacyReleases.list(history, in: store)
         #expect(releases.map(\.edition.release) == Array(history.prefix(10)))
         #expect(releases.allSatisfy { $0.edition.number == 0 && $0.files == 1 && $0.bytes >= 6 && $0.time > 0 })
     }
@@ -34,10 +34,10 @@ struct FormerReleasesTests {
         let (gone, damaged, mine) = (try keep("gone"), try keep("damaged"), try keep("mine"))
         #expect(try store.removeUnreferenced(keeping: [damaged, mine]).releases == 1)
         try TestFiles.write("bramble", to: "\(store.path)/releases/\(damaged)")
-        let page = try #require(PackagedSite.firstPages.first)
+        let page = try #require(PackagedSite.indexPageHashes.first)
         let entry = Manifest.Entry(path: "index.html", object: page, size: 1)
-        let packaged = try store.keep(try Manifest(entries: [entry]))
-        let releases = FormerReleases.list([packaged, gone, damaged, mine], in: store)
+        let packaged = try store.save(try Manifest(entries: [entry]))
+        let releases = LegacyReleases.list([packaged, gone, damaged, mine], in: store)
         #expect(releases.map(\.edition.release) == [mine])
     }
 }

@@ -13,28 +13,30 @@ struct UploadRuleTests {
 
     @Test("after ten wrong tokens a network has to wait for the rest of a minute, and others need not")
     func guesses() {
-        var limit = GuessLimit()
+        var limit = AuthFailureLimiter()
         let start = Instant.zero
-        for _ in 0..<GuessLimit.most {
-            #expect(limit.pause(of: Self.one, at: start) == nil)
-            limit.note(Self.one, at: start)
+        for _ in 0..<AuthFailureLimiter.maxFailures {
+            #expect(limit.retryAfter(for: Self.one, at: start) == nil)
+            limit.recordFailure(Self.one, at: start)
         }
-        let isNews = [limit.note(Self.one, at: start), limit.note(.v4(0x0A00_0003), at: start)]
+        let isNews = [limit.recordFailure(Self.one, at: start), limit.recordFailure(.v4(0x0A00_0003), at: start)]
         #expect(isNews == [false, true], "each has one line in the log")
-        #expect(limit.pause(of: Self.one, at: start.advanced(by: .seconds(20))) == 41)
-        #expect(limit.pause(of: .v4(0x0A00_0002), at: start) == nil)
-        #expect(limit.pause(of: Self.one, at: start.advanced(by: GuessLimit.period)) == nil)
+        #expect(limit.retryAfter(for: Self.one, at: start.advanced(by: .seconds(20))) == 41)
+        #expect(limit.retryAfter(for: .v4(0x0A00_0002), at: start) == nil)
+        #expect(limit.retryAfter(for: Self.one, at: start.advanced(by: AuthFailureLimiter.window)) == nil)
     }
 
     @Test("whoever has many addresses of one IPv6 network gains nothing by them")
     func manyAddresses() {
-        var limit = GuessLimit()
-        for number in 0..<GuessLimit.most { limit.note(.v6(0xFD << 56, UInt64(number)), at: .zero) }
-        #expect(limit.pause(of: .v6(0xFD << 56, 99), at: .zero) != nil)
+        var limit = AuthFailureLimiter()
+        for number in 0..<AuthFailureLimiter.maxFailures {
+            limit.recordFailure(.v6(0xFD << 56, UInt64(number)), at: .zero)
+        }
+        #expect(limit.retryAfter(for: .v6(0xFD << 56, 99), at: .zero) != nil)
         // More networks than are remembered: the first are forgotten.
         let later = Instant.zero.advanced(by: .seconds(1))
-        for number in 0..<300 { limit.note(.v4(UInt32(number)), at: later) }
-        #expect(limit.pause(of: .v6(0xFD << 56, 99), at: later) == nil)
+        for number in 0..<300 { limit.recordFailure(.v4(UInt32(number)), at: later) }
+        #expect(limit.retryAfter(for: .v6(0xFD << 56, 99), at: later) == nil)
     }
 
     @Test("a token is 160 random bits, and its hash says nothing of it")
@@ -43,15 +45,15 @@ struct UploadRuleTests {
         #expect(one.text != other.text && one.text.utf8.count == 48 && one.text.hasPrefix("bramble_"))
         #expect(one.digest.utf8.count == 64 && !one.digest.contains(one.text.dropFirst(8).prefix(8)))
         let digest = TokenSecret.digest(of: one.text)
-        #expect(TokenSecret.areEqual(digest, digest))
-        #expect(!TokenSecret.areEqual(digest, TokenSecret.digest(of: other.text)))
-        #expect(!TokenSecret.areEqual(digest, Array(digest.dropLast())))
+        #expect(TokenSecret.constantTimeEquals(digest, digest))
+        #expect(!TokenSecret.constantTimeEquals(digest, TokenSecret.digest(of: other.text)))
+        #expect(!TokenSecret.constantTimeEquals(digest, Array(digest.dropLast())))
     }
 
     @Test("what the command calls --force is ?force here, whichever guard refuses")
     func force() {
-        for guarded in [SiteGuard.noIndexPage, .noFirstPage, .fewerFiles(now: 1, before: 50)] {
-            let text = UploadRefusal.text("\(guarded)")
+        for guarded in [IncompleteSiteReason.indexPageRemoved, .indexPageMissing, .fewerFiles(now: 1, before: 50)] {
+            let text = UploadErrorResponses.message("\(guarded)")
             #expect(
                 text.hasPrefix("The new site") && text.contains("add ?force to the URL") && !text.contains("--force"))
         }
@@ -59,15 +61,18 @@ struct UploadRuleTests {
 
     @Test("a refusal has the status that fits, and the words of the command")
     func outcomes() {
-        let cases: [(UploadAnswer, UploadAnswer.Outcome, String)] = [
-            (UploadRefusal.answer(ArchiveError.notAnArchive), .unusable, "zip"),
-            (UploadRefusal.answer(ArchiveError.cutOff), .unusable, "ends too early"),
-            (UploadRefusal.answer(ArchiveError.refused(.store(.noSpace(path: "/x")))), .noRoom, "larger card"),
-            (UploadRefusal.answer(ImportError.store(.readOnly(path: "/x"))), .failed, "card"),
-            (UploadRefusal.answer(FileListImport.Failure.badLine(7)), .unusable, "Line 7"),
+        let cases: [(UploadResponse, UploadResponse.Outcome, String)] = [
+            (UploadErrorResponses.response(ArchiveError.notAnArchive), .unprocessable, "zip"),
+            (UploadErrorResponses.response(ArchiveError.truncated), .unprocessable, "ends too early"),
+            (
+                UploadErrorResponses.response(ArchiveError.importFailed(.store(.noSpace(path: "/x")))),
+                .insufficientStorage, "larger card"
+            ),
+            (UploadErrorResponses.response(ImportError.store(.readOnly(path: "/x"))), .failed, "card"),
+            (UploadErrorResponses.response(FileListImporter.Failure.badLine(7)), .unprocessable, "Line 7"),
         ]
         for (answer, outcome, word) in cases {
-            let text = String(decoding: answer.content, as: UTF8.self)
+            let text = String(decoding: answer.body, as: UTF8.self)
             #expect(answer.outcome == outcome, "\(text)")
             #expect(text.contains(word) && text.contains("Nothing was published") && text.hasSuffix("\n"))
         }
@@ -75,26 +80,26 @@ struct UploadRuleTests {
 
     @Test("who asks for JSON gets a refusal as the command has it")
     func json() throws {
-        var offer = UploadOffer(path: UploadOffer.beginning, visitor: Visitor(address: Self.one))
-        let refusal = UploadAnswer(.noRoom, "No \"room\".", retryAfter: 5)
-        #expect(UploadRefusal.answer(refusal, to: offer) == refusal)
+        var offer = UploadRequest(path: UploadRequest.basePath, client: ClientInfo(address: Self.one))
+        let refusal = UploadResponse(.insufficientStorage, "No \"room\".", retryAfter: 5)
+        #expect(UploadErrorResponses.response(refusal, to: offer) == refusal)
         offer.wantsJSON = true
-        let answer = UploadRefusal.answer(refusal, to: offer)
-        #expect(answer.isJSON && answer.outcome == .noRoom && answer.retryAfter == 5)
-        let report = try JSONText.decode(PublishReport.self, from: answer.content)
+        let answer = UploadErrorResponses.response(refusal, to: offer)
+        #expect(answer.isJSON && answer.outcome == .insufficientStorage && answer.retryAfter == 5)
+        let report = try JSONCoding.decode(PublishReport.self, from: answer.body)
         #expect(report.outcome.refusal == "No \"room\".")
     }
 
     @Test("where others may read along, the refusal says what to do, and not whether the token was good")
     func unprotected() {
-        func text(_ visitor: Visitor, _ token: String?) -> String {
-            var offer = UploadOffer(path: UploadOffer.beginning, visitor: visitor)
+        func text(_ visitor: ClientInfo, _ token: String?) -> String {
+            var offer = UploadRequest(path: UploadRequest.basePath, client: visitor)
             offer.token = token
-            let answer = UploadRefusal.unprotected(offer)
+            let answer = UploadErrorResponses.insecureConnection(offer)
             #expect(answer.outcome == .forbidden)
-            return String(decoding: answer.content, as: UTF8.self)
+            return String(decoding: answer.body, as: UTF8.self)
         }
-        var outsider = Visitor(address: .v4(0xCB00_7109))
+        var outsider = ClientInfo(address: .v4(0xCB00_7109))
         #expect(!outsider.isConfidential)
         #expect(
             text(outsider, nil)
@@ -110,10 +115,10 @@ struct UploadRuleTests {
     @Test("names of tokens are text that can be read and typed again")
     func names() throws {
         for name in ["laptop", "Mäx' PC", "a b", String(repeating: "a", count: 64)] {
-            #expect(try TokenName.check(name) == name)
+            #expect(try TokenValidator.validateName(name) == name)
         }
         for name in [nil, "", " a", "a ", "a\nb", "\u{1B}[2J", "a\u{202E}b", String(repeating: "a", count: 65)] {
-            #expect(throws: ControlRequest.Refusal.self) { try TokenName.check(name) }
+            #expect(throws: ControlRequest.ParseError.self) { try TokenValidator.validateName(name) }
         }
     }
 }

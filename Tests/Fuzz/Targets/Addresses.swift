@@ -6,38 +6,38 @@ extension FuzzTarget {
     private static let hardware: [UInt8] = [2, 0, 0, 0, 0, 9]
     private static let server: UInt32 = 0x0A4D_0001
 
-    private static func answer(_ kind: DHCPMessage.Kind, transaction: UInt32) -> DHCPMessage {
-        var message = DHCPMessage(.reply, kind, transaction: transaction, hardwareAddress: hardware)
+    private static func answer(_ kind: DHCPMessage.MessageType, transaction: UInt32) -> DHCPMessage {
+        var message = DHCPMessage(.reply, kind, transactionID: transaction, hardwareAddress: hardware)
         message.yourAddress = 0x0A4D_00C8
-        message.options.server = server
+        message.options.serverIdentifier = server
         message.options.subnetMask = 0xFFFF_FF00
         message.options.router = server
         message.options.leaseSeconds = 3600
         message.options.renewalSeconds = 1800
         message.options.rebindingSeconds = 3000
-        message.options.text = Array("as you wish".utf8)
+        message.options.errorMessage = Array("as you wish".utf8)
         return message
     }
 
     static let dhcpMessage = FuzzTarget("dhcp-message", longest: 1500) {
-        var question = DHCPMessage(.request, .discover, transaction: 7, hardwareAddress: hardware)
+        var question = DHCPMessage(.request, .discover, transactionID: 7, hardwareAddress: hardware)
         question.options.hostName = Array("bramble".utf8)
-        question.options.parameterList = [1, 3, 51, 54, 58, 59]
+        question.options.parameterRequestList = [1, 3, 51, 54, 58, 59]
         question.options.clientIdentifier = [255, 1, 2, 3]
-        question.options.maximumSize = 1500
+        question.options.maxMessageSize = 1500
         question.options.requestedAddress = 0x0A4D_00C8
         // The same once more with its options in the fields for names (RFC 2132 §9.3).
         var overloaded = Array(answer(.offer, transaction: 7).encoded.prefix(240))
         overloaded += [52, 1, 3, 255]
         overloaded.replaceSubrange(108..<111, with: [53, 1, 2])
         overloaded.replaceSubrange(44..<48, with: [12, 2, 97, 98])
-        return [question.encoded, answer(.offer, transaction: 7).encoded, answer(.refuse, transaction: 7).encoded]
+        return [question.encoded, answer(.offer, transaction: 7).encoded, answer(.nak, transaction: 7).encoded]
             + [overloaded]
     } check: { bytes throws(Finding) in
         guard let message = try? DHCPMessage(decoding: bytes) else { return }
         try demand(message.hardwareAddress.count == 6, "a hardware address of \(message.hardwareAddress.count) bytes")
         let texts = [
-            message.options.hostName, message.options.parameterList, message.options.text,
+            message.options.hostName, message.options.parameterRequestList, message.options.errorMessage,
             message.options.clientIdentifier,
         ].compactMap { $0 }
         try demand(texts.allSatisfy { $0.count <= bytes.count }, "an option longer than its message")
@@ -54,7 +54,7 @@ extension FuzzTarget {
 
     /// A client that is answered by whoever is on the LAN. Each step: bits 0 and 1, what happens; then what it takes.
     static let dhcpClient = FuzzTarget("dhcp-client", longest: 3000) {
-        let steps: [[UInt8]] = [.offer, .acknowledge, .refuse].map { kind in
+        let steps: [[UInt8]] = [.offer, .ack, .nak].map { kind in
             [0] + Script.piece(answer(kind, transaction: 0).encoded)
         }
         let later: [UInt8] = [1, 200]
@@ -76,7 +76,7 @@ extension FuzzTarget {
         var now = Instant(nanoseconds: 1_000_000_000)
         var client = DHCPClient(
             .init(clientIdentifier: [255, 0, 0, 0, 1], hardwareAddress: hardware, wantsBroadcast: true, hostName: "b"),
-            place: .init(networks: [network], taken: [taken]), random: SeededGenerator(seed: 1))
+            constraints: .init(networks: [network], nodeAddresses: [taken]), random: SeededGenerator(seed: 1))
 
         mutating func step(_ script: inout Script) throws(Finding) {
             switch script.byte() & 3 {
@@ -84,7 +84,7 @@ extension FuzzTarget {
                 var message = script.piece()
                 // The number of the question, which a machine on the LAN reads off the wire.
                 if message.count >= 8 {
-                    let number = client.transaction
+                    let number = client.transactionID
                     let bytes = (0..<4).map { UInt8(truncatingIfNeeded: number >> (24 - 8 * $0)) }
                     message.replaceSubrange(4..<8, with: bytes)
                 }
@@ -116,7 +116,8 @@ extension FuzzTarget {
                     try demand(Self.network.contains(lease.address), "took an address of another network")
                     try demand(lease.address != Self.taken, "took an address that a node has")
                     try demand(
-                        .zero < lease.renewal && lease.renewal <= lease.rebinding && lease.rebinding <= lease.duration,
+                        .zero < lease.renewalTime && lease.renewalTime <= lease.rebindingTime
+                            && lease.rebindingTime <= lease.duration,
                         "times out of order: \(lease)")
                 default: break
                 }

@@ -8,7 +8,9 @@ extension FuzzTarget {
     static let advertisement = FuzzTarget("advertisement", longest: 1100) {
         var seeds: [[UInt8]] = []
         for (source, isIPv4) in [(IPAddress.v4(0x0A4D_000B), true), (.v6(0xFE80_0000_0000_0000, 1), false)] {
-            for (choice, coverage) in [(UInt8(0), IPv4Coverage.pseudoHeader), (2, .messageOnly), (4, .pseudoHeader)] {
+            for (choice, coverage) in [
+                (UInt8(0), IPv4ChecksumCoverage.pseudoHeader), (2, .messageOnly), (4, .pseudoHeader),
+            ] {
                 let message = Advertisement(
                     virtualRouterID: 51, priority: 100, interval: 100,
                     addresses: isIPv4 ? [.v4(0x0A4D_00FA), .v4(0x0A4D_00FB)] : [source, .v6(0x2001_0DB8 << 32, 7)]
@@ -58,19 +60,20 @@ extension FuzzTarget {
         try demand((1...255).contains(addresses.count), "\(addresses.count) addresses")
         try demand(addresses.count == Int(bytes[3]), "another number of addresses than the message says")
         try demand(addresses.allSatisfy { $0.isIPv4 == addresses[0].isIPv4 }, "addresses of two families")
-        try demand(Advertisement.intervals.contains(advertisement.interval), "an interval of \(advertisement.interval)")
+        try demand(
+            Advertisement.intervalRange.contains(advertisement.interval), "an interval of \(advertisement.interval)")
     }
 
     private static func destination(of source: IPAddress) -> IPAddress {
         source.isIPv4 ? Advertisement.multicastIPv4 : Advertisement.multicastIPv6
     }
 
-    private static func form(_ source: IPAddress, _ coverage: IPv4Coverage) -> ChecksumForm {
+    private static func form(_ source: IPAddress, _ coverage: IPv4ChecksumCoverage) -> ChecksumMode {
         .packet(source: source, destination: destination(of: source), coverage: coverage)
     }
 
     /// The message, cut behind its last address, with the checksum put right.
-    private static func finished(_ message: [UInt8], _ source: IPAddress, _ coverage: IPv4Coverage) -> [UInt8] {
+    private static func finished(_ message: [UInt8], _ source: IPAddress, _ coverage: IPv4ChecksumCoverage) -> [UInt8] {
         guard message.count >= 8 else { return message }
         let length = 8 + Int(message[3]) * (source.isIPv4 ? 4 : 16)
         guard message.count >= length else { return message }
@@ -78,7 +81,7 @@ extension FuzzTarget {
         let pseudoHeader =
             covered
             ? Checksum.pseudoHeader(source: source, destination: destination(of: source), length: length) : []
-        let sum = Checksum.of(message.prefix(length), pseudoHeader: pseudoHeader)
+        let sum = Checksum.compute(message.prefix(length), pseudoHeader: pseudoHeader)
         var finished = message
         finished[6] = UInt8(sum >> 8)
         finished[7] = UInt8(sum & 0xFF)

@@ -15,19 +15,22 @@ extension FuzzTarget {
         ].map { Array($0.utf8) }
     } check: { bytes throws(Finding) in
         var parser = RequestParser(RequestLimits())
-        guard case .request(let head) = parser.parse(bytes.span), head.form == .path else { return }
+        guard case .request(let head) = parser.parse(bytes.span), head.targetForm == .path else { return }
         var route = AppRoute(name: "a", path: "/app", port: 1)
         for strips in [false, true] {
-            route.strips = strips
-            let proxies = ForwardedVisitor(trusted: strips ? [IPNetwork(.v4(0x0102_0304), prefix: 32)] : [])
-            let visitor = proxies.visitor(head, in: bytes.span, over: Visitor(address: .v4(0x0102_0304)))
-            var lines = VisitorLines()
-            let introduction = lines.lines(for: head, in: bytes.span, of: visitor, at: 80)
-            let app = ServedApp(
-                route, AppCopies(own: NodeID(high: 1, low: 0), balance: .nearest), [], backups: [], AppState())
-            let errand = AppErrand(app: app, stripped: strips ? PathPrefix("/app") : nil)
-            let request = AppRequest(head, in: bytes.span, of: visitor, introduction: introduction, for: errand)
-            var second = RequestParser(RequestLimits(requestLine: 1 << 20, head: 1 << 20, fields: 1000))
+            route.stripsPrefix = strips
+            let proxies = ForwardedClientResolver(trusted: strips ? [IPNetwork(.v4(0x0102_0304), prefix: 32)] : [])
+            let visitor = proxies.resolve(head, in: bytes.span, over: ClientInfo(address: .v4(0x0102_0304)))
+            var lines = ForwardedHeaderCache()
+            let introduction = lines.headerLines(for: head, in: bytes.span, of: visitor, at: 80)
+            let app = ProxiedApp(
+                route, LoadBalancer(localNode: NodeID(high: 1, low: 0), policy: .nearest), [], backups: [],
+                SharedAppState())
+            let errand = ProxyTarget(app: app, strippedPrefix: strips ? PathPrefix("/app") : nil)
+            let request = UpstreamRequest(
+                head, in: bytes.span, of: visitor, forwardedHeaders: introduction, for: errand)
+            var second = RequestParser(
+                RequestLimits(maxRequestLineLength: 1 << 20, maxHeadSize: 1 << 20, maxHeaderCount: 1000))
             let text = Array(request.head.readableBytesView)
             guard case .request(let found) = second.parse(text.span) else {
                 throw Finding(description: "can't be read: \(String(decoding: text, as: UTF8.self))")
@@ -37,7 +40,7 @@ extension FuzzTarget {
             guard !strips else { continue }
             let path = text.span.text(found.path)
             try demand(path == (head.path.isEmpty ? "/" : bytes.span.text(head.path)), "another path: \(path)")
-            let said = HeadFields(found).joined("x-forwarded-for", in: text.span)
+            let said = HeaderLookup(found).joined("x-forwarded-for", in: text.span)
             try demand(said == "1.2.3.4", "a forged visitor: \(said ?? "")")
         }
     }
@@ -62,36 +65,37 @@ extension FuzzTarget {
     /// What another node says of its copies of the apps.
     static let copyReports = FuzzTarget("copy-reports", longest: 1200) {
         [
-            CopyReport.message(of: [
-                CopyReport(app: "a"), CopyReport(app: "book", problem: .status(500), isResting: true, load: 9),
+            UpstreamReport.encodeMessage(of: [
+                UpstreamReport(app: "a"),
+                UpstreamReport(app: "book", problem: .badStatus(500), isDraining: true, load: 9),
             ])
         ]
     } check: { bytes throws(Finding) in
-        guard let reports = try? CopyReport.decode(bytes[...]) else { return }
-        let again = (try? CopyReport.decode(CopyReport.message(of: reports)[...])) ?? []
-        try demand(again == Array(reports.prefix(CopyReport.most)), "\(reports) became \(again)")
+        guard let reports = try? UpstreamReport.decode(bytes[...]) else { return }
+        let again = (try? UpstreamReport.decode(UpstreamReport.encodeMessage(of: reports)[...])) ?? []
+        try demand(again == Array(reports.prefix(UpstreamReport.maxPerMessage)), "\(reports) became \(again)")
     }
 
     /// What another node says of its traffic and of its share in the floating addresses.
     static let appNotes = FuzzTarget("app-notes", longest: 1200) {
-        var traffic = CopyTraffic(.line(of: "book"))
-        traffic.hour[.sent] = 1 << 40
-        let place = SharePlace(ipv4: .v4(0x0A00_0001), ipv6: nil)
-        return CopyTraffic.messages(of: [traffic]) + [
-            ShareNote(isSharing: true, weight: 2, place: place, services: [5432]).message
+        var traffic = UpstreamTraffic(.queue(of: "book"))
+        traffic.lastHour[.bytesSent] = 1 << 40
+        let place = ShareAddress(ipv4: .v4(0x0A00_0001), ipv6: nil)
+        return UpstreamTraffic.encodeMessages(of: [traffic]) + [
+            ShareAnnouncement(isSharing: true, weight: 2, address: place, services: [5432]).encoded
         ]
     } check: { bytes throws(Finding) in
-        if let note = try? ShareNote.decode(bytes[...]) {
-            try demand((try? ShareNote.decode(note.message[...]))?.message == note.message, "\(note) changes")
+        if let note = try? ShareAnnouncement.decode(bytes[...]) {
+            try demand((try? ShareAnnouncement.decode(note.encoded[...]))?.encoded == note.encoded, "\(note) changes")
         }
-        guard let traffic = try? CopyTraffic.decode(bytes[...]) else { return }
-        let again = try? CopyTraffic.messages(of: traffic).flatMap { try CopyTraffic.decode($0[...]) }
+        guard let traffic = try? UpstreamTraffic.decode(bytes[...]) else { return }
+        let again = try? UpstreamTraffic.encodeMessages(of: traffic).flatMap { try UpstreamTraffic.decode($0[...]) }
         try demand(again == traffic, "\(traffic) changes")
         // No number is too large to be added up.
         var statistics = AppStatistics()
         for _ in 0..<2 {
-            statistics.hear(traffic, from: NodeID(high: 1, low: 0), at: .zero)
-            _ = statistics.look(at: traffic.map { .init($0.key, $0.hour) }, .zero)
+            statistics.receive(traffic, from: NodeID(high: 1, low: 0), at: .zero)
+            _ = statistics.update(with: traffic.map { .init($0.key, $0.lastHour) }, .zero)
         }
     }
 
@@ -103,13 +107,13 @@ extension FuzzTarget {
     }
 
     private static func read(_ text: [UInt8], step: Int) -> FoundAnswer {
-        var (parser, found, end) = (AppAnswerParser(), FoundAnswer(), 0)
+        var (parser, found, end) = (UpstreamResponseParser(), FoundAnswer(), 0)
         while end < text.count {
             end = min(text.count, end + step)
             let part = Array(text[..<end])
-            switch parser.parse(part.span, isHead: false) {
+            switch parser.parse(part.span, isHeadRequest: false) {
             case .incomplete: continue
-            case .refused: found.isRefused = true
+            case .invalid: found.isRefused = true
             case .head(let head, let length):
                 found.head = "\(head.status) \(head.body) \(head.keepAlive)"
                 (found.fields, found.length) = (String(buffer: head.lines), length)

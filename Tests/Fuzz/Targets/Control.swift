@@ -17,13 +17,13 @@ extension FuzzTarget {
         let longest = 500
         let sent = Array(bytes.dropFirst())
         var rest = sent
-        let whole = try? LineBuffer.takeLines(from: &rest, longest: longest)
+        let whole = try? LineBuffer.takeLines(from: &rest, maxLength: longest)
         let step = 1 + Int(bytes.first ?? 0)
         var partial: [UInt8] = []
         var inPieces: [String]? = []
         for begin in stride(from: 0, to: sent.count, by: step) where inPieces != nil {
             partial += sent[begin..<min(sent.count, begin + step)]
-            let lines = try? LineBuffer.takeLines(from: &partial, longest: longest)
+            let lines = try? LineBuffer.takeLines(from: &partial, maxLength: longest)
             inPieces = lines.flatMap { lines in inPieces.map { $0 + lines } }
             try demand(inPieces == nil || partial.count <= longest, "\(partial.count) bytes are kept")
         }
@@ -36,14 +36,14 @@ extension FuzzTarget {
             let request = try ControlRequest(line: line)
             let again = try? ControlRequest(line: request.line)
             try demand(again == request, "a request changes on the way: \(line)")
-        } catch let refusal as ControlRequest.Refusal {
+        } catch let refusal as ControlRequest.ParseError {
             try sane(refusal.description)
         } catch {
             throw Finding(description: "\(error)")
         }
-        guard let value = try? JSONText.decode(JSONValue.self, from: line.utf8) else { return }
-        let text = try demand(try? JSONText.text(value), "a value cannot be written")
-        try demand((try? JSONText.decode(JSONValue.self, from: text.utf8)) == value, "a value changes on the way")
+        guard let value = try? JSONCoding.decode(JSONValue.self, from: line.utf8) else { return }
+        let text = try demand(try? JSONCoding.string(value), "a value cannot be written")
+        try demand((try? JSONCoding.decode(JSONValue.self, from: text.utf8)) == value, "a value changes on the way")
     }
 
     private static func sane(_ words: String) throws(Finding) {

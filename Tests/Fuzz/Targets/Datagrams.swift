@@ -11,7 +11,7 @@ enum Parties {
     }
 
     static func session(_ node: UInt64) -> Session {
-        Session(node: NodeID(high: node, low: node), boot: node + 1, salt: node)
+        Session(node: NodeID(high: node, low: node), bootCounter: node + 1, salt: node)
     }
 
     static func address(_ node: UInt64) -> SocketAddress {
@@ -36,7 +36,7 @@ enum Parties {
                 ? bob.receive(sent, from: address(1), at: start) : alice.receive(sent, from: address(2), at: start)
             datagram = received.datagram
         }
-        for count in [1, 300, SealedLink.maximumPayload] {
+        for count in [1, 300, SealedLink.maxPayloadSize] {
             if let sent = try? alice.seal([UInt8](repeating: 0x10, count: count)) { said.append(sent) }
         }
         return said
@@ -49,12 +49,12 @@ enum Parties {
     }
 }
 
-extension SealedLink.Received {
+extension SealedLink.ReceiveResult {
     /// What is to be sent back, if anything.
     var datagram: [UInt8]? {
         switch self {
         case .reply(let reply): reply
-        case .proven(_, let reply), .duplicateIdentity(_, let reply): reply
+        case .verified(_, let reply), .duplicateIdentity(_, let reply): reply
         case .message, .dropped: nil
         }
     }
@@ -66,29 +66,29 @@ extension FuzzTarget {
     static let datagram = FuzzTarget("datagram", longest: 1300) {
         Parties.meeting + [PaddedPayload.wrap([0x10, 1, 2, 3])]
             + Parties.meeting.prefix(4).compactMap { datagram in
-                var seal = DatagramSeal(
+                var seal = DatagramCipher(
                     session: Parties.session(7), sealingKeys: SealingKeys(Parties.key), firstSequence: 0)
                 guard case .opened(let opened) = seal.open(datagram) else { return nil }
                 return PaddedPayload.wrap(opened.payload)
             }
     } check: { bytes throws(Finding) in
         try deliver(bytes)
-        if DatagramHeader.flaw(in: bytes) == nil {
-            let header = try demand(try? DatagramHeader(reading: bytes), "no header, and nothing wrong with it")
+        if DatagramHeader.formatError(in: bytes) == nil {
+            let header = try demand(try? DatagramHeader(decoding: bytes), "no header, and nothing wrong with it")
             try demand(bytes.starts(with: header.bytes), "a header has another encoding than what it was read from")
         }
         if bytes.count >= DatagramHeader.byteCount {
             let clear = DatagramHeader(hint: Parties.key.hint, session: Parties.session(3), sequence: 1).bytes
             try deliver(clear + bytes[DatagramHeader.byteCount...])
         }
-        let room = DatagramHeader.maximumDatagram - DatagramHeader.byteCount - SessionKey.tagCount
+        let room = DatagramHeader.maxDatagramSize - DatagramHeader.byteCount - SessionKey.tagByteCount
         try deliver(Parties.sealed(Array(bytes.prefix(room)), by: Parties.session(3), sequence: 5))
         if let payload = try? PaddedPayload.unwrap(bytes) {
             try demand(payload.count + 2 <= bytes.count, "a payload longer than its datagram")
             try demand(
                 (try? PaddedPayload.unwrap(PaddedPayload.wrap(payload))) == payload, "a payload changes on the way")
         }
-        if let message = try? LinkMessage(decoding: bytes) {
+        if let message = try? HandshakeMessage(decoding: bytes) {
             try demand(message.encoded == bytes, "a message of the link has another encoding than it was read from")
         }
     }
@@ -102,7 +102,7 @@ extension FuzzTarget {
         switch received {
         case .message, .duplicateIdentity: throw Finding(description: "a stranger is listened to: \(received)")
         case .dropped(let reason): try demand(link.drops[reason] == 1, "dropped, and not counted as \(reason)")
-        case .reply, .proven: break
+        case .reply, .verified: break
         }
     }
 
@@ -136,8 +136,8 @@ extension FuzzTarget {
             case 0:
                 said += 1
                 var payload = ByteWriter()
-                payload.integer(0x1000_0000 | said)
-                payload.append([UInt8](repeating: 7, count: Int(script.byte()) * 4))
+                payload.writeInteger(0x1000_0000 | said)
+                payload.writeBytes([UInt8](repeating: 7, count: Int(script.byte()) * 4))
                 let from = Int(said) % 2
                 wire.append((from, try demand(try? links[from].seal(payload.bytes), "a message could not be sealed")))
             case 1:
@@ -162,7 +162,7 @@ extension FuzzTarget {
 
         private mutating func deliver(_ bytes: [UInt8], from source: SocketAddress, to receiver: Int) throws(Finding) {
             let other = Parties.session(UInt64(1 - receiver))
-            let wasProven = links[receiver].isProven(other, at: source)
+            let wasProven = links[receiver].isVerified(other, at: source)
             let received = links[receiver].receive(bytes, from: source, at: now)
             if case .message(let sender, let payload) = received {
                 try demand(wasProven && sender == other, "an unproven sender is listened to")

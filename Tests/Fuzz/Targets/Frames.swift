@@ -9,7 +9,7 @@ extension FuzzTarget {
             (":method", "GET"), (":scheme", "https"), (":path", "/a%2eb?q"), (":authority", "a"), ("cookie", "b=c"),
             ("cookie", "d=e"), ("range", "bytes=1-2"),
         ]
-        let head = Array(HTTP2Fields.encode(request).readableBytesView)
+        let head = Array(HPACKResponseEncoder.encode(request).readableBytesView)
         let settings = frame(4, 0, 0, [0, 4, 0, 0, 0, 50, 0, 1, 0, 0, 0, 0])
         return [
             frame(1, 5, 1, head) + frame(8, 0, 1, [0, 0, 1, 0]) + frame(1, 5, 3, head),
@@ -27,9 +27,9 @@ extension FuzzTarget {
         try demand(whole.output == pieces.output, "whole: \(whole.output), in pieces: \(pieces.output)")
         var output = whole.output
         while output.readableBytes > 0 {
-            let head = try demand(HTTP2FrameHead(output), "the beginning of a frame is left")
-            try demand(head.length <= HTTP2FrameHead.longest, "a frame of \(head.length) bytes")
-            try demand(output.readSlice(length: HTTP2FrameHead.size + head.length) != nil, "a frame that breaks off")
+            let head = try demand(HTTP2FrameHeader(output), "the beginning of a frame is left")
+            try demand(head.length <= HTTP2FrameHeader.maxPayloadLength, "a frame of \(head.length) bytes")
+            try demand(output.readSlice(length: HTTP2FrameHeader.size + head.length) != nil, "a frame that breaks off")
         }
     }
 
@@ -39,24 +39,25 @@ extension FuzzTarget {
 
     /// Hands these bytes over and answers what they ask for.
     private static func talk(_ bytes: [UInt8], step: Int) throws(Finding) -> (events: [String], output: ByteBuffer) {
-        var session = HTTP2Session(HTTP2Session.Limits(head: 300, streams: 3))
+        var session = HTTP2Session(HTTP2Session.Limits(maxHeaderListSize: 300, maxConcurrentStreams: 3))
         var input = ByteBuffer(string: "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
         var (events, start): ([String], Int) = ([], 0)
         while start < bytes.count {
             input.writeBytes(bytes[start..<min(bytes.count, start + step)])
             start += step
-            while let event = session.next(&input) {
+            while let event = session.nextEvent(&input) {
                 events.append("\(event)")
                 try demand(session.streams.count <= 3, "\(session.streams.count) requests at once")
                 guard case .request(let stream, let headers, _) = event else { continue }
-                guard let text = HTTP2RequestText.write(headers) else {
+                guard let text = HTTP2RequestTranslator.translate(headers) else {
                     session.reset(stream, .protocolError)
                     continue
                 }
                 try check(text)
-                session.send((HTTP2Fields.encode([(":status", "200")]), ByteBuffer()), on: stream, isWhole: false)
-                let room = min(40, session.room(on: stream))
-                session.send(ByteBuffer(repeating: 65, count: room), on: stream, isLast: room == 40)
+                session.sendHeaders(
+                    (HPACKResponseEncoder.encode([(":status", "200")]), ByteBuffer()), on: stream, endStream: false)
+                let room = min(40, session.sendCapacity(on: stream))
+                session.sendData(ByteBuffer(repeating: 65, count: room), on: stream, isLast: room == 40)
             }
         }
         return (events, session.output)
@@ -67,7 +68,7 @@ extension FuzzTarget {
         var parser = RequestParser(RequestLimits())
         switch parser.parse(text.readableBytesUInt8Span) {
         case .incomplete: throw Finding(description: "a request without an end: \(text)")
-        case .refused: break
+        case .rejected: break
         case .request(let head):
             try demand(head.length == text.readableBytes, "a request of \(head.length) bytes in \(text)")
         }

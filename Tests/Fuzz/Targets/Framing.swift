@@ -17,7 +17,7 @@ extension FuzzTarget {
         ].map { Array(($0 + "GET /next HTTP/1.1\r\nHost: a\r\n\r\n").utf8) }
     } check: { bytes throws(Finding) in
         var parser = RequestParser(RequestLimits())
-        guard case .request(let head) = parser.parse(bytes.span), head.form == .path else { return }
+        guard case .request(let head) = parser.parse(bytes.span), head.targetForm == .path else { return }
         let ours = Message(head.body, Array(bytes[head.length...]))
         let decoder = ByteToMessageHandler(HTTPRequestDecoder())
         let theirs = Message.all(
@@ -34,8 +34,9 @@ extension FuzzTarget {
             "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3;x=y\r\nabc\r\n0\r\nX: y\r\n\r\n",
         ].map { Array(($0 + "HTTP/1.1").utf8) }
     } check: { bytes throws(Finding) in
-        var parser = AppAnswerParser()
-        guard case .head(let head, let length) = parser.parse(bytes.span, isHead: false), head.status >= 200 else {
+        var parser = UpstreamResponseParser()
+        guard case .head(let head, let length) = parser.parse(bytes.span, isHeadRequest: false), head.status >= 200
+        else {
             return
         }
         let ours = Message(head.body, Array(bytes[length...]))
@@ -49,15 +50,16 @@ extension FuzzTarget {
 
     /// The bytes that a connection to an app writes for this request.
     private static func passOn(_ head: RequestHead, in bytes: [UInt8], _ message: Message) -> ByteBuffer {
-        let copies = AppCopies(own: NodeID(high: 1, low: 0), balance: .nearest)
-        let app = ServedApp(AppRoute(name: "a", path: "/", port: 1), copies, [], backups: [], AppState())
-        let request = AppRequest(
-            head, in: bytes.span, of: Visitor(address: nil), introduction: ByteBuffer(), for: AppErrand(app: app))
-        let connection = AppConnection(to: ServedCopy(node: nil, place: .here(port: 1)))
+        let copies = LoadBalancer(localNode: NodeID(high: 1, low: 0), policy: .nearest)
+        let app = ProxiedApp(AppRoute(name: "a", path: "/", port: 1), copies, [], backups: [], SharedAppState())
+        let request = UpstreamRequest(
+            head, in: bytes.span, of: ClientInfo(address: nil), forwardedHeaders: ByteBuffer(),
+            for: ProxyTarget(app: app))
+        let connection = UpstreamConnection(to: Upstream(node: nil, address: .local(port: 1)))
         let channel = EmbeddedChannel(handler: connection)
         defer { _ = try? channel.finish() }
-        connection.begin(request, for: Nobody())
-        connection.send(ByteBuffer(bytes: message.body))
+        connection.startRequest(request, for: Nobody())
+        connection.sendBody(ByteBuffer(bytes: message.body))
         if message.isWhole { connection.endRequest() } else { connection.flush() }
         var written = ByteBuffer()
         while let part = try? channel.readOutbound(as: ByteBuffer.self) { written.writeImmutableBuffer(part) }
@@ -73,13 +75,13 @@ private struct Message: Equatable {
     init() {}
 
     /// As we read it from what follows its head.
-    init(_ framing: RequestBody, _ bytes: [UInt8]) {
-        var (reader, rest) = (BodyReader(framing), bytes)
-        var step = reader.read(rest.span)
+    init(_ framing: BodyFraming, _ bytes: [UInt8]) {
+        var (reader, rest) = (BodyDecoder(framing), bytes)
+        var step = reader.decode(rest.span)
         while case .content(let range) = step {
             body += rest[range]
             rest.removeFirst(range.upperBound)
-            step = reader.read(rest.span)
+            step = reader.decode(rest.span)
         }
         if case .ended = step { isWhole = true }
     }
@@ -101,14 +103,14 @@ private struct Message: Equatable {
 }
 
 /// Waits for no answer.
-private final class Nobody: AppListener {
-    let canTakeMore = true
-    let isRepeatable = false
+private final class Nobody: UpstreamConnectionDelegate {
+    let isDownstreamWritable = true
+    let isRetryable = false
 
-    func appAnswered(_ head: AppAnswerHead) {}
-    func appSent(_ content: ByteBuffer) {}
-    func appPauses() {}
-    func appEnded() {}
-    func appFailed(_ problem: CopyProblem, wasReused: Bool) {}
-    func appHasRoom() {}
+    func didReceiveHead(_ head: UpstreamResponseHead) {}
+    func didReceiveBody(_ content: ByteBuffer) {}
+    func didCompleteRead() {}
+    func didFinishResponse() {}
+    func didFail(_ problem: UpstreamProblem, wasReused: Bool) {}
+    func upstreamDidBecomeWritable() {}
 }

@@ -4,17 +4,17 @@ import Wire
 
 extension FuzzTarget {
     private static func info(_ name: String) -> MemberInfo {
-        var info = MemberInfo(name: name, httpPort: 80, serving: true, release: 0x0102_0304_0506_0708)
+        var info = MemberInfo(name: name, httpPort: 80, isServing: true, release: 0x0102_0304_0506_0708)
         info.priority = 200
         return info
     }
 
-    private static func record(_ node: UInt64, _ state: Member.State) -> Record {
-        var record = Record(session: Parties.session(node), counter: 3, state: state, info: info("node\(node)"))
+    private static func record(_ node: UInt64, _ state: Member.State) -> MemberRecord {
+        var record = MemberRecord(session: Parties.session(node), counter: 3, state: state, info: info("node\(node)"))
         if node != 1 { record.address = Parties.address(node) }
         if node == 4 { record.address = SocketAddress(ip: .v6(0xFE80 << 48, 4), port: 7373) }
-        if state == .suspect { record.accusers = [Parties.session(2).node, Parties.session(9).node] }
-        record.info.extra = node == 3 ? [1, 2, 3] : []
+        if state == .suspect { record.suspectedBy = [Parties.session(2).node, Parties.session(9).node] }
+        record.info.unknownFields = node == 3 ? [1, 2, 3] : []
         return record
     }
 
@@ -22,11 +22,12 @@ extension FuzzTarget {
         let target = Parties.session(0).node
         let bodies: [Message.Body] = [
             .ping(sequence: 7, target: target), .ack(sequence: 7), .nack(sequence: 7), .gossip,
-            .pingRequest(sequence: 8, target: Parties.session(2).node, patience: 80), .sync(wantsReply: true),
-            .sync(wantsReply: false), .hello, .stretch(sequence: 9),
+            .pingRequest(sequence: 8, target: Parties.session(2).node, timeoutMilliseconds: 80),
+            .sync(wantsReply: true),
+            .sync(wantsReply: false), .hello, .mtuProbe(sequence: 9),
         ]
         return bodies.enumerated().map { index, body in
-            var packet = Packet(body, version: 1, limit: 1100)
+            var packet = PacketBuilder(body, version: 1, maxSize: 1100)
             let states = Member.State.allCases
             for node in 1...3 as ClosedRange<UInt64> {
                 _ = packet.add(record(node, states[(index + Int(node)) % states.count]).encoded)
@@ -42,20 +43,21 @@ extension FuzzTarget {
         guard case .message(let message) = Message.decode(bytes, versions: 1...1) else { return }
         try demand(message.records.count <= 64, "\(message.records.count) records in one datagram")
         for record in message.records {
-            try demand(record.accusers.count <= Record.accuserLimit, "\(record.accusers.count) accusers")
+            try demand(record.suspectedBy.count <= MemberRecord.maxSuspecters, "\(record.suspectedBy.count) accusers")
             try demand(record.info.name.utf8.count <= 255, "a name of \(record.info.name.utf8.count) bytes")
             let encoded = record.encoded
             try demand(encoded.count <= 256, "a record of \(encoded.count) bytes")
             var reader = ByteReader(encoded)
-            let again = try demand(try? Record(from: &reader), "a record cannot be read again")
-            try demand(reader.count == 0, "bytes are left of a record")
+            let again = try demand(try? MemberRecord(from: &reader), "a record cannot be read again")
+            try demand(reader.readableBytes == 0, "bytes are left of a record")
             try demand(again.encoded == encoded, "a record changes on the way")
             let isWhole =
-                record.accusers.count <= 4 && record.info.name.utf8.count <= 63 && record.info.extra.count <= 32
+                record.suspectedBy.count <= 4 && record.info.name.utf8.count <= 63
+                && record.info.unknownFields.count <= 32
             // Nothing but what is cut may differ.
             if isWhole { try demand(again == record, "a record changes on the way, beyond what is cut") }
         }
-        var packet = Packet(message.body, version: 1, limit: 1 << 16)
+        var packet = PacketBuilder(message.body, version: 1, maxSize: 1 << 16)
         for record in message.records { try demand(packet.add(record.encoded), "a record does not fit again") }
         guard case .message(let again) = Message.decode(packet.bytes, versions: 1...1) else {
             throw Finding(description: "a message cannot be read again")
@@ -86,7 +88,7 @@ extension FuzzTarget {
 
         init() {
             var configuration = SWIM.Configuration.lan
-            configuration.memberLimit = Self.memberLimit
+            configuration.maxMembers = Self.memberLimit
             swim = SWIM(
                 session: Parties.session(0), info: info("here"), configuration: configuration,
                 known: [KnownPeer(id: Parties.session(5).node, lastAddress: Parties.address(5), name: "old")],
@@ -100,7 +102,7 @@ extension FuzzTarget {
             switch choice & 0xC0 {
             case 0x00:
                 try note(swim.receive(script.piece(), from: source, sender: Parties.session(peer), at: now))
-            case 0x40: try note(swim.proven(Parties.session(peer), from: source, at: now))
+            case 0x40: try note(swim.handleVerifiedPeer(Parties.session(peer), from: source, at: now))
             case 0x80: try wait(.milliseconds(Int(script.byte()) * 10))
             default:
                 if choice & 0x20 != 0 { return try note(swim.leave(at: now)) }

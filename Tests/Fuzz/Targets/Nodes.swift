@@ -15,32 +15,32 @@ extension FuzzTarget {
         let entries = [
             KeyRing.Entry(ClusterKey(using: &random), generation: 1), KeyRing.Entry(Parties.key, generation: 0),
         ]
-        return KeyRing(entries, floor: 0)
+        return KeyRing(entries, dropGeneration: 0)
     }()
 
     private static let messageSeeds: [[UInt8]] = {
         let node = Parties.session(0).node
         let lease = DHCPLease(
             address: 0x0A4D_00C8, prefix: 24, router: 0x0A4D_0001, server: 0x0A4D_0001,
-            serverHardware: [2, 0, 0, 0, 0, 1], duration: .seconds(3600), renewal: .seconds(1800),
-            rebinding: .seconds(3000), obtainedAt: .zero)
+            serverHardwareAddress: [2, 0, 0, 0, 0, 1], duration: .seconds(3600), renewalTime: .seconds(1800),
+            rebindingTime: .seconds(3000), obtainedAt: .zero)
         let record = LeaseRecord(version: 3, identity: LANIdentity(of: Parties.key), lease: lease, isLive: true)
         let advertisement = Advertisement(virtualRouterID: 51, priority: 200, interval: 2, addresses: [floating.ip])
         return [
             NodeCommand.identify(node, seconds: 60, number: 7).encoded,
             NodeCommand.setDraining(node, true).encoded,
             NodeCommand.setDraining(node, false).encoded,
-            StrangerReport(ip: floating.ip, owner: "02:00:00:00:00:99").encoded,
-            StrangerReport(ip: .v6(0xFD77 << 48, 7), owner: "02:00:00:00:00:99").encoded,
+            AddressConflictReport(ip: floating.ip, macAddress: "02:00:00:00:00:99").encoded,
+            AddressConflictReport(ip: .v6(0xFD77 << 48, 7), macAddress: "02:00:00:00:00:99").encoded,
             LeaseMessage(record: record, search: nil).encoded(at: now),
             LeaseMessage(
                 record: LeaseRecord(version: 1, identity: record.identity, lease: nil, isLive: false),
-                search: .init(unanswered: 3, flaw: .outside(7))
+                search: .init(unanswered: 3, offerProblem: .outsideSubnet(7))
             ).encoded(at: now),
-            [MessageKind.offer, 51, 4], [MessageKind.handedOver, 51, 6], [MessageKind.question],
+            [MessageKind.handoverOffer, 51, 4], [MessageKind.handoverComplete, 51, 6], [MessageKind.livenessQuery],
             [MessageKind.advertisement] + advertisement.encoded(checksum: .none),
-            NodeCommand.endIdentify(node, number: 8).encoded,
-            NodeCommand.identified(node, number: 7, hasLights: true).encoded,
+            NodeCommand.stopIdentify(node, number: 8).encoded,
+            NodeCommand.identifyAck(node, number: 7, hasLights: true).encoded,
         ] + [rotated].compactMap { $0 }.map { KeyMessage($0).encoded }
     }()
 
@@ -48,28 +48,31 @@ extension FuzzTarget {
         messageSeeds
     } check: { bytes throws(Finding) in
         switch bytes.first {
-        case MessageKind.offer, MessageKind.handedOver:
+        case MessageKind.handoverOffer, MessageKind.handoverComplete:
             guard let reference = try? RouterReference(message: bytes) else { return }
             let again = reference.message(bytes[0])
             try demand((try? RouterReference(message: again)) == reference, "an offer changes on the way")
         case MessageKind.command:
             guard case .some(.some(let command)) = try? NodeCommand.decode(bytes) else { return }
             try demand((try? NodeCommand.decode(command.encoded)) == command, "a command changes on the way")
-        case MessageKind.stranger:
-            guard let report = try? StrangerReport(decoding: bytes) else { return }
-            try demand(report.owner.utf8.count <= 17, "a name of \(report.owner.utf8.count) bytes")
-            try demand((try? StrangerReport(decoding: report.encoded)) == report, "a report changes on the way")
+        case MessageKind.addressConflict:
+            guard let report = try? AddressConflictReport(decoding: bytes) else { return }
+            try demand(report.macAddress.utf8.count <= 17, "a name of \(report.macAddress.utf8.count) bytes")
+            try demand((try? AddressConflictReport(decoding: report.encoded)) == report, "a report changes on the way")
         case MessageKind.keys:
             guard let message = try? KeyMessage(decoding: bytes) else { return }
             try demand((try? KeyMessage(decoding: message.encoded)) == message, "keys change on the way")
-            try demand(message.ring.isRotated && message.ring.entries.count <= KeyRing.limit, "no ring to be handed on")
+            try demand(
+                message.ring.isRotated && message.ring.entries.count <= KeyRing.maxKeys, "no ring to be handed on")
         case MessageKind.lease:
             guard let message = try? LeaseMessage(decoding: bytes, at: now) else { return }
             let again = try? LeaseMessage(decoding: message.encoded(at: now), at: now)
             try demand(again == message, "a lease changes on the way")
             try demand(message.record.version < .max / 2, "a record that nothing can supersede")
             if let lease = message.record.lease {
-                try demand(lease.renewal <= lease.rebinding && lease.rebinding <= lease.duration, "times out of order")
+                try demand(
+                    lease.renewalTime <= lease.rebindingTime && lease.rebindingTime <= lease.duration,
+                    "times out of order")
             }
         default: break
         }
@@ -100,7 +103,8 @@ extension FuzzTarget {
 
         init() {
             var configuration = Node.Configuration(
-                name: "here", httpPort: 80, sealingKeys: SealingKeys(Parties.key), floating: [floating], interval: 100)
+                name: "here", httpPort: 80, sealingKeys: SealingKeys(Parties.key), floatingAddresses: [floating],
+                interval: 100)
             configuration.leasedRouterID = 52
             node = Node(
                 configuration, session: Parties.session(0), linkSecret: [UInt8](repeating: 1, count: 32), known: [],
@@ -118,7 +122,7 @@ extension FuzzTarget {
                 node.dispatch(
                     script.piece(), from: Parties.address(sender), sender: Parties.session(sender), at: now,
                     into: &actions)
-                node.settle(at: now, into: &actions)
+                node.reconcile(at: now, into: &actions)
                 try note(actions)
             case 3:
                 let bytes = script.piece()
@@ -128,7 +132,7 @@ extension FuzzTarget {
             case 4: try wait(.milliseconds(Int(script.byte()) * 10))
             case 5: try note(node.setDraining(peer & 8 == 0, at: now))
             case 6: try note(node.update(health: peer & 8 == 0 ? .healthy : .starting, release: peer, at: now))
-            default: try note(node.addressAnswered(floating.ip, by: "02:00:00:00:00:99", at: now))
+            default: try note(node.addressProbeAnswered(floating.ip, by: "02:00:00:00:00:99", at: now))
             }
         }
 

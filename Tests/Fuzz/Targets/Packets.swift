@@ -36,7 +36,7 @@ extension FuzzTarget {
         let source = IPAddress(bytes: Array(packet[8..<24]))
         let target = IPAddress(bytes: Array(packet[48..<64]))
         try demand(claim.ip == source || claim.ip == target, "a claim to an address that the packet does not name")
-        try demand(!claim.isQuestion || claim.ip == target, "a question about another address than the target")
+        try demand(!claim.isProbe || claim.ip == target, "a question about another address than the target")
         try demand(claim.nonce.isEmpty || claim.nonce.count % 8 == 6, "a nonce of \(claim.nonce.count) bytes")
         try demand(claim.nonce.count < packet.count, "a nonce longer than its packet")
         guard let frame = NeighbourAdvertisement.frame(for: claim.ip, at: mac) else {
@@ -69,11 +69,11 @@ extension FuzzTarget {
         var frame = Array(bytes.dropFirst())
         let choice = bytes.first ?? 0
         if choice & 1 != 0 { frame = checksummed(frame) }
-        guard let read = try? DHCPFrame(decoding: frame, isUnfinished: choice & 2 != 0) else { return }
+        guard let read = try? DHCPFrame(decoding: frame, isChecksumPending: choice & 2 != 0) else { return }
         try demand(read.message.count + header + 28 <= frame.count, "a message longer than its frame")
         try demand(read.source.bytes == Array(frame[6..<12]), "another sender than the frame's")
         let again = swapped(DHCPFrame.request(read.message, from: read.source))
-        try demand((try? DHCPFrame(decoding: again, isUnfinished: false)) == read, "a frame changes on the way")
+        try demand((try? DHCPFrame(decoding: again, isChecksumPending: false)) == read, "a frame changes on the way")
     }
 
     /// A frame with its UDP ports exchanged: as a server would send it.
@@ -91,7 +91,7 @@ extension FuzzTarget {
         guard size >= 20, frame.count >= header + size + 8 else { return frame }
         frame[header + 10] = 0
         frame[header + 11] = 0
-        let sum = InternetChecksum.of(Array(frame[header..<header + size]))
+        let sum = InternetChecksum.compute(Array(frame[header..<header + size]))
         frame[header + 10] = UInt8(sum >> 8)
         frame[header + 11] = UInt8(sum & 0xFF)
         // UDP does without a checksum where the field is zero.

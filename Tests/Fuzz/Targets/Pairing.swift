@@ -16,12 +16,12 @@ extension FuzzTarget {
         let announced = PairingMessage(sender: them.publicKey, nonce: nonce(1), body: .announce(announcement)).encoded
         let offer = PairingOffer(group: 7, key: Parties.key, isAdmission: false)
         return [
-            announced, them.offer(offer, to: us.publicKey, announced: nonce(2), nonce: nonce(3)),
-            them.acceptance(of: 7, from: us.publicKey, offered: nonce(2), nonce: nonce(4)),
+            announced, them.sealOffer(offer, to: us.publicKey, announcedNonce: nonce(2), nonce: nonce(3)),
+            them.sealAcceptance(of: 7, from: us.publicKey, offerNonce: nonce(2), nonce: nonce(4)),
         ].compactMap { $0 }
     } check: { bytes throws(Finding) in
         guard let message = try? PairingMessage(decoding: bytes) else { return }
-        try demand(PairingMessage.isMeant(bytes), "a message that begins as none")
+        try demand(PairingMessage.hasMagicPrefix(bytes), "a message that begins as none")
         let again = message.encoded
         try demand(again.count == PairingMessage.byteCount, "a message of \(again.count) bytes")
         try demand((try? PairingMessage(decoding: again)) == message, "a message changes on the way")
@@ -30,10 +30,10 @@ extension FuzzTarget {
         case .announce(let announcement): try demand(announcement.name.utf8.count <= 63, "a long name")
         case .offer(_, _, let sealed):
             // Only what the other has sealed for this nonce opens.
-            let offer = us.open(sealed, from: message.sender, nonce: message.nonce, announced: nonce(2))
+            let offer = us.openOffer(sealed, from: message.sender, nonce: message.nonce, announcedNonce: nonce(2))
             try demand(offer == nil || message.sender == them?.publicKey, "a stranger's offer opens")
         case .accept(_, _, let sealed):
-            let group = us.accepted(sealed, by: message.sender, nonce: message.nonce, offered: nonce(2))
+            let group = us.openAcceptance(sealed, by: message.sender, nonce: message.nonce, offerNonce: nonce(2))
             try demand(group == nil || message.sender == them?.publicKey, "a stranger's word counts")
         }
     }

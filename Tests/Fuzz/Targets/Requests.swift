@@ -15,7 +15,7 @@ extension FuzzTarget {
         ]
         return requests.enumerated().map { [UInt8($0.offset * 30)] + Array($0.element.utf8) }
     } check: { bytes throws(Finding) in
-        let limits = RequestLimits(requestLine: 200, head: 400, fields: 6)
+        let limits = RequestLimits(maxRequestLineLength: 200, maxHeadSize: 400, maxHeaderCount: 6)
         let head = Array(bytes.dropFirst())
         var parser = RequestParser(limits)
         let outcome = parser.parse(head.span)
@@ -29,14 +29,14 @@ extension FuzzTarget {
         }
         try demand(byPieces == outcome, "whole: \(outcome), in pieces: \(byPieces)")
         switch outcome {
-        case .incomplete: try demand(head.count < limits.head, "\(head.count) bytes, and still no answer")
-        case .refused(let refusal): try demand(!refusal.explanation.isEmpty, "refused without a word")
+        case .incomplete: try demand(head.count < limits.maxHeadSize, "\(head.count) bytes, and still no answer")
+        case .rejected(let refusal): try demand(!refusal.explanation.isEmpty, "refused without a word")
         case .request(let request): try check(request, of: head, limits)
         }
     }
 
     private static func check(_ request: RequestHead, of head: [UInt8], _ limits: RequestLimits) throws(Finding) {
-        try demand(request.length <= min(head.count, limits.head), "a head of \(request.length) bytes")
+        try demand(request.length <= min(head.count, limits.maxHeadSize), "a head of \(request.length) bytes")
         try demand(head[..<request.length].suffix(4) == [13, 10, 13, 10], "a head that does not end")
         let ranges =
             [request.path, request.query] + request.ifMatch + request.ifNoneMatch
@@ -47,7 +47,7 @@ extension FuzzTarget {
             try demand(path.utf8.first == UInt8(ascii: "/"), "a path that begins with no slash")
             try demand(!path.contains("//"), "a path with two slashes in a row")
         }
-        let query = head.span.visibleText(request.query)
+        let query = head.span.percentEncodedText(request.query)
         try demand(query.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }, "a query that no field may have: \(query)")
         for size in [0, 1, 1000] as [UInt64] {
             guard let range = request.range, case .part(let part) = ByteRange(range, of: head.span, size: size) else {

@@ -14,18 +14,19 @@ extension FuzzTarget {
         let rules = RedirectRules(bytes)
         try demand(rules.problems.allSatisfy { $0.line > 0 && !$0.reason.isEmpty }, "a problem without a place")
         for path in paths {
-            let request = RuleRequest(path: path, query: "id=%2F%2Fevil.example&x", host: "a.example", languages: "de")
+            let request = RuleRequest(
+                path: path, query: "id=%2F%2Fevil.example&x", host: "a.example", acceptLanguage: "de")
             for onlyForced in [false, true] {
-                switch rules.answer(to: request, onlyForced: onlyForced) {
+                switch rules.decision(for: request, onlyForced: onlyForced) {
                 case nil: break
                 case .redirect(let location, let status):
                     try demand((300..<400).contains(status), "a redirect with \(status)")
                     try demand(!location.hasPrefix("//"), "a redirect to another site: \(location)")
                     try demand(location.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }, "no field can have \(location)")
-                case .fetch(_, let path):
+                case .proxy(_, let path):
                     let isWhole = path.utf8.first == 0x2F && path.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
                     try demand(isWhole, "a broken request: \(path)")
-                case .show(let path, _):
+                case .rewrite(let path, _):
                     try demand(RulePath.canonical(path.utf8) == path, "another spelling of a path: \(path)")
                 }
             }
@@ -42,12 +43,12 @@ extension FuzzTarget {
         let rules = HeaderRules(bytes)
         for path in paths {
             for field in rules.changes(for: path, host: "x.a.example").fields {
-                try demand(HeaderField.isName(field.name), "no field has the name \(field.name)")
+                try demand(HeaderField.isValidName(field.name), "no field has the name \(field.name)")
                 try demand(
                     !field.value.utf8.contains { $0 < 0x20 && $0 != 9 || $0 == 0x7F }, "a control character in a value")
             }
             if let credentials = rules.credentials(for: path, path: path) {
-                try demand(!credentials.accept([]) && !credentials.accept([UInt8(ascii: ":")]), "nobody is let in")
+                try demand(!credentials.accepts([]) && !credentials.accepts([UInt8(ascii: ":")]), "nobody is let in")
             }
         }
     }

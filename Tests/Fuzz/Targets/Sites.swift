@@ -12,14 +12,14 @@ extension FuzzTarget {
         files: 2, bytes: 3, origin: "folder public on oak")
 
     /// A node that knows another one, and has published.
-    private static func publisher() -> (agreement: SiteAgreement, actions: [SiteAgreement.Action]) {
-        var agreement = SiteAgreement(Parties.session(1), keyMarks: [7], kept: nil, active: nil)
+    private static func publisher() -> (agreement: SiteReplication, actions: [SiteReplication.Action]) {
+        var agreement = SiteReplication(Parties.session(1), keyFingerprints: [7], persisted: nil, active: nil)
         let other = SiteMember(Parties.session(2), isAlive: true)
         var actions = agreement.update(members: [other], leader: nil, at: .zero)
-        actions += agreement.hold([release.edition.release], at: .zero)
-        actions += agreement.offer(OwnSite(release, isPackaged: false), at: .zero)
+        actions += agreement.setStoredReleases([release.edition.release], at: .zero)
+        actions += agreement.setLocalSite(LocalSite(release, isPackaged: false), at: .zero)
         actions += agreement.publish(release, at: .zero).actions
-        actions += agreement.draft(release, key: DraftKey(7), at: .zero).actions
+        actions += agreement.addDraft(release, key: DraftKey(7), at: .zero).actions
         return (agreement, actions)
     }
 
@@ -29,7 +29,7 @@ extension FuzzTarget {
         for action in publisher().actions {
             switch action {
             case .send(let bytes, _): messages.append(bytes)
-            case .store(let bytes, _): files.append(bytes)
+            case .persist(let bytes, _): files.append(bytes)
             default: break
             }
         }
@@ -49,14 +49,15 @@ extension FuzzTarget {
         words().files.map { Array($0.dropFirst("bramble-shared 1\n".utf8.count).dropLast(8)) }
     } check: { bytes throws(Finding) in
         var writer = ByteWriter()
-        writer.append("bramble-shared 1\n".utf8)
-        writer.append(bytes)
-        writer.integer(Checksum64.of(writer.bytes))
-        guard let kept = KeptSite(decoding: writer.bytes) else { return }
-        try demand(KeptSite(decoding: kept.encoded) == kept, "what is kept changes on the disk")
-        let agreement = SiteAgreement(
-            Parties.session(1), keyMarks: [kept.keyMark], kept: writer.bytes, active: release.edition.release)
-        try demand(KeptSite(decoding: agreement.kept) != nil, "a node can't read what it has kept")
+        writer.writeBytes("bramble-shared 1\n".utf8)
+        writer.writeBytes(bytes)
+        writer.writeInteger(Checksum64.of(writer.bytes))
+        guard let kept = PersistedSiteState(decoding: writer.bytes) else { return }
+        try demand(PersistedSiteState(decoding: kept.encoded) == kept, "what is kept changes on the disk")
+        let agreement = SiteReplication(
+            Parties.session(1), keyFingerprints: [kept.keyFingerprint], persisted: writer.bytes,
+            active: release.edition.release)
+        try demand(PersistedSiteState(decoding: agreement.encodedState) != nil, "a node can't read what it has kept")
     }
 
     /// A node hears others, time passes, and people publish: each step is a byte, and for a message its bytes.
@@ -79,40 +80,40 @@ extension FuzzTarget {
                 now = now.advanced(by: .milliseconds(100 * Int(script.byte())))
                 _ = agreement.deadlineReached(at: now)
             case 2: _ = agreement.publish(release, at: now)
-            case 3: if let goal = agreement.goal { _ = agreement.staged(goal.edition.release, at: now) }
-            case 4: _ = agreement.stored(agreement.disk.number, at: now)
-            default: if let goal = agreement.goal { _ = agreement.activated(goal.edition, at: now) }
+            case 3: if let goal = agreement.target { _ = agreement.fetchCompleted(goal.edition.release, at: now) }
+            case 4: _ = agreement.persistCompleted(agreement.persistence.requestedSequence, at: now)
+            default: if let goal = agreement.target { _ = agreement.activationCompleted(goal.edition, at: now) }
             }
         }
         try demand(
-            agreement.list.releases.count <= ReleaseList.length + ReleaseList.brought,
-            "\(agreement.list.releases.count) releases are on the list")
-        try demand(KeptSite(decoding: agreement.kept) != nil, "a node can't read what it has kept")
-        try demand(agreement.report.releases == agreement.list.releases, "people see another list")
+            agreement.releaseList.releases.count <= ReleaseList.maxReleases + ReleaseList.maxUnnumbered,
+            "\(agreement.releaseList.releases.count) releases are on the list")
+        try demand(PersistedSiteState(decoding: agreement.encodedState) != nil, "a node can't read what it has kept")
+        try demand(agreement.report.releases == agreement.releaseList.releases, "people see another list")
     }
 
     /// What nodes ask each other for releases, and the answers: one kind for each value of the first byte.
     static let exchange = FuzzTarget("exchange", longest: 2000) {
-        let piece = FetchPiece(object: ObjectID(hashing: [1]), size: 10, offset: 2, count: 8)
-        let manifest = ManifestQuestion(release: release.edition.release, known: [release.edition.release])
-        let difference = ManifestDifference(from: oldSite, to: newSite)
-        let pieces = PiecesQuestion(patienceMilliseconds: 7, pieces: [piece, piece])
+        let piece = FetchChunk(object: ObjectID(hashing: [1]), size: 10, offset: 2, count: 8)
+        let manifest = ManifestRequest(release: release.edition.release, known: [release.edition.release])
+        let difference = ManifestDelta(from: oldSite, to: newSite)
+        let pieces = ChunkRequest(maxWaitMilliseconds: 7, chunks: [piece, piece])
         return kinds([[manifest.bytes], [pieces.bytes], [difference.bytes]])
     } check: { bytes throws(Finding) in
         let rest = Array(bytes.dropFirst())
         switch bytes.first {
         case 0:
-            guard let question = try? ManifestQuestion(rest) else { return }
-            try demand((try? ManifestQuestion(question.bytes)) == question, "a question changes on the way")
+            guard let question = try? ManifestRequest(rest) else { return }
+            try demand((try? ManifestRequest(question.bytes)) == question, "a question changes on the way")
         case 1:
-            guard let question = try? PiecesQuestion(rest) else { return }
-            try demand((try? PiecesQuestion(question.bytes)) == question, "a question changes on the way")
-            for piece in question.pieces {
+            guard let question = try? ChunkRequest(rest) else { return }
+            try demand((try? ChunkRequest(question.bytes)) == question, "a question changes on the way")
+            for piece in question.chunks {
                 try demand(piece.offset + UInt64(piece.count) <= piece.size, "a piece too long")
             }
         default:
-            guard let manifest = ManifestDifference(bytes: rest).applied(to: oldSite) else { return }
-            let again = ManifestDifference(from: oldSite, to: manifest)
+            guard let manifest = ManifestDelta(bytes: rest).applied(to: oldSite) else { return }
+            let again = ManifestDelta(from: oldSite, to: manifest)
             try demand(again.applied(to: oldSite) == manifest, "a difference leads elsewhere")
         }
     }
@@ -125,7 +126,7 @@ extension FuzzTarget {
     private static func site(_ paths: [String]) -> Manifest {
         let entries = paths.map { Manifest.Entry(path: $0, object: ObjectID(hashing: Array($0.utf8)), size: 1) }
         // There is one of no files at all.
-        return (try? Manifest(entries: entries)) ?? Manifest(Manifest.Entries(text: [], starts: []))
+        return (try? Manifest(entries: entries)) ?? Manifest(Manifest.Entries(text: [], lineOffsets: []))
     }
 
     private static let oldSite = site(["404.html", "about.html", "index.html"])
@@ -134,8 +135,8 @@ extension FuzzTarget {
     /// What commands say of a site's files, and the names in archives: one kind for each value of the first byte.
     static let sitePaths = FuzzTarget("site-paths", longest: 500) {
         let object = ObjectID(hashing: [1])
-        let folder: [FolderLine] = [
-            .file(path: "a\nb\\c"), .leftOut(SkippedFile(path: "x", reason: .special)), .startAgain, .end,
+        let folder: [FolderUploadLine] = [
+            .file(path: "a\nb\\c"), .skipped(SkippedFile(path: "x", reason: .special)), .restart, .end,
         ]
         let comparison: [ComparisonLine] = [.file(path: "a", before: object, new: nil), .failed("no"), .end]
         let names = ["./public/index.html", "/etc/passwd", "a/../../b", "__MACOSX/x"]
@@ -146,19 +147,20 @@ extension FuzzTarget {
         let text = String(decoding: rest, as: UTF8.self)
         switch bytes.first {
         case 0:
-            guard let line = FolderLine(text) else { return }
+            guard let line = FolderUploadLine(text) else { return }
             let again = try demand(try? line.text, "a line cannot be written")
-            try demand(!again.utf8.contains(10) && FolderLine(again) == line, "a line changes on the way: \(text)")
+            try demand(
+                !again.utf8.contains(10) && FolderUploadLine(again) == line, "a line changes on the way: \(text)")
         case 1:
             guard let line = ComparisonLine(text) else { return }
             try demand(!line.text.utf8.contains(10) && ComparisonLine(line.text) == line, "a line changes: \(text)")
         default:
-            guard case .place(let path) = EntryPath(rest) else { return }
+            guard case .sitePath(let path) = EntryPath(rest) else { return }
             let names = path.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
             try demand(
                 names.allSatisfy { !$0.isEmpty && !$0.elementsEqual("..".utf8) && !$0.elementsEqual(".".utf8) },
                 "a place that leads away")
-            try demand(EntryPath(path) == .place(path), "a place that is another")
+            try demand(EntryPath(path) == .sitePath(path), "a place that is another")
         }
     }
 }

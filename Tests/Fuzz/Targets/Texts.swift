@@ -78,7 +78,7 @@ extension FuzzTarget {
     } check: { bytes throws(Finding) in
         // What is no UTF-8 is refused before anything reads it.
         guard let text = String(validating: bytes, as: UTF8.self) else { return }
-        let reading = Configuration.read(text, file: "f", hostName: "pi")
+        let reading = Configuration.parse(text, file: "f", hostName: "pi")
         let hasErrors = reading.problems.contains { $0.severity == .error }
         try demand(hasErrors == (reading.configuration == nil), "errors and a configuration, or neither")
         let lines = bytes.count { $0 == UInt8(ascii: "\n") } + 1
@@ -89,8 +89,8 @@ extension FuzzTarget {
             try demand(!words.contains(Parties.key.text), "a secret is told")
         }
         guard let changed = try? KeyInsertion.insert(Parties.key, into: text, file: "f") else { return }
-        let again = Configuration.read(changed, file: "f", hostName: "pi")
-        try demand(again.readable?.cluster.sealingKeys?.newest == Parties.key, "a key that was put in is not there")
+        let again = Configuration.parse(changed, file: "f", hostName: "pi")
+        try demand(again.partial?.cluster.sealingKeys?.newest == Parties.key, "a key that was put in is not there")
     }
 
     /// Texts that nodes keep on disk or that people type: one kind for each value of the first byte.
@@ -128,7 +128,7 @@ extension FuzzTarget {
         case 5:
             guard let ring = KeyRing(text: text) else { return }
             try demand(KeyRing(text: ring.text) == ring, "keys change on the way")
-            try demand(ring.entries.count <= KeyRing.limit, "more keys than there may be")
+            try demand(ring.entries.count <= KeyRing.maxKeys, "more keys than there may be")
         default:
             guard let node = NodeID(text) else { return }
             try demand(NodeID("\(node)") == node, "a node ID changes on the way")

@@ -12,7 +12,7 @@ extension FuzzTarget {
     } check: { bytes throws(Finding) in
         let way = Int(bytes.first ?? 0)
         let body = Array(bytes.dropFirst())
-        let kind: RequestBody = way >= 180 ? .length(UInt64(way - 180)) : .chunked
+        let kind: BodyFraming = way >= 180 ? .length(UInt64(way - 180)) : .chunked
         let whole = read(body, kind, step: max(1, body.count))
         let pieces = read(body, kind, step: 1 + way % 7)
         try demand(whole == pieces, "whole: \(whole), in pieces: \(pieces)")
@@ -29,11 +29,11 @@ extension FuzzTarget {
         var isRefused = false
     }
 
-    private static func read(_ bytes: [UInt8], _ kind: RequestBody, step: Int) -> Found {
-        var (reader, found, place) = (BodyReader(kind), Found(), 0)
+    private static func read(_ bytes: [UInt8], _ kind: BodyFraming, step: Int) -> Found {
+        var (reader, found, place) = (BodyDecoder(kind), Found(), 0)
         while true {
             let end = min(bytes.count, place + step)
-            switch reader.read(Array(bytes[place..<end]).span) {
+            switch reader.decode(Array(bytes[place..<end]).span) {
             case .incomplete where end == bytes.count: return found
             case .incomplete: place = end
             case .content(let range):
@@ -42,7 +42,7 @@ extension FuzzTarget {
             case .ended(let count):
                 found.length = place + count
                 return found
-            case .refused:
+            case .malformed:
                 found.isRefused = true
                 return found
             }
@@ -56,7 +56,7 @@ extension FuzzTarget {
     } check: { bytes throws(Finding) in
         guard let line = FileListLine(bytes[...]) else { return }
         try demand(!line.path.isEmpty && !line.path.contains(0), "a path that no file has")
-        try demand(line.path.count <= line.writtenPath.count, "a path that is longer than the line")
-        try demand(bytes.suffix(line.writtenPath.count) == line.writtenPath[...], "another path than the line's")
+        try demand(line.path.count <= line.rawPath.count, "a path that is longer than the line")
+        try demand(bytes.suffix(line.rawPath.count) == line.rawPath[...], "another path than the line's")
     }
 }

@@ -45,7 +45,7 @@ struct WiFiNetworkTests {
             ("Home", "12345678", "XX", "two letters"),
         ])
     func refuses(name: String, passphrase: String, country: String, words: String) {
-        let refusal = #expect(throws: FileRefusal.self) {
+        let refusal = #expect(throws: FileEditError.self) {
             try WiFiNetwork(name: name, passphrase: passphrase, country: country)
         }
         #expect(refusal?.description.contains(words) == true && refusal?.description.contains("secret") == false)
@@ -68,7 +68,7 @@ struct PublicKeysTests {
             ),
         ])
     func takes(text: String, lines: [String]) throws {
-        var keys = PublicKeys()
+        var keys = AuthorizedKeys()
         try keys.add(text, file: "f")
         #expect(keys.lines == lines && keys.text == lines.map { $0 + "\n" }.joined())
         try keys.add(text, file: "f")
@@ -86,8 +86,8 @@ struct PublicKeysTests {
             ("---- BEGIN SSH2 PUBLIC KEY ----\nAAAA\n", "f:1:"),
         ])
     func refuses(text: String, words: String) {
-        var keys = PublicKeys()
-        let refusal = #expect(throws: FileRefusal.self) { try keys.add(text, file: "f") }
+        var keys = AuthorizedKeys()
+        let refusal = #expect(throws: FileEditError.self) { try keys.add(text, file: "f") }
         #expect(refusal?.description.contains(words) == true)
     }
 }
@@ -105,7 +105,7 @@ struct PartitionTableTests {
 
     @Test("the first partition is found")
     func finds() throws {
-        #expect(try PartitionTable.start(in: Self.sector, length: 2198 * 512, file: "f") == 1 << 20)
+        #expect(try PartitionTable.firstPartitionOffset(in: Self.sector, diskSize: 2198 * 512, file: "f") == 1 << 20)
     }
 
     @Test(
@@ -117,8 +117,8 @@ struct PartitionTableTests {
     func refuses(offset: Int, byte: UInt8, length: UInt64, words: String) {
         var bytes = Self.sector
         bytes[offset] = byte
-        let refusal = #expect(throws: FileRefusal.self) {
-            try PartitionTable.start(in: bytes, length: length, file: "f")
+        let refusal = #expect(throws: FileEditError.self) {
+            try PartitionTable.firstPartitionOffset(in: bytes, diskSize: length, file: "f")
         }
         #expect(refusal?.description.contains(words) == true)
     }
@@ -130,8 +130,8 @@ struct PartitionTableTests {
             ([0x50, 0x4B, 3, 4, 20], "unzip b"), ([1, 2, 3], "isn't a card image"),
         ] as [([UInt8], String)])
     func packed(bytes: [UInt8], words: String) {
-        let refusal = #expect(throws: FileRefusal.self) {
-            try PartitionTable.start(in: bytes, length: 7, file: "b")
+        let refusal = #expect(throws: FileEditError.self) {
+            try PartitionTable.firstPartitionOffset(in: bytes, diskSize: 7, file: "b")
         }
         #expect(refusal?.description.contains(words) == true)
     }
@@ -141,8 +141,8 @@ struct PartitionTableTests {
         var bytes = [UInt8](repeating: 0, count: 512)
         bytes.replaceSubrange(510..<512, with: [0x55, 0xAA])
         bytes.replaceSubrange(offset..<(offset + 3), with: "FAT".utf8)
-        let refusal = #expect(throws: FileRefusal.self) {
-            try PartitionTable.start(in: bytes, length: 1 << 21, file: "/dev/sdb1")
+        let refusal = #expect(throws: FileEditError.self) {
+            try PartitionTable.firstPartitionOffset(in: bytes, diskSize: 1 << 21, file: "/dev/sdb1")
         }
         #expect(refusal?.description.contains("the whole card") == true)
     }
@@ -165,7 +165,7 @@ struct TimeZoneRuleTests {
     func refuses(text: String) throws {
         let directory = try TemporaryDirectory()
         try TestFiles.write(text, to: directory.file("Zone"))
-        #expect(throws: FileRefusal.self) { try TimeZoneRule(name: "Zone", directory: directory.path) }
+        #expect(throws: FileEditError.self) { try TimeZoneRule(name: "Zone", directory: directory.path) }
         try TestFiles.write("TZif2\n<-03>3\n", to: directory.file("Zone"))
         #expect(try TimeZoneRule(name: "Zone", directory: directory.path).rule == "<-03>3")
     }

@@ -17,7 +17,7 @@ extension CustomizeTests {
             to: directory.file("both"))
         func keys() throws -> [ClusterKey] {
             let text = try TestFiles.read(directory.file("bramble.toml"))
-            let reading = Configuration.read(text, file: "f", hostName: "pi")
+            let reading = Configuration.parse(text, file: "f", hostName: "pi")
             return reading.configuration?.cluster.sealingKeys?.keys ?? []
         }
         for _ in 0..<2 {

@@ -92,7 +92,8 @@ extension CustomizeTests {
         let image = try isFolder ? nil : image()
         if isFolder { try TestFiles.write("", to: directory.file("bramble.toml")) }
         let target = image?.path ?? directory.path
-        let holder = try #require(try isFolder ? CardFolder(target) : CardDisk(target) as any CardFiles)
+        let holder = try #require(
+            try isFolder ? MountedBootPartition(target) : UnmountedBootPartition(target) as any BootPartition)
         let refused = try customize(target, everything)
         #expect(refused.status == 1 && refused.errors.contains("Wait until it has finished"), "\(refused)")
         withExtendedLifetime(holder) {}

@@ -36,7 +36,7 @@ struct CustomizeTests {
     /// What a node would read.
     private func configuration(_ text: String?) throws -> Configuration {
         let text = try #require(text)
-        return try #require(Configuration.read(text, file: "bramble.toml", hostName: "pi").configuration)
+        return try #require(Configuration.parse(text, file: "bramble.toml", hostName: "pi").configuration)
     }
 
     @Test("everything is on the image afterwards, a node takes it, and the rest is as it was")
@@ -51,7 +51,7 @@ struct CustomizeTests {
         let configuration = try configuration(text)
         let sealingKeys = try #require(configuration.cluster.sealingKeys)
         #expect(configuration.floating.addresses.map(\.description) == ["192.168.1.250", "fd00::250"])
-        #expect(!configuration.floating.isAutomatic && result.output.contains(sealingKeys.newest.fingerprint))
+        #expect(!configuration.floating.usesDHCP && result.output.contains(sealingKeys.newest.fingerprint))
         #expect(configuration.floating.interval == 20)
         let written = ["key = ", "addresses = ", "interval = "]
         let others = text.split(separator: "\n").filter { line in !written.contains { line.hasPrefix($0) } }
@@ -71,7 +71,7 @@ struct CustomizeTests {
         try TestFiles.write(try CardImage.settings(), to: directory.file("bramble.toml"))
         #expect(try customize(directory.path, everything).status == 0)
         let result = try Command.run(["check", "--json", "--config", directory.file("bramble.toml")])
-        let report = try JSONText.decode(CheckReport.self, from: result.output.utf8)
+        let report = try JSONCoding.decode(CheckReport.self, from: result.output.utf8)
         let configuration = report.findings.filter { $0.subject == "configuration" }
         #expect(!configuration.isEmpty && configuration.allSatisfy { $0.mark == .good }, "\(configuration)")
     }
@@ -94,11 +94,11 @@ struct CustomizeTests {
         let again = try customize(target, ["--address", "auto", "--key", "new"])
         #expect(again.status == 0 && again.output.contains("the fingerprint \(key.fingerprint)\n"))
         #expect(try configuration(try read("bramble.toml")).cluster.sealingKeys?.newest == key)
-        try TestFiles.write(KeyAdvice.NewKey().text, to: directory.file("key"))
+        try TestFiles.write(KeyCommandSupport.NewKey().text, to: directory.file("key"))
         let changed = try customize(target, ["--key-file", directory.file("key")])
         #expect(changed.status == 0 && changed.output.contains("the old key was \(key.fingerprint);"))
         let second = try configuration(try read("bramble.toml"))
-        #expect(second.floating.isAutomatic && second.floating.addresses.isEmpty)
+        #expect(second.floating.usesDHCP && second.floating.addresses.isEmpty)
         #expect(second.cluster.sealingKeys?.newest != key)
         #expect(try read("wpa_supplicant.conf")?.contains("country=DE") == true)
         #expect(try read("authorized_keys") == PublicKeysTests.ed25519 + "\n")
@@ -123,7 +123,7 @@ struct CustomizeTests {
     @Test("a secret may come through a pipe, however late", arguments: ["-", "/dev/stdin"])
     func pipe(file: String) throws {
         try TestFiles.write("", to: directory.file("bramble.toml"))
-        let text = KeyAdvice.NewKey().text
+        let text = KeyCommandSupport.NewKey().text
         let script =
             "(sleep 0.2; echo \(text)) | exec '\(Command.path)' image customize '\(directory.path)' --key-file \(file)"
         let result = try Command.run(["-c", script], program: "/bin/sh")
@@ -135,15 +135,15 @@ struct CustomizeTests {
     @Test("a pass phrase that an editor of Windows has saved is the one that was typed")
     func byteOrderMark() throws {
         try TestFiles.write("\u{FEFF}correct horse\r\n", to: directory.file("marked"))
-        #expect(try PersonsFile.line(directory.file("marked")) == "correct horse")
+        #expect(try InputFile.readSingleLine(directory.file("marked")) == "correct horse")
     }
 
     @Test("a program is told what was written, without a secret")
     func json() throws {
         let image = try image("[cluster]\nkeys = [\n  \"\(String(repeating: "ab", count: 32))\",\n]\n")
-        let key = KeyAdvice.NewKey().text
+        let key = KeyCommandSupport.NewKey().text
         let result = try customize(image.path, everything.map { $0 == "new" ? key : $0 } + ["--json"])
-        let report = try JSONText.decode(CardReport.self, from: result.output.utf8)
+        let report = try JSONCoding.decode(CardReport.self, from: result.output.utf8)
         let sealingKeys = try #require(try configuration(try image.read("bramble.toml")).cluster.sealingKeys)
         #expect(sealingKeys.keys.count == 1 && report.key == sealingKeys.newest.fingerprint && report.formerKey != nil)
         #expect(report.files == ["bramble.toml", "wpa_supplicant.conf", "authorized_keys", "time-zone.env"])

@@ -25,7 +25,7 @@ struct SavedTextTests {
 
     @Test("each is read, and written again as it was", arguments: files)
     func reads(bytes: [UInt8]) throws {
-        let saved = try #require(SavedText(bytes))
+        let saved = try #require(EncodedText(bytes))
         #expect(saved.text == Self.text)
         #expect(saved.bytes == bytes)
     }
@@ -35,12 +35,12 @@ struct SavedTextTests {
         arguments: [
             [0xFF, 0xFE, 0x61], [0xFE, 0xFF, 0xD8, 0x00], [0xFC, 0x3D], [0xC3], [0x61, 0x3D, 0x00, 0xFF],
         ] as [[UInt8]])
-    func refuses(bytes: [UInt8]) { #expect(SavedText(bytes) == nil) }
+    func refuses(bytes: [UInt8]) { #expect(EncodedText(bytes) == nil) }
 
     @Test(
         "zero bytes alone make no UTF-16",
         arguments: [[0], [0, 0], [0x61, 0x00, 0x3D], [0x00, 0x0A, 0x0A, 0x00]] as [[UInt8]])
-    func zeros(bytes: [UInt8]) { #expect(SavedText(bytes)?.form == .utf8) }
+    func zeros(bytes: [UInt8]) { #expect(EncodedText(bytes)?.encoding == .utf8) }
 
     @Test("a file keeps its form and its line ends when a key is put into it", arguments: files)
     func keepsForm(bytes: [UInt8]) throws {
@@ -50,9 +50,9 @@ struct SavedTextTests {
         #expect(ConfigurationFile(path).read().configuration?.cluster.port == 7400)
         let key = try ClusterKey(String(repeating: "ab", count: 32))
         try KeyInsertion.insert(key, intoFileAt: path)
-        let saved = try #require(SavedText(try WholeFile.read(path, limit: 4096)))
-        let before = try #require(SavedText(bytes))
-        #expect(saved.form == before.form && saved.hasMark == before.hasMark)
+        let saved = try #require(EncodedText(try WholeFile.read(path, limit: 4096)))
+        let before = try #require(EncodedText(bytes))
+        #expect(saved.encoding == before.encoding && saved.hasByteOrderMark == before.hasByteOrderMark)
         let line = "key = \"\(key.text)\"\r\n"
         #expect(saved.text == Self.text.replacing("[cluster]\r\n", with: "[cluster]\r\n" + line))
         #expect(ConfigurationFile(path).read().configuration?.cluster.sealingKeys?.newest == key)
@@ -66,8 +66,8 @@ struct SavedTextTests {
         var customization = CardCustomization()
         customization.addresses = ["192.168.1.250"]
         _ = try customization.apply(to: directory.path)
-        let saved = try #require(SavedText(try WholeFile.read(path, limit: 4096)))
-        #expect(saved.form == SavedText(bytes)?.form)
+        let saved = try #require(EncodedText(try WholeFile.read(path, limit: 4096)))
+        #expect(saved.encoding == EncodedText(bytes)?.encoding)
         #expect(saved.text == Self.text + "\r\n[floating]\r\naddresses = [\"192.168.1.250\"]\r\n")
     }
 }

@@ -38,7 +38,7 @@ struct CommandTests {
     func newKey() throws {
         let output = try Command.run(["key", "new"]).output
         let lines = output.split(separator: "\n").suffix(2)
-        let reading = Configuration.read(lines.joined(separator: "\n"), file: "f", hostName: "pi")
+        let reading = Configuration.parse(lines.joined(separator: "\n"), file: "f", hostName: "pi")
         let fingerprint = try #require(reading.configuration?.cluster.sealingKeys?.newest.fingerprint)
         #expect(output.contains(fingerprint))
     }
@@ -47,7 +47,7 @@ struct CommandTests {
     func rawKeys() throws {
         let keys = try (0..<2).map { _ in try Command.run(["key", "new", "--raw"]).output.dropLast() }
         #expect(keys[0] != keys[1])
-        for key in keys { #expect(throws: Never.self) { try KeyAdvice.fingerprint(ofKey: String(key)) } }
+        for key in keys { #expect(throws: Never.self) { try KeyCommandSupport.fingerprint(ofKey: String(key)) } }
     }
 
     @Test("a key is written once, shown by its fingerprint, and never replaced")
@@ -59,7 +59,7 @@ struct CommandTests {
         #expect(again.status == 1 && again.errors.contains("there is already a cluster key"))
         #expect(try TestFiles.read(path) == text)
         let shown = try Command.run(["key", "fingerprint", "--config", path])
-        let reading = Configuration.read(text, file: path, hostName: "pi")
+        let reading = Configuration.parse(text, file: path, hostName: "pi")
         #expect(shown.output.dropLast() == reading.configuration?.cluster.sealingKeys?.newest.fingerprint ?? "")
     }
 
@@ -89,14 +89,14 @@ struct CommandTests {
         let daemon = try OneAnswer.daemon(at: path, answering: [try ControlReply.report(report).line])
         let result = try Command.run(["status", "--socket", path])
         #expect(result.status == (isHealthy ? 0 : 1))
-        #expect(result.output == StatusRenderer(report, shape: TerminalShape()).text)
+        #expect(result.output == StatusRenderer(report, terminal: TerminalInfo()).text)
         _ = await daemon.value()
     }
 
     @Test("status --json prints the report as it came, with fields that this version does not know")
     func json() async throws {
         let path = try #require(directory).file("s")
-        let report = try JSONText.text(SampleReports.healthy)
+        let report = try JSONCoding.string(SampleReports.healthy)
         let received = "{\"a_later_field\":18446744073709551615," + report.dropFirst()
         let daemon = try OneAnswer.daemon(at: path, answering: ["{\"ok\":true,\"status\":\(received)}"])
         let result = try Command.run(["status", "--json", "--socket", path])
@@ -140,7 +140,7 @@ struct CommandTests {
     @Test("identify says what the daemon says, and ends with 1 if it refuses", arguments: [true, false])
     func identify(isKnown: Bool) async throws {
         let path = try #require(directory).file("s")
-        let reply = isKnown ? ControlReply.done("pi-oak is blinking") : .failed("no node is called \"pi-oak\"")
+        let reply = isKnown ? ControlReply.success("pi-oak is blinking") : .failure("no node is called \"pi-oak\"")
         let daemon = try OneAnswer.daemon(at: path, answering: [try reply.line])
         let result = try Command.run(["identify", "pi-oak", "--socket", path])
         #expect(result.status == (isKnown ? 0 : 1))
@@ -163,7 +163,7 @@ struct CommandTests {
         try TestFiles.write("[http]\nport = 0\n", to: path)
         let result = try Command.run(["check", "--json", "--config", path])
         #expect(result.status == 1)
-        let report = try JSONText.decode(CheckReport.self, from: result.output.utf8)
+        let report = try JSONCoding.decode(CheckReport.self, from: result.output.utf8)
         #expect(report.findings.first?.found == "\(path):2: [http] port = 0: must be a whole number from 1 to 65535")
     }
 }

@@ -19,8 +19,8 @@ struct WatchTests {
         let status = terminal.finish()
         #expect(status == 0)
         let output = terminal.output
-        #expect(output.hasPrefix(ScreenFrame.enter + "\u{1B}[H"))
-        #expect(output.hasSuffix(ScreenFrame.leave))
+        #expect(output.hasPrefix(ScreenFrame.enterAlternateScreen + "\u{1B}[H"))
+        #expect(output.hasSuffix(ScreenFrame.leaveAlternateScreen))
         #expect(output.contains(path))
     }
 

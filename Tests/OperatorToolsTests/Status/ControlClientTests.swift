@@ -19,9 +19,9 @@ struct ControlClientTests {
     @Test("a refusal is told in the daemon's words")
     func refuses() async throws {
         let path = try #require(directory).file("s")
-        let daemon = try OneAnswer.daemon(at: path, answering: [try ControlReply.failed("no such node").line])
+        let daemon = try OneAnswer.daemon(at: path, answering: [try ControlReply.failure("no such node").line])
         #expect {
-            try ControlClient(path: path).ask(.identify(node: "x"))
+            try ControlClient(path: path).send(.identify(node: "x"))
         } throws: { "\($0)" == "no such node" }
         _ = await daemon.value()
     }

@@ -17,8 +17,8 @@ struct DrainForecastTests {
 
     @Test("as long as another node serves, nothing is lost", arguments: [nil, "pi-oak", "pi-ash", "nobody"])
     func harmless(name: String?) {
-        #expect(DrainForecast(of: name, in: SampleReports.healthy) == nil)
-        #expect(DrainForecast(of: name, in: report(serving: ["pi-elm", "pi-oak"])) == nil)
+        #expect(DrainWarning(of: name, in: SampleReports.healthy) == nil)
+        #expect(DrainWarning(of: name, in: report(serving: ["pi-elm", "pi-oak"])) == nil)
     }
 
     @Test(
@@ -26,13 +26,13 @@ struct DrainForecastTests {
         arguments: [(nil, "pi-elm", "bramble resume"), ("b04e", "pi-ash", "bramble resume pi-ash")]
             as [(String?, String, String)])
     func last(name: String?, title: String, command: String) throws {
-        let text = try #require(DrainForecast(of: name, in: report(serving: [title]))).text
+        let text = try #require(DrainWarning(of: name, in: report(serving: [title]))).text
         #expect(
             text.hasPrefix(
                 "\(title) is the last node that serves the site. Without it, visitors can't reach the site at "
                     + "192.168.1.250 until you run `\(command)`."))
         #expect(text.contains(" are already out of service. To keep the site up, first run `bramble resume pi-"))
-        #expect(DrainForecast(of: "pi-oak", in: report(serving: [title])) == nil, "that one does not serve")
+        #expect(DrainWarning(of: "pi-oak", in: report(serving: [title])) == nil, "that one does not serve")
     }
 
     @Test("of several addresses none leads to the site")
@@ -40,7 +40,7 @@ struct DrainForecastTests {
         var report = report(serving: ["pi-elm"])
         report.floating.append(report.floating[0])
         report.floating[1].address = "192.168.1.251"
-        let text = try #require(DrainForecast(of: nil, in: report)).text
+        let text = try #require(DrainWarning(of: nil, in: report)).text
         #expect(text.contains("visitors can't reach the site at 192.168.1.250 or 192.168.1.251 until you run"))
     }
 
@@ -50,7 +50,7 @@ struct DrainForecastTests {
         report.cluster.members[0].state = .dead
         report.cluster.members[2].isServing = false
         report.floating = []
-        let text = try #require(DrainForecast(of: nil, in: report)).text
+        let text = try #require(DrainWarning(of: nil, in: report)).text
         #expect(
             text
                 == "pi-elm is the last node that serves the site. Without it, load balancers can't send visitors to "

@@ -9,8 +9,8 @@ struct KeyProgressTests {
         newest: String = "new", older: [String] = ["old"], phase: KeyStatus.Phase = .spreading,
         lacking: [(String, MemberStatus.State)] = [], isStoring: Bool = false
     ) -> StatusReport {
-        func absentee(_ name: String, _ state: MemberStatus.State) -> KeyStatus.Absentee {
-            KeyStatus.Absentee(id: name, name: name, state: state, canTakeKeys: true)
+        func absentee(_ name: String, _ state: MemberStatus.State) -> KeyStatus.OutdatedMember {
+            KeyStatus.OutdatedMember(id: name, name: name, state: state, canTakeKeys: true)
         }
         var report = SampleReports.healthy
         report.cluster.keys = KeyStatus(
@@ -22,31 +22,33 @@ struct KeyProgressTests {
 
     @Test("a rotation is done when all that are up seal with the key, whoever is away")
     func rotation() throws {
-        func progress(_ report: StatusReport) throws -> KeyProgress {
-            try #require(KeyProgress(of: "new", isDrop: false, in: report))
+        func progress(_ report: StatusReport) throws -> KeyRotationProgress {
+            try #require(KeyRotationProgress(of: "new", isDrop: false, in: report))
         }
-        #expect(try progress(Self.report(newest: "old", older: [], isStoring: true)).isSpread == false)
+        #expect(try progress(Self.report(newest: "old", older: [], isStoring: true)).isRotationComplete == false)
         #expect(try progress(Self.report(newest: "old", older: [])).hasFailed)
         let waiting = try progress(Self.report(lacking: [("pi-fir", .alive), ("pi-oak", .dead), ("pi-elm", .left)]))
-        #expect(!waiting.isSpread && waiting.awaited == ["pi-fir"] && waiting.away == ["pi-oak", "pi-elm"])
+        #expect(!waiting.isRotationComplete && waiting.awaited == ["pi-fir"] && waiting.away == ["pi-oak", "pi-elm"])
         #expect(waiting.text(isDrop: false).contains("waiting for pi-fir"))
-        #expect(try !progress(Self.report()).isSpread, "it is everywhere, and not in use")
+        #expect(try !progress(Self.report()).isRotationComplete, "it is everywhere, and not in use")
         let done = try progress(Self.report(phase: .sealing, lacking: [("pi-oak", .dead)]))
-        #expect(done.isSpread && !done.isAlone)
+        #expect(done.isRotationComplete && !done.isDropComplete)
         #expect(done.text(isDrop: false).hasSuffix("use the key new"))
         let lost = try progress(Self.report(newest: "other", older: ["new", "old"], phase: .sealing))
-        #expect(lost.isSpread && lost.text(isDrop: false).contains("someone else changed the key at the same time"))
+        #expect(
+            lost.isRotationComplete
+                && lost.text(isDrop: false).contains("someone else changed the key at the same time"))
         #expect(lost.text(isDrop: false).hasSuffix("use the key other"))
     }
 
     @Test("a drop is done when no older key opens anywhere")
     func drop() throws {
         var report = Self.report(older: [], phase: .settled)
-        var progress = try #require(KeyProgress(of: "new", isDrop: true, in: report))
-        #expect(progress.isAlone)
+        var progress = try #require(KeyRotationProgress(of: "new", isDrop: true, in: report))
+        #expect(progress.isDropComplete)
         report.cluster.keys?.notDropped = [.init(id: "1", name: "pi-fir", state: .alive, canTakeKeys: true)]
-        progress = try #require(KeyProgress(of: "new", isDrop: true, in: report))
-        #expect(!progress.isAlone && progress.text(isDrop: true).contains("pi-fir"))
+        progress = try #require(KeyRotationProgress(of: "new", isDrop: true, in: report))
+        #expect(!progress.isDropComplete && progress.text(isDrop: true).contains("pi-fir"))
     }
 
     @Test(

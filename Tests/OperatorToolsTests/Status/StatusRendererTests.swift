@@ -10,26 +10,26 @@ import Wire
 struct StatusRendererTests {
     static let directory = "\(#filePath)".droppingLastComponent + "/Snapshots"
 
-    static let cases: [(name: String, report: StatusReport, shape: TerminalShape)] = [
-        ("healthy", SampleReports.healthy, TerminalShape()),
-        ("healthy-in-colour", SampleReports.healthy, TerminalShape(hasColour: true)),
-        ("healthy-narrow", SampleReports.healthy, TerminalShape(width: 50)),
-        ("leaderless", SampleReports.leaderless, TerminalShape()),
-        ("leaderless-in-colour", SampleReports.leaderless, TerminalShape(width: 80, hasColour: true)),
-        ("spread", SampleReports.spread, TerminalShape(width: 120)),
-        ("outsider", SampleReports.outsider, TerminalShape()), ("twins", SampleReports.twins, TerminalShape()),
-        ("dark", SampleReports.dark, TerminalShape()), ("evening", SampleReports.evening, TerminalShape()),
-        ("incomplete", SampleReports.incomplete, TerminalShape(width: 120)),
-        ("clockless", SampleReports.clockless, TerminalShape()),
-        ("nameless", SampleReports.nameless, TerminalShape()),
-        ("bare", SampleReports.bare, TerminalShape(width: 60)),
-        ("waiting", SampleReports.waiting, TerminalShape()),
+    static let cases: [(name: String, report: StatusReport, shape: TerminalInfo)] = [
+        ("healthy", SampleReports.healthy, TerminalInfo()),
+        ("healthy-in-colour", SampleReports.healthy, TerminalInfo(hasColour: true)),
+        ("healthy-narrow", SampleReports.healthy, TerminalInfo(width: 50)),
+        ("leaderless", SampleReports.leaderless, TerminalInfo()),
+        ("leaderless-in-colour", SampleReports.leaderless, TerminalInfo(width: 80, hasColour: true)),
+        ("spread", SampleReports.spread, TerminalInfo(width: 120)),
+        ("outsider", SampleReports.outsider, TerminalInfo()), ("twins", SampleReports.twins, TerminalInfo()),
+        ("dark", SampleReports.dark, TerminalInfo()), ("evening", SampleReports.evening, TerminalInfo()),
+        ("incomplete", SampleReports.incomplete, TerminalInfo(width: 120)),
+        ("clockless", SampleReports.clockless, TerminalInfo()),
+        ("nameless", SampleReports.nameless, TerminalInfo()),
+        ("bare", SampleReports.bare, TerminalInfo(width: 60)),
+        ("waiting", SampleReports.waiting, TerminalInfo()),
     ]
 
     @Test("each report looks as it should", arguments: cases.map(\.name))
     func matches(name: String) throws {
         let sample = try #require(Self.cases.first { $0.name == name })
-        let text = StatusRenderer(sample.report, shape: sample.shape).text
+        let text = StatusRenderer(sample.report, terminal: sample.shape).text
         let shown = text.split(separator: "\u{1B}", omittingEmptySubsequences: false).joined(separator: "␛")
         let path = "\(Self.directory)/\(name).txt"
         if TestFiles.isRecording { try TestFiles.write(shown, to: path) }
@@ -39,18 +39,18 @@ struct StatusRendererTests {
     @Test("no line is wider than the terminal", arguments: [40, 50, 64, 80, 200])
     func fits(width: Int) {
         for sample in Self.cases {
-            let lines = StatusRenderer(sample.report, shape: TerminalShape(width: width)).lines
+            let lines = StatusRenderer(sample.report, terminal: TerminalInfo(width: width)).lines
             #expect(lines.allSatisfy { $0.count <= width }, "\(sample.name)")
         }
     }
 
     @Test("the first line names the leader, what it holds, and how many live")
     func headline() {
-        let lines = StatusRenderer(SampleReports.healthy, shape: TerminalShape()).lines
+        let lines = StatusRenderer(SampleReports.healthy, terminal: TerminalInfo()).lines
         #expect(lines.first == "leader: pi-oak (192.168.1.21) has 192.168.1.250, 3 nodes alive")
         var report = SampleReports.healthy
         for index in report.cluster.members.indices { report.cluster.members[index].address = "" }
-        let alone = StatusRenderer(report, shape: TerminalShape()).lines
+        let alone = StatusRenderer(report, terminal: TerminalInfo()).lines
         #expect(alone.first == "leader: pi-oak has 192.168.1.250, 3 nodes alive")
     }
 
@@ -61,20 +61,20 @@ struct StatusRendererTests {
             (["TERM": "xterm"], true),
         ])
     func colour(environment: [String: String], expected: Bool) {
-        #expect(TerminalShape.wantsColour { environment[$0] } == expected)
+        #expect(TerminalInfo.wantsColour { environment[$0] } == expected)
     }
 
     @Test("what is no terminal gets no colour")
     func noTerminal() throws {
         let directory = try TemporaryDirectory()
         try TestFiles.write("", to: directory.file("out"))
-        #expect(TerminalShape.of(descriptor: -1) == TerminalShape())
+        #expect(TerminalInfo.detect(descriptor: -1) == TerminalInfo())
     }
 
     @Test("a frame writes over the last one, and cuts what does not fit")
     func frames() {
-        #expect(ScreenFrame.draw(["a", "b"], height: 5) == "\u{1B}[Ha\u{1B}[K\r\nb\u{1B}[K\u{1B}[J")
-        let cut = ScreenFrame.draw(["a", "b", "c", "d"], height: 3)
+        #expect(ScreenFrame.render(["a", "b"], height: 5) == "\u{1B}[Ha\u{1B}[K\r\nb\u{1B}[K\u{1B}[J")
+        let cut = ScreenFrame.render(["a", "b", "c", "d"], height: 3)
         #expect(cut == "\u{1B}[Ha\u{1B}[K\r\nb\u{1B}[K\r\n… 2 more lines\u{1B}[K\u{1B}[J")
     }
 }
@@ -86,7 +86,7 @@ struct PlainNumberTests {
             (0, "0 s"), (59, "59 s"), (60, "1 min"), (200, "3 min 20 s"), (7500, "2 h 5 min"), (90_000, "1 d 1 h"),
         ] as [(UInt64, String)])
     func durations(seconds: UInt64, text: String) {
-        #expect(PlainNumbers.duration(seconds: seconds) == text)
+        #expect(HumanFormat.duration(seconds: seconds) == text)
     }
 
     @Test(
@@ -96,14 +96,14 @@ struct PlainNumberTests {
             (345_678, "345 kB"), (1_000_000, "1.0 MB"), (.max, "18446744 TB"),
         ] as [(UInt64, String)])
     func sizes(bytes: UInt64, text: String) {
-        #expect(PlainNumbers.size(bytes) == text)
+        #expect(HumanFormat.size(bytes) == text)
     }
 
     @Test(
         "lists read as people say them",
         arguments: [(["a"], "a"), (["a", "b"], "a or b"), (["a", "b", "c"], "a, b or c")])
     func lists(words: [String], text: String) {
-        #expect(PlainNumbers.list(words, "or") == text)
+        #expect(HumanFormat.list(words, "or") == text)
     }
 
     @Test("text is broken between words, and a word too long is cut")

@@ -22,7 +22,7 @@ struct TerminalTextTests {
         defer { close(secondary) }
         var size = winsize(ws_row: 24, ws_col: columns, ws_xpixel: 0, ws_ypixel: 0)
         try #require(ioctl(secondary, UInt(TIOCSWINSZ), &size) == 0)
-        let lines = TerminalShape.text(Self.text, for: secondary).split(separator: "\n")
+        let lines = TerminalInfo.wrap(Self.text, for: secondary).split(separator: "\n")
         #expect(lines.allSatisfy { $0.count <= Int(columns) })
         #expect(lines.count == [40: 4, 60: 3, 80: 3, 200: 2][columns], "\(lines)")
         let words = lines.joined(separator: " ").split(separator: " ")
@@ -34,6 +34,6 @@ struct TerminalTextTests {
         var ends: [Int32] = [0, 0]
         try #require(Glibc.pipe(&ends) == 0)
         defer { for end in ends { close(end) } }
-        #expect(TerminalShape.text(Self.text, for: ends[1]) == Self.text)
+        #expect(TerminalInfo.wrap(Self.text, for: ends[1]) == Self.text)
     }
 }

@@ -20,7 +20,7 @@ struct VisitTableTests {
             ("ash", nil),
         ])
         #expect(
-            VisitTable(report, shape: TerminalShape()).text == """
+            VisitTable(report, terminal: TerminalInfo()).text == """
                 In the last 24 hours on 2 nodes, 11 pages were opened, by 4 to 7 visitors.
                 Without ash: not reached, or an earlier version of Bramble that doesn't count.
 
@@ -35,7 +35,7 @@ struct VisitTableTests {
     func strangers() {
         let name = "/\u{1B}[2J\u{202E}\n" + String(repeating: "x", count: 200)
         let report = VisitReport([("oak", Self.counts([name: 1], visitors: 1, seconds: 3600))])
-        let text = VisitTable(report, shape: TerminalShape(width: 60)).text
+        let text = VisitTable(report, terminal: TerminalInfo(width: 60)).text
         #expect(text.contains("/\\u{1b}[2J\\u{202e}\\nxxx") && text.contains("only counted for 1 h"))
         #expect(text.split(separator: "\n").filter { $0.contains("xxx") }.allSatisfy { $0.count <= 60 })
     }

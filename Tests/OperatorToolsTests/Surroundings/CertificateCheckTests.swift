@@ -15,14 +15,14 @@ struct CertificateCheckTests {
 
     init() throws {
         files = try TemporaryDirectory()
-        let issued = try Authority(from: Self.start)
+        let issued = try CertificateAuthority(from: Self.start)
             .issue(for: ["home.example"], [], during: Self.start..<Self.start + 90 * Self.day)
         try TestFiles.write(issued.chain, to: files.file("chain.pem"))
         try TestFiles.write(issued.key, to: files.file("key.pem"))
-        https = Configuration.HTTPS(certificate: files.file("chain.pem"), key: files.file("key.pem"))
+        https = Configuration.HTTPS(certificateFile: files.file("chain.pem"), keyFile: files.file("key.pem"))
     }
 
-    private func mark(after days: Int64) -> Finding.Mark? {
+    private func mark(after days: Int64) -> Finding.Severity? {
         CertificateCheck.findings(https, now: Self.start + days * Self.day).first?.mark
     }
 
@@ -31,18 +31,18 @@ struct CertificateCheckTests {
         #expect([1, 75, 76, 89, 90, 400].map(mark) == [.good, .good, .warning, .warning, .problem, .problem])
         #expect(CertificateCheck.findings(https, now: nil).first?.mark == .good)
         let finding = CertificateCheck.findings(https, now: Self.start + 89 * Self.day).first
-        #expect(finding?.found == "\(https.certificate) expires in 1 day")
+        #expect(finding?.found == "\(https.certificateFile) expires in 1 day")
     }
 
     @Test("a missing file, and a key that belongs to another certificate, are problems that say what to do")
     func unusable() throws {
-        let other = try Authority(from: Self.start)
+        let other = try CertificateAuthority(from: Self.start)
             .issue(for: ["home.example"], [], during: Self.start..<Self.start + Self.day)
         try TestFiles.write(other.key, to: files.file("key.pem"))
         let foreign = CertificateCheck.findings(https, now: Self.start).first
         #expect(foreign?.mark == .problem && foreign?.found.contains("don't belong together") == true)
         var missing = https
-        missing.key = files.file("none.pem")
+        missing.keyFile = files.file("none.pem")
         let finding = CertificateCheck.findings(missing, now: Self.start).first
         #expect(finding?.mark == .problem && finding?.found.contains("none.pem") == true)
         #expect(finding?.advice?.contains("[https]") == true)
@@ -52,25 +52,28 @@ struct CertificateCheckTests {
     func notNamed() {
         #expect(CertificateCheck.findings(Configuration.HTTPS(), now: Self.start).isEmpty)
         var off = https
-        off.isOn = false
+        off.isEnabled = false
         #expect(CertificateCheck.findings(off, now: Self.start).isEmpty)
     }
 
     @Test("for public names, it says what the nodes know of their certificate")
     func publicNames() {
-        let https = Configuration.HTTPS(names: ["b.example", "a.example"], issuer: "https://ca.example/dir")
-        let wish = CertificateWish(issuer: https.issuer, names: https.names)
-        var site = SiteAgreement(
-            Session(node: NodeID(high: 1, low: 1), boot: 1, salt: 1), keyMarks: [7], kept: nil, active: nil)
-        let none = CertificateCheck.findings(https, kept: site.kept, now: Self.start).first
+        let https = Configuration.HTTPS(names: ["b.example", "a.example"], acmeDirectoryURL: "https://ca.example/dir")
+        let wish = CertificateSpec(directoryURL: https.acmeDirectoryURL, names: https.names)
+        var site = SiteReplication(
+            Session(node: NodeID(high: 1, low: 1), bootCounter: 1, salt: 1), keyFingerprints: [7], persisted: nil,
+            active: nil)
+        let none = CertificateCheck.findings(https, storedState: site.encodedState, now: Self.start).first
         #expect(none?.mark == .good && none?.found.hasPrefix("none yet for a.example and b.example") == true)
-        let failed = IssuanceHistory(wish: wish).failing(.notFound, "", pause: nil, at: Self.start)
-        _ = site.share(failed, nil, endsOrder: true, at: .zero)
-        let finding = CertificateCheck.findings(https, kept: site.kept, now: Self.start).first
+        let failed = IssuanceHistory(spec: wish).recordingFailure(
+            .validationFailed, "", retryAfter: nil, at: Self.start)
+        _ = site.replicate(failed, nil, endsOrder: true, at: .zero)
+        let finding = CertificateCheck.findings(https, storedState: site.encodedState, now: Self.start).first
         #expect(finding?.mark == .warning && finding?.advice?.contains("Port 80") == true)
-        let issued = Issuance.Issued(wish: wish, period: Self.start..<Self.start + 90 * Self.day, chain: [], key: [])
-        _ = site.share(failed.succeeding(at: Self.start), issued, endsOrder: true, at: .zero)
-        let good = CertificateCheck.findings(https, kept: site.kept, now: Self.start).first
+        let issued = Issuance.IssuedCertificate(
+            spec: wish, validity: Self.start..<Self.start + 90 * Self.day, chain: [], key: [])
+        _ = site.replicate(failed.recordingSuccess(at: Self.start), issued, endsOrder: true, at: .zero)
+        let good = CertificateCheck.findings(https, storedState: site.encodedState, now: Self.start).first
         #expect(good?.mark == .good && good?.found.hasPrefix("a.example and b.example, until 2027-04") == true)
     }
 }

@@ -16,23 +16,23 @@ struct ClusterCheckTests {
         let configuration = Configuration(nodeName: "pi")
         var report = SampleReports.healthy
         #expect(
-            ClusterChecks.others(report, configuration) == [address: "pi-oak", .v4(0xC0A8_0117): "pi-ash"])
+            ClusterChecks.peerNamesByAddress(report, configuration) == [address: "pi-oak", .v4(0xC0A8_0117): "pi-ash"])
         report.cluster.members[0].state = .dead
-        #expect(ClusterChecks.others(report, configuration) == [.v4(0xC0A8_0117): "pi-ash"])
+        #expect(ClusterChecks.peerNamesByAddress(report, configuration) == [.v4(0xC0A8_0117): "pi-ash"])
     }
 
     @Test("without a daemon, the disk knows where they were heard last")
     func fromDisk() throws {
         let directory = try TemporaryDirectory()
         var configuration = Configuration(nodeName: "pi")
-        configuration.node.data = directory.path
+        configuration.node.dataDirectory = directory.path
         let place = SocketAddress(ip: address, port: 7373)
-        try NodeFiles(directory: directory.path).keep([
+        try NodeFiles(directory: directory.path).save([
             KnownPeer(id: NodeID(high: 1, low: 1), lastAddress: place, name: "pi-oak"),
             KnownPeer(
                 id: NodeID(high: 2, low: 1), lastAddress: SocketAddress(ip: .v4(1), port: 7373), name: "gone",
-                forgotten: Incarnation(boot: 1, salt: 1, counter: 1)),
+                forgottenIncarnation: Incarnation(bootCounter: 1, salt: 1, counter: 1)),
         ])
-        #expect(ClusterChecks.others(nil, configuration) == [address: "pi-oak"])
+        #expect(ClusterChecks.peerNamesByAddress(nil, configuration) == [address: "pi-oak"])
     }
 }

@@ -12,7 +12,7 @@ struct DirectoryCheckTests {
     func goodSite() throws {
         let directory = try #require(directory)
         try TestFiles.write("<p>", to: directory.file("index.html"))
-        #expect(DirectoryChecks.site(directory.path) == .good("site", directory.path))
+        #expect(DirectoryChecks.checkSite(directory.path) == .good("site", directory.path))
     }
 
     @Test("a site that is missing, a file, or empty is a problem, and says what still works and what to do")
@@ -22,7 +22,7 @@ struct DirectoryCheckTests {
         mkdir(directory.file("empty"), 0o755)
         let cases = [("none", "No such file"), ("plain", "Not a directory"), ("empty", "is empty")]
         for (name, words) in cases {
-            let finding = DirectoryChecks.site(directory.file(name))
+            let finding = DirectoryChecks.checkSite(directory.file(name))
             #expect(finding.mark == .problem && finding.found.contains(words), "\(name)")
             #expect(finding.unaffected != nil && finding.advice?.contains("Put the site's files there") == true)
         }
@@ -32,19 +32,19 @@ struct DirectoryCheckTests {
     func noIndex() throws {
         let directory = try #require(directory)
         try TestFiles.write("", to: directory.file("other.html"))
-        let finding = DirectoryChecks.site(directory.path)
+        let finding = DirectoryChecks.checkSite(directory.path)
         #expect(finding.mark == .warning && finding.found.contains("no index.html"))
     }
 
     /// The site as a user sees it who owns nothing of it. Where this test can't be that user, everything is readable.
     private func finding(_ path: String) throws -> Finding {
-        let nobody = try #require(FileRights.User("nobody"))
-        return FileRights.borrowed(from: nobody) { DirectoryChecks.site(path) }
+        let nobody = try #require(FileCredentials.User("nobody"))
+        return FileCredentials.withCredentials(of: nobody) { DirectoryChecks.checkSite(path) }
     }
 
     @Test(
         "a site that may not be read is a problem, and so is one whose first page may not",
-        .enabled(if: FileRights.canChange), arguments: ["", "/index.html"])
+        .enabled(if: FileCredentials.canImpersonate), arguments: ["", "/index.html"])
     func unreadableSite(closed: String) throws {
         let directory = try #require(directory)
         chmod(directory.path, 0o755)
@@ -56,7 +56,9 @@ struct DirectoryCheckTests {
         #expect(finding.advice?.contains("chmod -R a+rX \(directory.path)") == true)
     }
 
-    @Test("a page that may not be read is a problem, and the others are served", .enabled(if: FileRights.canChange))
+    @Test(
+        "a page that may not be read is a problem, and the others are served",
+        .enabled(if: FileCredentials.canImpersonate))
     func unreadablePage() throws {
         let directory = try #require(directory)
         chmod(directory.path, 0o755)
@@ -73,7 +75,7 @@ struct DirectoryCheckTests {
         try TestFiles.write("<p>", to: directory.file("index.html"))
         for name in [".git", ".DS_Store", ".env"] { try TestFiles.write("", to: directory.file(name)) }
         #expect(
-            DirectoryChecks.site(directory.path)
+            DirectoryChecks.checkSite(directory.path)
                 == .good("site", "\(directory.path); not part of it: .env (hidden); 2 hidden files such as .git"))
     }
 
@@ -82,24 +84,24 @@ struct DirectoryCheckTests {
         let directory = try #require(directory)
         symlink("/etc/hostname", directory.file("index.html"))
         let link = "index.html (a link that leads out of the site)"
-        #expect(DirectoryChecks.site(directory.path).found == "nothing in \(directory.path) is served: \(link)")
+        #expect(DirectoryChecks.checkSite(directory.path).found == "nothing in \(directory.path) is served: \(link)")
         try TestFiles.write("<p>", to: directory.file("other.html"))
-        #expect(DirectoryChecks.site(directory.path).found.hasSuffix("; not part of the site: \(link)"))
+        #expect(DirectoryChecks.checkSite(directory.path).found.hasSuffix("; not part of the site: \(link)"))
     }
 
     @Test("reading is really tried")
     func triesReading() throws {
         let directory = try #require(directory)
         try TestFiles.write("", to: directory.file("a"))
-        #expect(DirectoryChecks.readingError(directory.file("a")) == 0)
-        #expect(DirectoryChecks.readingError(directory.path) == 0)
-        #expect(DirectoryChecks.readingError(directory.file("b")) == ENOENT)
+        #expect(DirectoryChecks.openError(directory.file("a")) == 0)
+        #expect(DirectoryChecks.openError(directory.path) == 0)
+        #expect(DirectoryChecks.openError(directory.file("b")) == ENOENT)
     }
 
     @Test("a data directory that is yet to be made is judged by the one above it")
     func dataToBeMade() throws {
         let path = try #require(directory).file("a/b/c")
-        let finding = DirectoryChecks.data(path) { _ in 1_000_000_000 }
+        let finding = DirectoryChecks.checkData(path) { _ in 1_000_000_000 }
         #expect(finding == .good("data", "\(path), 1.0 GB free (created at the first start)"))
         #expect(access(path, F_OK) != 0)
     }
@@ -108,17 +110,17 @@ struct DirectoryCheckTests {
     func dataThroughFile() throws {
         let path = try #require(directory).file("plain")
         try TestFiles.write("", to: path)
-        #expect(DirectoryChecks.data(path).mark == .problem)
+        #expect(DirectoryChecks.checkData(path).mark == .problem)
     }
 
     @Test(
         "little room is a warning, next to none a problem",
         arguments: [
             (9_999_999, .problem), (10_000_000, .warning), (199_999_999, .warning), (200_000_000, .good),
-        ] as [(UInt64, Finding.Mark)])
-    func room(free: UInt64, mark: Finding.Mark) throws {
+        ] as [(UInt64, Finding.Severity)])
+    func room(free: UInt64, mark: Finding.Severity) throws {
         let path = try #require(directory).path
-        #expect(DirectoryChecks.data(path) { _ in free }.mark == mark)
+        #expect(DirectoryChecks.checkData(path) { _ in free }.mark == mark)
     }
 
     @Test("the system says how much is free")

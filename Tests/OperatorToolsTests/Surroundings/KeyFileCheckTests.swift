@@ -13,14 +13,14 @@ struct KeyFileCheckTests {
         let path = directory.file("bramble.toml")
         try TestFiles.write("", to: path)
         chmod(path, mode)
-        let finding = KeyFileCheck.finding(path)
+        let finding = KeyFileCheck.checkNotWorldReadable(path)
         #expect((finding?.mark == .warning) == isWarned)
         #expect(finding.map { $0.advice?.contains("chmod o= \(path)") == true } != false)
     }
 
     @Test("where there is no file there is nothing to warn of")
     func none() throws {
-        #expect(KeyFileCheck.finding(nil) == nil)
-        #expect(KeyFileCheck.finding(try TemporaryDirectory().file("none")) == nil)
+        #expect(KeyFileCheck.checkNotWorldReadable(nil) == nil)
+        #expect(KeyFileCheck.checkNotWorldReadable(try TemporaryDirectory().file("none")) == nil)
     }
 }

@@ -29,27 +29,27 @@ struct LeaseCheckTests {
             Self.interface(4, "noaddr0", []), Self.interface(5, "six0", [("2001:db8::1", 64)]),
             Self.interface(6, "host0", [("10.0.0.1", 32)]), Self.interface(7, "self0", [("169.254.3.4", 16)]),
         ]
-        #expect(LeaseInterface.choose(named: nil, among: unfit) == nil)
+        #expect(DHCPInterfaceSelector.choose(named: nil, among: unfit) == nil)
         let fit = [Self.interface(9, "second0", [("10.0.0.9", 24)]), Self.interface(8, "first0", [("10.0.0.8", 24)])]
-        #expect(LeaseInterface.choose(named: nil, among: unfit + fit)?.name == "first0")
-        #expect(LeaseInterface.choose(named: "second0", among: unfit + fit)?.name == "second0")
-        #expect(LeaseInterface.choose(named: "six0", among: unfit + fit) == nil)
+        #expect(DHCPInterfaceSelector.choose(named: nil, among: unfit + fit)?.name == "first0")
+        #expect(DHCPInterfaceSelector.choose(named: "second0", among: unfit + fit)?.name == "second0")
+        #expect(DHCPInterfaceSelector.choose(named: "six0", among: unfit + fit) == nil)
     }
 
     @Test(
         "each outcome is a finding that says what to do",
         arguments: [
-            (LeaseCheck.Outcome.leased("10.0.0.100"), Finding.Mark.good, "10.0.0.100"),
+            (LeaseCheck.Outcome.leased("10.0.0.100"), Finding.Severity.good, "10.0.0.100"),
             (.offered(0x0A00_0064, by: 0x0A00_00C8), .good, "the DHCP server 10.0.0.200 offers 10.0.0.100"),
-            (.unanswered(on: "eth0"), .warning, "no DHCP server answers on eth0"),
-            (.unusable(.taken(0x0A00_0001)), .problem, "a node's own address"),
+            (.noResponse(on: "eth0"), .warning, "no DHCP server answers on eth0"),
+            (.unusableOffer(.usedByNode(0x0A00_0001)), .problem, "a node's own address"),
             (.noInterface, .warning, "no interface has both a link and an IPv4 address"),
-            (.missing("eth9", present: "eth0 is there"), .problem, "no interface named eth9"),
-            (.refused("no permission"), .warning, "no permission"),
+            (.interfaceNotFound("eth9", present: "eth0 is there"), .problem, "no interface named eth9"),
+            (.systemError("no permission"), .warning, "no permission"),
         ])
-    func findings(outcome: LeaseCheck.Outcome, mark: Finding.Mark, words: String) {
+    func findings(outcome: LeaseCheck.Outcome, mark: Finding.Severity, words: String) {
         #expect(LeaseCheck.finding(outcome).found.contains("none is set"))
-        let finding = LeaseCheck.finding(outcome, beside: [.v4(1)])
+        let finding = LeaseCheck.finding(outcome, staticAddresses: [.v4(1)])
         #expect(!finding.found.contains("none is set"))
         #expect(finding.mark == mark && finding.found.contains(words))
         #expect(mark == .good || (finding.advice != nil && finding.unaffected != nil))
@@ -61,7 +61,7 @@ struct LeaseCheckTests {
         #expect(floating.leasedRouterID == 51)
         floating.addresses = [.v4(1), .v4(2)]
         #expect(floating.leasedRouterID == 53)
-        floating.isAutomatic = false
+        floating.usesDHCP = false
         #expect(floating.leasedRouterID == nil)
     }
 
@@ -70,13 +70,13 @@ struct LeaseCheckTests {
         let place = try TemporaryDirectory()
         defer { withExtendedLifetime(place) {} }
         let files = NodeFiles(directory: place.path)
-        #expect(files.lease() == nil)
+        #expect(files.loadLease() == nil)
         try TestFiles.write("version 7\nidentity \(String(repeating: "ab", count: 16))\n", to: place.file("lease"))
-        let read = try #require(files.lease())
+        let read = try #require(files.loadLease())
         #expect(read.version == 7 && !read.isLive)
-        try files.keep(read)
-        #expect(files.lease() == read)
+        try files.save(read)
+        #expect(files.loadLease() == read)
         try TestFiles.write("\0\0\0", to: place.file("lease"))
-        #expect(files.lease() == nil)
+        #expect(files.loadLease() == nil)
     }
 }

@@ -35,10 +35,10 @@ struct NetworkCheckTests {
             ("127.0.0.9", .problem, "any interface"),
             ("2001:db8:1::1", .problem, "any interface"), ("192.168.1.21", .problem, "own permanent address on eth0"),
             ("192.168.1.251", .good, "eth0"), ("192.168.1.1", .problem, "the router's address"),
-        ] as [(String, Finding.Mark, String)])
-    func floating(text: String, mark: Finding.Mark, words: String) throws {
+        ] as [(String, Finding.Severity, String)])
+    func floating(text: String, mark: Finding.Severity, words: String) throws {
         let address = try #require(IPAddress(text))
-        let finding = NetworkChecks.floating(
+        let finding = NetworkChecks.checkFloatingAddress(
             address, in: [Self.loopback, Self.lan], gateways: [try #require(IPAddress("192.168.1.1"))])
         #expect(finding.mark == mark)
         #expect(finding.found.contains(words))
@@ -47,7 +47,8 @@ struct NetworkCheckTests {
     @Test("another node's own address is refused, whatever interface is named", arguments: [nil, "eth0"])
     func othersAddress(name: String?) throws {
         let address = try #require(IPAddress("192.168.1.22"))
-        let finding = NetworkChecks.floating(address, on: name, in: [Self.lan], others: [address: "pi-elm"])
+        let finding = NetworkChecks.checkFloatingAddress(
+            address, on: name, in: [Self.lan], peerNames: [address: "pi-elm"])
         #expect(
             finding.mark == .problem && finding.found == "it's the address of pi-elm, another node of this cluster"
         )
@@ -56,25 +57,28 @@ struct NetworkCheckTests {
     @Test("an address that another node had once may be free by now")
     func formerAddress() throws {
         let address = try #require(IPAddress("192.168.1.22"))
-        let finding = NetworkChecks.floating(address, in: [Self.lan], others: [address: "pi-elm"], remembered: true)
+        let finding = NetworkChecks.checkFloatingAddress(
+            address, in: [Self.lan], peerNames: [address: "pi-elm"], peersAreCached: true)
         #expect(finding.mark == .warning && finding.found.contains("pi-elm"))
     }
 
     @Test("an address outside names the networks that are there, of its own family")
     func namesNetworks() throws {
         let address = try #require(IPAddress("10.0.0.1"))
-        let advice = NetworkChecks.floating(address, in: [Self.loopback, Self.lan]).advice
+        let advice = NetworkChecks.checkFloatingAddress(address, in: [Self.loopback, Self.lan]).advice
         #expect(advice?.contains("192.168.1.21/24 on eth0") == true)
         #expect(advice?.contains("2001:db8") == false)
-        #expect(NetworkChecks.floating(address, in: [Self.loopback]).advice?.contains("network cable and DHCP") == true)
+        #expect(
+            NetworkChecks.checkFloatingAddress(address, in: [Self.loopback]).advice?.contains("network cable and DHCP")
+                == true)
     }
 
     @Test("with no names, any interface that is up will do, and none is a problem")
     func anyInterface() {
-        let all = NetworkChecks.interfaces([], in: [Self.loopback, Self.lan])
+        let all = NetworkChecks.checkGossipInterfaces([], in: [Self.loopback, Self.lan])
         #expect(all == [.good("interfaces", "eth0")])
         let down = Self.interface("eth0", [], isUp: false)
-        #expect(NetworkChecks.interfaces([], in: [Self.loopback, down]).map(\.mark) == [.problem])
+        #expect(NetworkChecks.checkGossipInterfaces([], in: [Self.loopback, down]).map(\.mark) == [.problem])
     }
 
     @Test("each named interface is looked at: there, up, with a carrier")
@@ -83,7 +87,7 @@ struct NetworkCheckTests {
             Self.lan, Self.interface("eth1", [], isUp: false), Self.interface("eth2", [], isRunning: false),
             Self.loopback,
         ]
-        let findings = NetworkChecks.interfaces(["eth0", "eth1", "eth2", "eth9", "lo"], in: present)
+        let findings = NetworkChecks.checkGossipInterfaces(["eth0", "eth1", "eth2", "eth9", "lo"], in: present)
         #expect(findings.map(\.mark) == [.good, .problem, .warning, .problem, .problem])
         #expect(
             findings[3].found == "there is no interface named eth9; this machine has eth0, eth1 and eth2")
@@ -97,9 +101,9 @@ struct NetworkCheckTests {
             ("eth0", "192.168.1.21", .problem, "own permanent address"),
             ("eth0", "192.168.1.255", .problem, "broadcast"),
             ("eht0", "192.168.1.250", .problem, "there is no interface named eht0; this machine has eth0"),
-        ] as [(String, String, Finding.Mark, String)])
-    func onNamedInterface(name: String, text: String, mark: Finding.Mark, words: String) throws {
-        let finding = NetworkChecks.floating(
+        ] as [(String, String, Finding.Severity, String)])
+    func onNamedInterface(name: String, text: String, mark: Finding.Severity, words: String) throws {
+        let finding = NetworkChecks.checkFloatingAddress(
             try #require(IPAddress(text)), on: name, in: [Self.loopback, Self.lan])
         #expect(finding.mark == mark && finding.found.contains(words))
     }
@@ -109,7 +113,7 @@ struct NetworkCheckTests {
         var floating = Configuration.Floating()
         floating.trackInterfaces = ["eth0", "eth2", "eth9"]
         floating.trackWeight = weight
-        let findings = NetworkChecks.tracked(
+        let findings = NetworkChecks.checkTrackedInterfaces(
             floating, in: [Self.lan, Self.interface("eth2", [], isRunning: false), Self.loopback])
         #expect(findings.map(\.mark) == [.good, .warning, .problem])
         #expect(findings[1].unaffected?.contains(weight == 0 ? "can't become leader" : "priority is 20 lower") == true)

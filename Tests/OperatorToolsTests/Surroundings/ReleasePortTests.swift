@@ -10,7 +10,7 @@ struct ReleasePortTests {
     @Test("it is the port after that of gossip, on the same interface")
     func number() {
         let gossip = SocketAddress(ip: .v4(1), port: 7373)
-        #expect(ReleasePort.of(gossip) == SocketAddress(ip: .v4(1), port: 7374))
+        #expect(ReleasePort.address(gossip) == SocketAddress(ip: .v4(1), port: 7374))
         #expect(ReleasePort.after(.max) == 1)
     }
 
@@ -18,9 +18,9 @@ struct ReleasePortTests {
     func finding() throws {
         #expect(ReleasePortCheck.finding([:], port: 7374) == nil)
         #expect(ReleasePortCheck.finding(["oak": .accepted], port: 7374)?.mark == .good)
-        let some = try #require(ReleasePortCheck.finding(["oak": .accepted, "elm": .silent], port: 7374))
+        let some = try #require(ReleasePortCheck.finding(["oak": .accepted, "elm": .timedOut], port: 7374))
         #expect(some.mark == .warning && some.found == "elm doesn't answer")
-        let none = try #require(ReleasePortCheck.finding(["oak": .refused, "elm": .silent], port: 7374))
+        let none = try #require(ReleasePortCheck.finding(["oak": .refused, "elm": .timedOut], port: 7374))
         #expect(none.mark == .problem && none.found == "elm doesn't answer, oak refuses connections")
         #expect(none.advice?.contains("Open TCP port 7374 in the firewall of elm and oak") == true)
     }
@@ -30,8 +30,8 @@ struct ReleasePortTests {
         let listener = try LifelineListener(port: 0)
         let open = SocketAddress(ip: .v4(0x7F00_0001), port: listener.port)
         let closed = SocketAddress(ip: .v4(0x7F00_0001), port: try LifelineListener(port: 0).port)
-        #expect(PortKnocks.answers(at: [open, closed]) == [open: .accepted, closed: .refused])
-        #expect(PortKnocks.answers(at: []) == [:])
+        #expect(PortProbeBatch.run(addresses: [open, closed]) == [open: .accepted, closed: .refused])
+        #expect(PortProbeBatch.run(addresses: []) == [:])
         withExtendedLifetime(listener) {}
     }
 }

@@ -16,7 +16,7 @@ struct ServiceUserTests {
             mkdir(directory.file(name), 0o755)
         }
         for (name, text) in files { try TestFiles.write(text, to: directory.file(name)) }
-        return ServiceUser(unitDirectories: ["etc", "usr"].map(directory.file), canChange: canChange)
+        return ServiceUser(unitDirectories: ["etc", "usr"].map(directory.file), canSwitchUser: canChange)
     }
 
     @Test(
@@ -62,20 +62,20 @@ struct ServiceUserTests {
         let service = try user([("usr/bramble.service", unit)])
         chmod(directory.path, 0o755)
         for name in ["site", "site/deep", "data"] { mkdir(directory.file(name), 0o755) }
-        let key = KeyAdvice.NewKey()
+        let key = KeyCommandSupport.NewKey()
         let places = "control = \"\(directory.file("s"))\"\ndata = \"\(directory.file("data"))\"\n"
         try TestFiles.write(
-            "[node]\n\(places)[site]\ndirectory = \"\(directory.file("site"))\"\n[floating]\naddresses = []\n\(key.lines)",
+            "[node]\n\(places)[site]\ndirectory = \"\(directory.file("site"))\"\n[floating]\naddresses = []\n\(key.tomlSnippet)",
             to: directory.file("bramble.toml"))
-        let owner = try #require(FileRights.User(owner)).number
+        let owner = try #require(FileCredentials.User(owner)).uid
         for name in ["bramble.toml", "site/index.html", "site/deep/page", "data/identity"] {
             if name != "bramble.toml" { try TestFiles.write("", to: directory.file(name)) }
             chown(directory.file(name), owner, gid_t.max)
             chmod(directory.file(name), mode)
         }
-        chown(directory.file("data"), try #require(FileRights.User(service.owner)).number, gid_t.max)
+        chown(directory.file("data"), try #require(FileCredentials.User(service.owner)).uid, gid_t.max)
         func troubled() -> Set<String> {
-            let report = SurroundingsCheck.run(ConfigurationFile(directory.file("bramble.toml")), as: service)
+            let report = PreflightCheck.run(ConfigurationFile(directory.file("bramble.toml")), as: service)
             return Set(report.findings.filter { $0.mark == .problem }.map(\.subject))
                 .intersection(["configuration", "site", "data", "files"])
         }
@@ -94,8 +94,8 @@ struct ServiceUserTests {
         let directory = try #require(directory)
         let service = try user([("usr/bramble.service", "User=daemon")])
         chmod(directory.path, 0o755)
-        #expect(service.looking { DirectoryChecks.data(directory.path) }.mark == .problem)
+        #expect(service.withFilePermissions { DirectoryChecks.checkData(directory.path) }.mark == .problem)
         chmod(directory.path, 0o777)
-        #expect(service.looking { DirectoryChecks.data(directory.path) }.mark == .good)
+        #expect(service.withFilePermissions { DirectoryChecks.checkData(directory.path) }.mark == .good)
     }
 }

@@ -11,32 +11,32 @@ import Wire
 struct PortCheckTests {
     @Test("a free port is good, and one that another program has is a problem that says how to find it")
     func ports() {
-        #expect(PortChecks.http(80, isDaemonRunning: false, outcome: .free).mark == .good)
-        let taken = PortChecks.http(80, isDaemonRunning: false, outcome: .failed(EADDRINUSE))
+        #expect(PortChecks.checkHTTP(80, isDaemonRunning: false, outcome: .free).mark == .good)
+        let taken = PortChecks.checkHTTP(80, isDaemonRunning: false, outcome: .failed(EADDRINUSE))
         #expect(taken.mark == .problem && taken.advice?.contains("ss -tlpn sport = :80") == true)
-        let gossip = PortChecks.gossip(7373, isDaemonRunning: false, outcome: .failed(EADDRINUSE))
+        let gossip = PortChecks.checkGossip(7373, isDaemonRunning: false, outcome: .failed(EADDRINUSE))
         #expect(gossip.mark == .problem && gossip.advice?.contains("ss -ulpn sport = :7373") == true)
     }
 
     @Test("a port in use is as it should be while the daemon runs")
     func daemonsPorts() {
-        #expect(PortChecks.http(80, isDaemonRunning: true, outcome: .failed(EADDRINUSE)).mark == .good)
-        #expect(PortChecks.gossip(7373, isDaemonRunning: true, outcome: .failed(EADDRINUSE)).mark == .good)
-        #expect(PortChecks.http(80, isDaemonRunning: true, outcome: .failed(EACCES)).mark == .problem)
+        #expect(PortChecks.checkHTTP(80, isDaemonRunning: true, outcome: .failed(EADDRINUSE)).mark == .good)
+        #expect(PortChecks.checkGossip(7373, isDaemonRunning: true, outcome: .failed(EADDRINUSE)).mark == .good)
+        #expect(PortChecks.checkHTTP(80, isDaemonRunning: true, outcome: .failed(EACCES)).mark == .problem)
     }
 
     @Test("a lifeline port that another program has is a warning, and one that is free or the daemon's is good")
     func lifelinePort() {
-        let taken = PortChecks.lifeline(7373, isDaemonRunning: false, outcome: .failed(EADDRINUSE))
+        let taken = PortChecks.checkLifeline(7373, isDaemonRunning: false, outcome: .failed(EADDRINUSE))
         #expect(taken.mark == .warning && taken.advice?.contains("ss -ltnp 'sport = :7373'") == true)
-        #expect(PortChecks.lifeline(80, isDaemonRunning: false, outcome: .failed(EACCES)).mark == .warning)
-        #expect(PortChecks.lifeline(7373, isDaemonRunning: true, outcome: .failed(EADDRINUSE)).mark == .good)
-        #expect(PortChecks.lifeline(7373, isDaemonRunning: false, outcome: .free).mark == .good)
+        #expect(PortChecks.checkLifeline(80, isDaemonRunning: false, outcome: .failed(EACCES)).mark == .warning)
+        #expect(PortChecks.checkLifeline(7373, isDaemonRunning: true, outcome: .failed(EADDRINUSE)).mark == .good)
+        #expect(PortChecks.checkLifeline(7373, isDaemonRunning: false, outcome: .free).mark == .good)
     }
 
     @Test("a port that may not be opened names the capability")
     func forbidden() {
-        let finding = PortChecks.http(80, isDaemonRunning: false, outcome: .failed(EACCES))
+        let finding = PortChecks.checkHTTP(80, isDaemonRunning: false, outcome: .failed(EACCES))
         #expect(finding.found.contains("Permission denied"))
         #expect(finding.advice?.contains("CAP_NET_BIND_SERVICE") == true)
     }
@@ -91,28 +91,28 @@ struct PermissionCheckTests {
 
     @Test("addresses need CAP_NET_ADMIN")
     func addresses() {
-        #expect(PermissionChecks.addresses(capabilities: 1 << 12, isDaemonRunning: false).mark == .good)
+        #expect(PermissionChecks.checkNetAdmin(capabilities: 1 << 12, isDaemonRunning: false).mark == .good)
         for capabilities in [0, 1 << 13, nil] as [UInt64?] {
-            let finding = PermissionChecks.addresses(capabilities: capabilities, isDaemonRunning: false)
+            let finding = PermissionChecks.checkNetAdmin(capabilities: capabilities, isDaemonRunning: false)
             #expect(finding.mark == .problem && finding.advice?.contains("CAP_NET_ADMIN") == true)
-            #expect(PermissionChecks.addresses(capabilities: capabilities, isDaemonRunning: true).mark == .warning)
+            #expect(PermissionChecks.checkNetAdmin(capabilities: capabilities, isDaemonRunning: true).mark == .warning)
         }
     }
 
     @Test("announcements need packet sockets")
     func packets() {
-        #expect(PermissionChecks.packets(errorNumber: 0, isDaemonRunning: false).mark == .good)
-        let refused = PermissionChecks.packets(errorNumber: EPERM, isDaemonRunning: false)
+        #expect(PermissionChecks.checkPacketSocket(errorNumber: 0, isDaemonRunning: false).mark == .good)
+        let refused = PermissionChecks.checkPacketSocket(errorNumber: EPERM, isDaemonRunning: false)
         #expect(refused.mark == .problem && refused.advice?.contains("CAP_NET_RAW") == true)
-        let missing = PermissionChecks.packets(errorNumber: EAFNOSUPPORT, isDaemonRunning: true)
+        let missing = PermissionChecks.checkPacketSocket(errorNumber: EAFNOSUPPORT, isDaemonRunning: true)
         #expect(missing.mark == .problem && missing.advice?.contains("AF_PACKET") == true)
     }
 
     @Test("real time comes by capability or by limit, and its lack is a warning")
     func realTime() {
-        #expect(PermissionChecks.realTime(capabilities: 1 << 23, priorityLimit: 0).mark == .good)
-        #expect(PermissionChecks.realTime(capabilities: 0, priorityLimit: 10).mark == .good)
-        #expect(PermissionChecks.realTime(capabilities: 0, priorityLimit: 0).mark == .warning)
+        #expect(PermissionChecks.checkRealTime(capabilities: 1 << 23, priorityLimit: 0).mark == .good)
+        #expect(PermissionChecks.checkRealTime(capabilities: 0, priorityLimit: 10).mark == .good)
+        #expect(PermissionChecks.checkRealTime(capabilities: 0, priorityLimit: 0).mark == .warning)
     }
 }
 
@@ -124,9 +124,9 @@ struct LightCheckTests {
             (.gpio, ["null"], ["ACT"], .warning), (.gpio, ["gpiochip4"], [], .good),
             (.act, ["gpiochip0"], [], .warning),
             (.act, [], ["led0"], .good), (.off, [], [], .good), (.terminal, [], [], .good),
-        ] as [(Configuration.Lights.Output, [String], [String], Finding.Mark)])
-    func finds(output: Configuration.Lights.Output, devices: [String], leds: [String], mark: Finding.Mark) {
-        #expect(LightChecks.lights(output, devices: devices, leds: leds).mark == mark)
+        ] as [(Configuration.Lights.Output, [String], [String], Finding.Severity)])
+    func finds(output: Configuration.Lights.Output, devices: [String], leds: [String], mark: Finding.Severity) {
+        #expect(LightChecks.finding(output, devices: devices, leds: leds).mark == mark)
     }
 
     @Test("names of a directory are listed, and a missing one has none")
@@ -142,7 +142,7 @@ struct SurroundingsCheckTests {
     private func report(_ text: String) throws -> CheckReport {
         let path = try #require(directory).file("bramble.toml")
         try TestFiles.write(text, to: path)
-        return SurroundingsCheck.run(ConfigurationFile(path))
+        return PreflightCheck.run(ConfigurationFile(path))
     }
 
     @Test("of a bad configuration each problem is told, and whether a daemon runs, as the file can still say")
@@ -151,12 +151,12 @@ struct SurroundingsCheckTests {
         try TestFiles.write("", to: path)
         let report = try report("[http]\nport = 0\n[log]\nlevel = \"x\"\n[node]\ncontrol = \"\(path)\"\n")
         #expect(report.findings.map(\.subject) == ["configuration", "configuration", "daemon"])
-        #expect(!report.isGood)
+        #expect(!report.hasPassed)
         #expect(report.findings.last?.found.contains(path) == true)
         // No daemon answers there, and so none is said to go on.
         #expect(report.findings.dropLast().last?.unaffected == nil)
-        let reading = Configuration.read("[http]\nport = 0\n", file: "f", hostName: "")
-        let beside = SurroundingsCheck.configuration(reading, path: nil, isDaemonRunning: true)
+        let reading = Configuration.parse("[http]\nport = 0\n", file: "f", hostName: "")
+        let beside = PreflightCheck.checkConfiguration(reading, path: nil, isDaemonRunning: true)
         #expect(beside.last?.unaffected?.contains("keeps its old settings") == true)
     }
 
@@ -176,12 +176,12 @@ struct SurroundingsCheckTests {
     @Test("a daemon that runs, one that is dead, and none are told apart")
     func daemons() async throws {
         let path = try #require(directory).file("s")
-        #expect(SurroundingsCheck.daemon(at: path).finding == .good("daemon", "not running"))
+        #expect(PreflightCheck.checkDaemon(at: path).finding == .good("daemon", "not running"))
         try TestFiles.write("", to: path)
-        #expect(SurroundingsCheck.daemon(at: path).finding.mark == .warning)
+        #expect(PreflightCheck.checkDaemon(at: path).finding.mark == .warning)
         unlink(path)
         let daemon = try OneAnswer.daemon(at: path, answering: [try ControlReply.report(SampleReports.healthy).line])
-        let found = SurroundingsCheck.daemon(at: path)
+        let found = PreflightCheck.checkDaemon(at: path)
         #expect(found.isRunning && found.finding.found.contains("pi-elm is running"))
         _ = await daemon.value()
     }
@@ -207,7 +207,7 @@ struct SurroundingsCheckTests {
             1 problem, 1 warning
 
             """
-        #expect(report.text(shape: TerminalShape()) == expected)
-        #expect(report.text(shape: TerminalShape(hasColour: true)).contains("\u{1B}[31m✗\u{1B}[0m"))
+        #expect(report.text(terminal: TerminalInfo()) == expected)
+        #expect(report.text(terminal: TerminalInfo(hasColour: true)).contains("\u{1B}[31m✗\u{1B}[0m"))
     }
 }

@@ -11,19 +11,21 @@ struct FetchPlanTests {
     private let most = UInt64.max
 
     /// So many objects of 10,000 bytes, in order, and one of 95,000 that travels in ten pieces.
-    private func items(_ count: Int) -> [Delivery.Item] {
+    private func items(_ count: Int) -> [ReleaseTransfer.MissingObject] {
         let small = (0..<count).map {
-            Delivery.Item(id: ObjectID(hashing: [UInt8($0 % 256), UInt8($0 / 256)]), size: 10_000)
+            ReleaseTransfer.MissingObject(id: ObjectID(hashing: [UInt8($0 % 256), UInt8($0 / 256)]), size: 10_000)
         }
-        return (small + [Delivery.Item(id: ObjectID(hashing: [1, 2, 3]), size: 95_000)]).sorted { $0.id < $1.id }
+        return (small + [ReleaseTransfer.MissingObject(id: ObjectID(hashing: [1, 2, 3]), size: 95_000)]).sorted {
+            $0.id < $1.id
+        }
     }
 
     private func plan(_ count: Int, own: Int = 0, sources: [NodeID]? = nil, alone: Bool = false) -> FetchPlan {
         var settings = FetchPlan.Settings()
-        settings.pieceBytes = 10_000
-        settings.mostPieces = 10_000
+        settings.chunkBytes = 10_000
+        settings.maxChunksPerRequest = 10_000
         return FetchPlan(
-            missing: items(count), own: nodes[own], sources: sources ?? [first],
+            missing: items(count), localNode: nodes[own], sources: sources ?? [first],
             receivers: alone ? [] : nodes.filter { $0 != nodes[own] }, settings: settings, at: .zero)
     }
 
@@ -34,14 +36,14 @@ struct FetchPlanTests {
         var taken: [Int] = []
         for own in nodes.indices {
             var plan = plan(1000, own: own)
-            let share = plan.request(to: first, budget: most, at: .zero)
+            let share = plan.startRequest(to: first, budget: most, at: .zero)
             #expect(share.count > 180 && share.count < 330)
             taken += share
             for other in nodes.indices where other != own {
                 var theirs = self.plan(1000, own: other)
                 #expect(
-                    plan.request(to: nodes[other], budget: most, at: .zero)
-                        == theirs.request(to: first, budget: most, at: .zero))
+                    plan.startRequest(to: nodes[other], budget: most, at: .zero)
+                        == theirs.startRequest(to: first, budget: most, at: .zero))
             }
         }
         #expect(taken.sorted() == Array(0..<1010))
@@ -49,10 +51,10 @@ struct FetchPlanTests {
 
     @Test("when a node leaves, only its own pieces change hands")
     func rendezvous() {
-        let pieces = FetchPiece.cut(items(500), atMost: 10_000)
+        let pieces = FetchChunk.split(items(500), atMost: 10_000)
         for piece in pieces {
-            let before = nodes[piece.firstReceiver(among: nodes)]
-            let after = nodes[piece.firstReceiver(among: Array(nodes.dropLast()))]
+            let before = nodes[piece.relayIndex(among: nodes)]
+            let after = nodes[piece.relayIndex(among: Array(nodes.dropLast()))]
             #expect(before == after || before == nodes[3])
         }
     }
@@ -60,51 +62,51 @@ struct FetchPlanTests {
     @Test("little is fetched from the sources without sharing")
     func little() {
         var plan = plan(10)
-        #expect(plan.request(to: first, budget: most, at: .zero).count == 20)
+        #expect(plan.startRequest(to: first, budget: most, at: .zero).count == 20)
     }
 
     @Test("what others don't pass on in time comes from the sources, the last pieces first")
     func late() {
         var plan = plan(1000)
-        for piece in plan.request(to: first, budget: most, at: .zero) { _ = plan.arrived(piece) }
-        plan.settle(first)
-        let theirs = plan.request(to: nodes[1], budget: most, at: .zero)
-        #expect(plan.request(to: first, budget: most, at: after(.milliseconds(10))).isEmpty)
-        let late = plan.request(to: first, budget: most, at: after(.milliseconds(400)))
+        for piece in plan.startRequest(to: first, budget: most, at: .zero) { _ = plan.markReceived(piece) }
+        plan.finishRequest(first)
+        let theirs = plan.startRequest(to: nodes[1], budget: most, at: .zero)
+        #expect(plan.startRequest(to: first, budget: most, at: after(.milliseconds(10))).isEmpty)
+        let late = plan.startRequest(to: first, budget: most, at: after(.milliseconds(400)))
         #expect(late == late.sorted(by: >))
         #expect(Set(late).isSuperset(of: theirs))
         // What two were asked for is asked of nobody else.
-        #expect(plan.request(to: nodes[1], budget: most, at: after(.seconds(9))).isEmpty)
+        #expect(plan.startRequest(to: nodes[1], budget: most, at: after(.seconds(9))).isEmpty)
     }
 
     @Test("the share of a node that is gone falls to the sources at once")
     func gone() {
         var plan = plan(1000)
-        let own = plan.request(to: first, budget: most, at: .zero)
-        plan.settle(first)
-        let theirs = plan.request(to: nodes[2], budget: most, at: .zero)
-        plan.giveUp(nodes[2])
-        #expect(plan.request(to: first, budget: most, at: .zero) == (own + theirs).sorted())
+        let own = plan.startRequest(to: first, budget: most, at: .zero)
+        plan.finishRequest(first)
+        let theirs = plan.startRequest(to: nodes[2], budget: most, at: .zero)
+        plan.removePeer(nodes[2])
+        #expect(plan.startRequest(to: first, budget: most, at: .zero) == (own + theirs).sorted())
     }
 
     @Test("when the last source is gone, others are asked for whatever they have")
     func orphaned() {
         var plan = plan(1000)
-        let own = plan.request(to: first, budget: most, at: .zero)
-        plan.giveUp(first)
+        let own = plan.startRequest(to: first, budget: most, at: .zero)
+        plan.removePeer(first)
         #expect(!plan.hasSources)
-        #expect(Set(plan.request(to: nodes[1], budget: most, at: .zero)).isSuperset(of: own))
+        #expect(Set(plan.startRequest(to: nodes[1], budget: most, at: .zero)).isSuperset(of: own))
     }
 
     @Test("who is still sending is not passed over")
     func slow() {
         var plan = plan(1000)
-        for piece in plan.request(to: first, budget: most, at: .zero) { _ = plan.arrived(piece) }
-        plan.settle(first)
-        let theirs = plan.request(to: nodes[1], budget: most, at: .zero)
-        #expect(plan.request(to: first, budget: 0, at: .zero).isEmpty)
-        plan.heard(from: nodes[1], at: after(.milliseconds(350)))
-        let late = plan.request(to: first, budget: most, at: after(.milliseconds(400)))
+        for piece in plan.startRequest(to: first, budget: most, at: .zero) { _ = plan.markReceived(piece) }
+        plan.finishRequest(first)
+        let theirs = plan.startRequest(to: nodes[1], budget: most, at: .zero)
+        #expect(plan.startRequest(to: first, budget: 0, at: .zero).isEmpty)
+        plan.recordActivity(from: nodes[1], at: after(.milliseconds(350)))
+        let late = plan.startRequest(to: first, budget: most, at: after(.milliseconds(400)))
         #expect(!late.isEmpty && Set(late).isDisjoint(with: theirs))
     }
 
@@ -112,7 +114,8 @@ struct FetchPlanTests {
     func budget() {
         var plan = plan(1000, sources: [first, second], alone: true)
         let (one, two) = (
-            plan.request(to: first, budget: 100_000, at: .zero), plan.request(to: second, budget: 50_000, at: .zero)
+            plan.startRequest(to: first, budget: 100_000, at: .zero),
+            plan.startRequest(to: second, budget: 50_000, at: .zero)
         )
         #expect(one.count >= 10 && one.count <= 11)
         #expect(Set(one).isDisjoint(with: two))
@@ -121,38 +124,38 @@ struct FetchPlanTests {
     @Test("what every source refuses is lost")
     func lost() {
         var plan = plan(100, sources: [first, second], alone: true)
-        plan.refused(7, by: first)
-        #expect(plan.lost == nil)
-        #expect(!plan.request(to: first, budget: most, at: .zero).contains(7))
-        plan.giveUp(second)
-        #expect(plan.lost == plan.pieces[7].object)
+        plan.markFailed(7, by: first)
+        #expect(plan.unavailableObject == nil)
+        #expect(!plan.startRequest(to: first, budget: most, at: .zero).contains(7))
+        plan.removePeer(second)
+        #expect(plan.unavailableObject == plan.chunks[7].object)
     }
 
     @Test("an object whose pieces don't fit together comes from one source after the other")
     func misfit() throws {
         var plan = plan(100, sources: [first, second], alone: true)
-        let large = plan.pieces.indices.filter { !plan.pieces[$0].isWhole }
+        let large = plan.chunks.indices.filter { !plan.chunks[$0].isWholeObject }
         let total = plan.missingBytes
         for source in [first, second] {
-            #expect(large.map { plan.arrived($0) } == Array(repeating: false, count: 9) + [true])
+            #expect(large.map { plan.markReceived($0) } == Array(repeating: false, count: 9) + [true])
             plan.reject(objectOf: large[4])
             #expect(plan.missingBytes == total)
             let other = source == first ? second : first
-            #expect(Set(plan.request(to: other, budget: most, at: .zero)).isDisjoint(with: large))
-            plan.settle(other)
-            #expect(Set(plan.request(to: source, budget: most, at: .zero)).isSuperset(of: large))
-            plan.settle(source)
-            #expect(plan.lost == nil)
+            #expect(Set(plan.startRequest(to: other, budget: most, at: .zero)).isDisjoint(with: large))
+            plan.finishRequest(other)
+            #expect(Set(plan.startRequest(to: source, budget: most, at: .zero)).isSuperset(of: large))
+            plan.finishRequest(source)
+            #expect(plan.unavailableObject == nil)
         }
-        for piece in large { _ = plan.arrived(piece) }
+        for piece in large { _ = plan.markReceived(piece) }
         plan.reject(objectOf: large[0])
-        #expect(plan.lost == plan.pieces[large[0]].object)
+        #expect(plan.unavailableObject == plan.chunks[large[0]].object)
     }
 
     @Test("it is complete when everything has come and was checked")
     func complete() {
         var plan = plan(5, alone: true)
-        for piece in plan.pieces.indices where plan.arrived(piece) { plan.checked(piece) }
+        for piece in plan.chunks.indices where plan.markReceived(piece) { plan.markVerified(piece) }
         #expect(plan.isComplete)
         #expect(plan.missingBytes == 0)
     }

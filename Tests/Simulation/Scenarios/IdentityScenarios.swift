@@ -20,7 +20,9 @@ struct IdentityScenarios {
         network.run(for: .seconds(1))
         if earlierStarts == 0 {
             network.run(for: .seconds(2))
-            let told = network.hosts.map { network.snapshot(of: $0)?.troubles.contains { $0.trouble == .duplicate } }
+            let told = network.hosts.map {
+                network.snapshot(of: $0)?.problems.contains { $0.problem == .duplicateIdentity }
+            }
             #expect(told.contains(true), "who keeps the identity says that it was used twice")
         }
         // With equally many starts chance decides, alike on both.

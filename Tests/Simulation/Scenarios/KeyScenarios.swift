@@ -10,7 +10,7 @@ extension SimulatedNetwork where Host == NodeHost {
     /// A person runs `bramble key rotate` on this host.
     mutating func rotateKey(on id: HostID, to number: UInt64) {
         command(id) { host, now in
-            host.changeKeys(at: now) { (node) throws(KeyRefusal) in
+            host.changeKeys(at: now) { (node) throws(KeyRotationError) in
                 try node.rotateKey(to: sampleKey(number), at: now)
             }
         }
@@ -19,15 +19,15 @@ extension SimulatedNetwork where Host == NodeHost {
     /// A person runs `bramble key drop` on this host.
     mutating func dropKeys(on id: HostID, force: Bool = false) {
         command(id) { host, now in
-            host.changeKeys(at: now) { (node) throws(KeyRefusal) in try node.dropOldKeys(force: force, at: now) }
+            host.changeKeys(at: now) { (node) throws(KeyRotationError) in try node.dropOldKeys(force: force, at: now) }
         }
     }
 
     /// Whom `id` hears that belongs to the cluster, or did, and can't read for want of a key.
     func parted(from id: HostID) -> [(isOurs: Bool, isDropped: Bool, text: String)] {
-        (snapshot(of: id)?.troubles ?? []).compactMap { report in
-            switch report.trouble {
-            case .parted(_, let isDropped): (true, isDropped, report.text)
+        (snapshot(of: id)?.problems ?? []).compactMap { report in
+            switch report.problem {
+            case .keyMismatch(_, let isDropped): (true, isDropped, report.text)
             case .unreadable(.droppedKey): (false, true, report.text)
             default: nil
             }
@@ -42,7 +42,7 @@ extension SimulatedNetwork where Host == NodeHost {
             guard process(of: id) == .running, let snapshot = snapshot(of: id) else {
                 return process(of: id) != .running
             }
-            return snapshot.keyRing.newest.key == key && snapshot.keysAreSettled
+            return snapshot.keyRing.newest.key == key && snapshot.keysAreConverged
         }
     }
 
@@ -165,7 +165,7 @@ struct KeyScenarios {
         for id in [HostID(0), HostID(1)] { network.apply(.powerOff(id)) }
         for id in [HostID(0), HostID(1)] { network.apply(.start(id, keepingDisk: true)) }
         network.run(for: .seconds(5))
-        #expect(network.snapshot(of: HostID(0))?.keyless.map(\.name) == [away.description])
+        #expect(network.snapshot(of: HostID(0))?.membersLackingKey.map(\.name) == [away.description])
         network.dropKeys(on: HostID(0))
         network.run(for: .seconds(1))
         #expect(network.keys(of: HostID(0)).count == 2, "it would lock out the one that is away")
@@ -217,7 +217,7 @@ struct KeyScenarios {
         network.apply(.start(began, keepingDisk: keepingDisk))
         network.runUntilSettled()
         #expect(network.newestKeys.count == 1, network.report)
-        #expect(network.hosts.allSatisfy { network.snapshot(of: $0)?.keysAreSettled == true })
+        #expect(network.hosts.allSatisfy { network.snapshot(of: $0)?.keysAreConverged == true })
         network.expectOneCluster()
     }
 
@@ -230,7 +230,7 @@ struct KeyScenarios {
         network.rotateKey(on: HostID(1), to: 200 + seed)
         network.run(for: .seconds(5))
         #expect(network.newestKeys.count == 1, network.report)
-        #expect(network.hosts.allSatisfy { network.snapshot(of: $0)?.keysAreSettled == true }, network.report)
+        #expect(network.hosts.allSatisfy { network.snapshot(of: $0)?.keysAreConverged == true }, network.report)
         network.dropKeys(on: HostID(2))
         network.run(for: .seconds(15))
         #expect(network.hosts.allSatisfy { network.keys(of: $0) == Array(network.newestKeys) }, network.report)
@@ -249,7 +249,7 @@ struct KeyScenarios {
         network.apply(.heal)
         network.runUntilSettled()
         #expect(network.newestKeys.count == 1, network.report)
-        #expect(network.hosts.allSatisfy { network.snapshot(of: $0)?.keysAreSettled == true }, network.report)
+        #expect(network.hosts.allSatisfy { network.snapshot(of: $0)?.keysAreConverged == true }, network.report)
         #expect(network.keys(of: HostID(0)).count == (bothSides ? 3 : 2))
         network.expectOneCluster()
     }

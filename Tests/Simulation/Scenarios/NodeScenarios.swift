@@ -54,7 +54,7 @@ struct NodeScenarios {
         network.run(for: .seconds(3))
         network.expectOneCluster()
         #expect(network.counters.restarts == 4)
-        for id in network.hosts { #expect(network.snapshot(of: id)?.session.boot == 2) }
+        for id in network.hosts { #expect(network.snapshot(of: id)?.session.bootCounter == 2) }
     }
 
     // MARK: - The leader goes
@@ -83,7 +83,7 @@ struct NodeScenarios {
         network.run(for: .milliseconds(10))
         #expect(network.counters.lifelinesEnded == hosts - 1)
         let second = try network.leader()
-        #expect(network.snapshot(of: second)?.floating.first?.history.last?.reason == .activeEnded)
+        #expect(network.snapshot(of: second)?.floatingAddresses.first?.history.last?.reason == .activeEnded)
         network.run(for: .milliseconds(100))
         #expect(network.active == [second], network.report)
         network.expectNoViolation()
@@ -115,7 +115,8 @@ struct NodeScenarios {
         }
         #expect(network.counters.lifelinesBroken == 100)
         #expect(network.active == [leader], network.report)
-        #expect(network.snapshot(of: leader)?.floating.first?.transitions == 2, "Backup, Active, and no more")
+        #expect(
+            network.snapshot(of: leader)?.floatingAddresses.first?.transitionCount == 2, "Backup, Active, and no more")
         network.expectNoViolation()
     }
 
@@ -131,7 +132,8 @@ struct NodeScenarios {
         }
         #expect(network.counters.signsOfLife > 0 || milliseconds < 50)
         #expect(network.active == [leader], network.report)
-        #expect(network.snapshot(of: leader)?.floating.first?.transitions == 2, "Backup, Active, and no more")
+        #expect(
+            network.snapshot(of: leader)?.floatingAddresses.first?.transitionCount == 2, "Backup, Active, and no more")
         network.expectNoViolation()
     }
 
@@ -159,7 +161,8 @@ struct NodeScenarios {
         for id in network.hosts { network.apply(.resume(id)) }
         network.run(for: .seconds(2))
         #expect(network.counters.resumes == 3 && network.active == [leader], network.report)
-        #expect(network.snapshot(of: leader)?.floating.first?.transitions == 2, "Backup, Active, and no more")
+        #expect(
+            network.snapshot(of: leader)?.floatingAddresses.first?.transitionCount == 2, "Backup, Active, and no more")
         network.expectNoViolation()
     }
 

@@ -22,21 +22,21 @@ extension SimulatedNetwork where Host == NodeHost {
         Set(hosts.filter { process(of: $0) == .running }.compactMap { snapshot(of: $0)?.keyRing.newest.key })
     }
 
-    fileprivate func standing(of id: HostID) -> PairingRecord.Standing? { snapshot(of: id)?.pairing?.standing }
+    fileprivate func standing(of id: HostID) -> PairingRecord.State? { snapshot(of: id)?.pairing?.state }
 
     /// A person runs a command about pairing on this host.
     fileprivate mutating func pair(
-        on id: HostID, _ change: @escaping @Sendable (inout Node, Instant) throws(PairingRefusal) -> [Action]
+        on id: HostID, _ change: @escaping @Sendable (inout Node, Instant) throws(PairingError) -> [Action]
     ) {
         command(id) { host, now in
-            host.pair(at: now) { (node) throws(PairingRefusal) in try change(&node, now) }
+            host.pair(at: now) { (node) throws(PairingError) in try change(&node, now) }
         }
     }
 
     /// A person lets the one host in that asks.
     fileprivate mutating func admit(_ other: HostID, on id: HostID) {
         guard let fingerprint = snapshot(of: other)?.pairing?.fingerprint else { return }
-        pair(on: id) { (node, now) throws(PairingRefusal) in try node.admit(fingerprint, at: now).actions }
+        pair(on: id) { (node, now) throws(PairingError) in try node.admit(fingerprint, at: now).actions }
     }
 }
 
@@ -107,8 +107,8 @@ struct PairingScenarios {
         var network = NodeNetwork.keyless(4, seed: seed)
         network.startAll()
         network.run(for: .seconds(14))
-        for id in network.hosts { #expect(network.snapshot(of: id)?.pairing?.found == 4, network.report) }
-        network.pair(on: HostID(Int(seed) % 4)) { (node, now) throws(PairingRefusal) in try node.closePairing(at: now) }
+        for id in network.hosts { #expect(network.snapshot(of: id)?.pairing?.groupSize == 4, network.report) }
+        network.pair(on: HostID(Int(seed) % 4)) { (node, now) throws(PairingError) in try node.closePairing(at: now) }
         network.run(for: .seconds(3))
         for id in network.hosts { #expect(network.standing(of: id) == .closed, network.report) }
     }
@@ -144,7 +144,7 @@ struct PairingScenarios {
         network.run(for: PairedDisk.window * 5 / 4)
         #expect(network.keysThatSeal.count == 2 && network.standing(of: late) == .alone, network.report)
         #expect(network.lights(of: late) == "asking", network.report)
-        #expect(network.snapshot(of: HostID(0))?.pairing?.asking.count == 1, network.report)
+        #expect(network.snapshot(of: HostID(0))?.pairing?.awaitingAdmission.count == 1, network.report)
         network.admit(late, on: HostID(0))
         network.run(for: .seconds(10))
         network.runUntilSettled()
@@ -167,8 +167,8 @@ struct PairingScenarios {
         network.run(for: .seconds(6))
         #expect(network.keysThatSeal.count == 2, "nobody is let in by itself\n\(network.report)")
         let admitting = network.snapshot(of: one[0])?.pairing?.fingerprint ?? ""
-        network.pair(on: other[0]) { (node, now) throws(PairingRefusal) in
-            try node.askForAdmission(by: admitting, at: now)
+        network.pair(on: other[0]) { (node, now) throws(PairingError) in
+            try node.requestAdmission(by: admitting, at: now)
         }
         network.run(for: .seconds(6))
         network.admit(other[0], on: one[0])
@@ -191,8 +191,8 @@ struct PairingScenarios {
         network.apply(.start(other[0], keepingDisk: true))
         network.run(for: .seconds(3))
         let admitting = network.snapshot(of: one[0])?.pairing?.fingerprint ?? ""
-        network.pair(on: other[0]) { (node, now) throws(PairingRefusal) in
-            try node.askForAdmission(by: admitting, at: now)
+        network.pair(on: other[0]) { (node, now) throws(PairingError) in
+            try node.requestAdmission(by: admitting, at: now)
         }
         network.run(for: .seconds(6))
         network.admit(other[0], on: one[0])

@@ -10,7 +10,7 @@ struct SharingScenarios {
     /// The hosts that the leader leads new connections to.
     private func takers(_ network: NodeNetwork) throws -> [HostID] {
         let plan = try #require(network.sharePlan(of: try network.leader()))
-        return plan.members.filter { $0.weight > 0 }.compactMap { $0.place.ipv4.flatMap(HostID.init(knownAt:)) }
+        return plan.members.filter { $0.weight > 0 }.compactMap { $0.address.ipv4.flatMap(HostID.init(knownAt:)) }
             .sorted()
     }
 
@@ -80,8 +80,8 @@ struct SharingScenarios {
         }
         network.run(for: .seconds(5))
         #expect(try takers(network) == [HostID(0), HostID(2)], network.report)
-        #expect(network.snapshot(of: cutOff)?.sharing?.isRefused == true)
-        #expect(network.snapshot(of: HostID(0))?.sharing?.isRefused == false)
+        #expect(network.snapshot(of: cutOff)?.sharing?.isBlocked == true)
+        #expect(network.snapshot(of: HostID(0))?.sharing?.isBlocked == false)
         network.expectNoViolation()
     }
 }

@@ -29,7 +29,7 @@ struct SpreadScenarios {
     /// How many addresses each running host is Active for.
     private func loads(_ network: NodeNetwork) -> [Int] {
         network.hosts.filter { network.process(of: $0) == .running }.map { id in
-            network.snapshot(of: id)?.floating.count { $0.state == .active } ?? 0
+            network.snapshot(of: id)?.floatingAddresses.count { $0.state == .active } ?? 0
         }
     }
 
@@ -73,7 +73,7 @@ struct SpreadScenarios {
 
     private func transitions(_ network: NodeNetwork) -> UInt64 {
         network.hosts.reduce(0) { sum, id in
-            sum + (network.snapshot(of: id)?.floating.map(\.transitions).reduce(0, +) ?? 0)
+            sum + (network.snapshot(of: id)?.floatingAddresses.map(\.transitionCount).reduce(0, +) ?? 0)
         }
     }
 

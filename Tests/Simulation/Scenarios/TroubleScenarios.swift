@@ -35,7 +35,8 @@ struct TroubleScenarios {
         network.apply(.resume(backup))
         network.run(for: .seconds(3))
         #expect(network.active == [leader], network.report)
-        #expect(network.snapshot(of: leader)?.floating.first?.transitions == 2, "Backup, Active, and no more")
+        #expect(
+            network.snapshot(of: leader)?.floatingAddresses.first?.transitionCount == 2, "Backup, Active, and no more")
         network.expectOneCluster()
     }
 
@@ -45,8 +46,8 @@ struct TroubleScenarios {
             (.crash(HostID(2)), .refused, "bramble isn't running there"),
             (.powerOff(HostID(2)), .unreachable, "off, unplugged"),
             (.hang(HostID(2)), .accepted, "its machine answers, but bramble doesn't"),
-        ] as [(Fault, Knock, String)])
-    func whatDied(_ fault: Fault, _ answer: Knock, _ words: String) throws {
+        ] as [(Fault, TCPProbeResult, String)])
+    func whatDied(_ fault: Fault, _ answer: TCPProbeResult, _ words: String) throws {
         var network = NodeNetwork.ofNodes(3)
         network.apply(fault)
         network.run(for: .seconds(10))
@@ -54,9 +55,9 @@ struct TroubleScenarios {
         for id in [HostID(0), HostID(1)] {
             let snapshot = try #require(network.snapshot(of: id), network.report)
             let member = try #require(snapshot.members.first { $0.info.name == "host2" }).id
-            let wanted: Trouble = answer == .accepted ? .hung(member) : .dead(member, answer)
-            #expect(snapshot.troubles.map(\.trouble) == [wanted], network.report)
-            #expect(snapshot.troubles.first?.text.contains(words) == true)
+            let wanted: ClusterProblem = answer == .accepted ? .hung(member) : .dead(member, answer)
+            #expect(snapshot.problems.map(\.problem) == [wanted], network.report)
+            #expect(snapshot.problems.first?.text.contains(words) == true)
         }
     }
 
@@ -104,7 +105,8 @@ struct TroubleScenarios {
         network.run(for: .seconds(300))
         #expect(network.counters.lost > 1000 && network.counters.signsOfLife > 20)
         #expect(network.active == [leader], network.report)
-        #expect(network.snapshot(of: leader)?.floating.first?.transitions == 2, "Backup, Active, and no more")
+        #expect(
+            network.snapshot(of: leader)?.floatingAddresses.first?.transitionCount == 2, "Backup, Active, and no more")
         network.expectNoViolation()
     }
 

@@ -51,8 +51,8 @@ struct VersionScenarios {
             let sources = snapshot.drops.sources(at: network.now).filter { $0.reason == .unknownVersion }
             #expect(sources.map(\.ip) == [Self.next.address.ip])
             let next = try #require(snapshot.members.first { $0.info.name == Self.next.description }).id
-            let troubles = snapshot.troubles.map(\.trouble)
-            #expect(troubles == [.version(next, isNewer: true), .unreadable(.otherVersion)])
+            let troubles = snapshot.problems.map(\.problem)
+            #expect(troubles == [.versionMismatch(next, isNewer: true), .unreadable(.otherVersion)])
             #expect(snapshot.signal == .otherVersion)
         }
     }
@@ -67,7 +67,7 @@ struct VersionScenarios {
         for id in [relay, far] {
             let member = try #require(
                 network.snapshot(of: id)?.members.first { $0.info.name == Self.next.description }, network.report)
-            #expect(member.info.extra == NodeHost.nextFields, "seen by \(id)")
+            #expect(member.info.unknownFields == NodeHost.nextFields, "seen by \(id)")
             #expect(member.info.versions == 1...2 && member.info.priority == 100)
         }
     }
@@ -101,16 +101,19 @@ struct VersionScenarios {
         network.startAll()
         network.run(for: .seconds(10))
         _ = try network.leader()
-        func troubles(of id: HostID) throws -> [NodeSnapshot.TroubleReport] {
-            try #require(network.snapshot(of: id), network.report).troubles
+        func troubles(of id: HostID) throws -> [NodeSnapshot.ProblemReport] {
+            try #require(network.snapshot(of: id), network.report).problems
         }
         let ids = network.hosts.compactMap { network.snapshot(of: $0)?.session.node }
         for id in Self.others {
-            #expect(try troubles(of: id).map(\.trouble) == [.version(ids[0], isNewer: true)])
+            #expect(try troubles(of: id).map(\.problem) == [.versionMismatch(ids[0], isNewer: true)])
             #expect(network.lights(of: id) == "otherVersion", network.report)
         }
         let older = try troubles(of: Self.next)
-        #expect(Set(older.map(\.trouble)) == [.version(ids[1], isNewer: false), .version(ids[2], isNewer: false)])
+        #expect(
+            Set(older.map(\.problem)) == [
+                .versionMismatch(ids[1], isNewer: false), .versionMismatch(ids[2], isNewer: false),
+            ])
         #expect(older.allSatisfy { $0.text.contains("an older version") && $0.text.contains("Update bramble there") })
         #expect(network.lights(of: Self.next) == "otherVersion")
         network.expectNoViolation()
@@ -123,12 +126,12 @@ extension NodeHost {
 
     /// From here on this node tells of itself what the next version tells.
     mutating func becomeNext(at now: Instant) -> [HostAction] {
-        guard node.membership.own.info.extra != Self.nextFields else { return [] }
+        guard node.membership.localRecord.info.unknownFields != Self.nextFields else { return [] }
         // Its fields stand behind all that this version has.
-        node.membership.own.info.privacy = 0
-        node.membership.own.info.extra = Self.nextFields
+        node.membership.localRecord.info.protectedPathsHash = 0
+        node.membership.localRecord.info.unknownFields = Self.nextFields
         var told: [SWIM.Action] = []
-        node.membership.restate(at: now, into: &told)
+        node.membership.incrementIncarnation(at: now, into: &told)
         return []
     }
 

@@ -122,7 +122,7 @@ struct CheckerTests {
         let members = zip([first, second], weights).map { host, weight in
             SharePlan.Member(
                 node: NodeID(high: 0, low: UInt64(host.index)), weight: weight,
-                place: SharePlace(ipv4: host.address.ip, ipv6: nil))
+                address: ShareAddress(ipv4: host.address.ip, ipv6: nil))
         }
         for id in [first, second] {
             network.command(id) { host, _ in

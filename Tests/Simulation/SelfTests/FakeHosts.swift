@@ -81,7 +81,7 @@ struct RouterHost: SimulatedHost {
         router = VirtualRouter(
             VirtualRouter.Configuration(
                 virtualRouterID: 51, addresses: [sampleAddress], interval: 2,
-                announcements: AnnouncementSchedule(refresh: .seconds(2))),
+                announcements: AnnouncementSchedule(refreshInterval: .seconds(2))),
             priority: 100, tieBreaker: TieBreaker(boot.id.address.ip))
     }
 
@@ -119,10 +119,10 @@ struct RouterHost: SimulatedHost {
                 let bytes = advertisement.encoded(checksum: .none)
                 return (router.state == .active ? [.claim(sampleAddress)] : []) + [.broadcast(bytes)]
             case .claim: return [.claim(sampleAddress)]
-            case .release, .relinquish: return [.release(sampleAddress)]
+            case .release, .releaseGracefully: return [.release(sampleAddress)]
             case .announce: return [.announce(sampleAddress)]
             case .transition(_, let state, let reason): return [.note("becomes \(state): \(reason)")]
-            case .noticed, .ignored, .askForSignOfLife: return []
+            case .mismatchDetected, .ignored, .sendLivenessProbe: return []
             }
         }
     }

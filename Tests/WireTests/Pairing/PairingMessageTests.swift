@@ -5,10 +5,10 @@ import Testing
 @Suite("Messages of pairing")
 struct PairingMessageTests {
     private static let keys = (0...1).compactMap { start in
-        PairingKey(bytes: (0..<32).map { UInt8($0) + UInt8(start) * 100 })
+        PairingPublicKey(bytes: (0..<32).map { UInt8($0) + UInt8(start) * 100 })
     }
     private static let nonces = (0...1).map { start in
-        PairingNonce(checked: (0..<16).map { UInt8($0) + UInt8(start) * 16 }[...])
+        PairingNonce(unchecked: (0..<16).map { UInt8($0) + UInt8(start) * 16 }[...])
     }
     private static let sealed: [UInt8] = [0xAA, 0xBB, 0xCC]
 
@@ -28,7 +28,10 @@ struct PairingMessageTests {
             .announce(.init(group: 1, isOpen: false, isEstablished: true, name: "")),
             head(1) + [0, 0, 0, 0, 0, 0, 0, 1, 2, 0]
         ),
-        (.announce(.init(group: 1, isOpen: false, asks: true, name: "")), head(1) + [0, 0, 0, 0, 0, 0, 0, 1, 4, 0]),
+        (
+            .announce(.init(group: 1, isOpen: false, requestsAdmission: true, name: "")),
+            head(1) + [0, 0, 0, 0, 0, 0, 0, 1, 4, 0]
+        ),
         (
             .offer(to: keys[1], nonce: nonces[1], sealed: sealed),
             head(2) + Array(100..<132) + Array(16..<32) + [3, 0xAA, 0xBB, 0xCC]

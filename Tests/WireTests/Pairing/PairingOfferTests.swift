@@ -28,16 +28,16 @@ struct PairingOfferTests {
 
     @Test("a fingerprint has eighty bits, in groups that people can read")
     func fingerprint() throws {
-        let key = try #require(PairingKey(bytes: Array(0..<32)))
+        let key = try #require(PairingPublicKey(bytes: Array(0..<32)))
         #expect(key.fingerprint == "630d-cd29-66c4-3366-9112")
-        #expect(key.fingerprint.utf8.count == PairingKey.fingerprintLength)
-        #expect(PairingKey(bytes: Array(0..<31)) == nil && PairingKey(bytes: Array(0..<33)) == nil)
+        #expect(key.fingerprint.utf8.count == PairingPublicKey.fingerprintLength)
+        #expect(PairingPublicKey(bytes: Array(0..<31)) == nil && PairingPublicKey(bytes: Array(0..<33)) == nil)
     }
 
     @Test("keys are sorted by their bytes")
     func order() throws {
         let keys = try [[0, 9], [1, 0], [1, 1]].map { start in
-            try #require(PairingKey(bytes: start.map { UInt8($0) } + [UInt8](repeating: 0, count: 30)))
+            try #require(PairingPublicKey(bytes: start.map { UInt8($0) } + [UInt8](repeating: 0, count: 30)))
         }
         #expect(keys.reversed().sorted() == keys)
     }
@@ -66,7 +66,7 @@ struct PairingOfferTests {
         for (isAdmission, isEstablished) in [(false, false), (false, true), (true, false), (true, true)] {
             let offer = PairingOffer(group: 7, key: key, isAdmission: isAdmission, isEstablished: isEstablished)
             let datagram = try #require(
-                them.offer(offer, to: us.publicKey, announced: Self.nonce(1), nonce: Self.nonce(2)))
+                them.sealOffer(offer, to: us.publicKey, announcedNonce: Self.nonce(1), nonce: Self.nonce(2)))
             let message = try PairingMessage(decoding: datagram)
             #expect(message.sender == them.publicKey && message.nonce == Self.nonce(2))
             guard case .offer(us.publicKey, Self.nonce(1), var sealed) = message.body else {
@@ -78,10 +78,10 @@ struct PairingOfferTests {
             let sender = mishap == .otherSender ? third : mishap == .reflected ? us : them
             let nonces = (Self.nonce(mishap == .otherNonce ? 3 : 2), Self.nonce(mishap == .otherRun ? 3 : 1))
             if mishap == .asAcceptance {
-                #expect(us.accepted(sealed, by: them.publicKey, nonce: nonces.1, offered: nonces.0) == nil)
+                #expect(us.openAcceptance(sealed, by: them.publicKey, nonce: nonces.1, offerNonce: nonces.0) == nil)
                 continue
             }
-            let opened = receiver.open(sealed, from: sender.publicKey, nonce: nonces.0, announced: nonces.1)
+            let opened = receiver.openOffer(sealed, from: sender.publicKey, nonce: nonces.0, announcedNonce: nonces.1)
             #expect(opened == (mishap == .none ? offer : nil))
         }
     }
@@ -90,7 +90,7 @@ struct PairingOfferTests {
     func accepts(_ mishap: Mishap) throws {
         let (us, them, third) = (try Self.identity(1), try Self.identity(2), try Self.identity(3))
         let datagram = try #require(
-            them.acceptance(of: 7, from: us.publicKey, offered: Self.nonce(1), nonce: Self.nonce(2)))
+            them.sealAcceptance(of: 7, from: us.publicKey, offerNonce: Self.nonce(1), nonce: Self.nonce(2)))
         let message = try PairingMessage(decoding: datagram)
         guard case .accept(us.publicKey, Self.nonce(1), var sealed) = message.body else {
             Issue.record("\(message)")
@@ -100,10 +100,10 @@ struct PairingOfferTests {
         let receiver = mishap == .otherReceiver ? third : mishap == .reflected ? them : us
         let sender = mishap == .otherSender ? third : mishap == .reflected ? us : them
         let nonces = (Self.nonce(mishap == .otherNonce ? 3 : 2), Self.nonce(mishap == .otherRun ? 3 : 1))
-        let group = receiver.accepted(sealed, by: sender.publicKey, nonce: nonces.0, offered: nonces.1)
+        let group = receiver.openAcceptance(sealed, by: sender.publicKey, nonce: nonces.0, offerNonce: nonces.1)
         #expect(group == (mishap == .none || mishap == .asAcceptance ? 7 : nil))
         if mishap == .asAcceptance {
-            #expect(us.open(sealed, from: them.publicKey, nonce: nonces.0, announced: nonces.1) == nil)
+            #expect(us.openOffer(sealed, from: them.publicKey, nonce: nonces.0, announcedNonce: nonces.1) == nil)
         }
     }
 
@@ -120,12 +120,14 @@ struct PairingOfferTests {
         ])
     func lowOrder(_ hexadecimal: String) throws {
         let us = try Self.identity(1)
-        let key = try #require(PairingKey(bytes: Self.bytes(hexadecimal)))
+        let key = try #require(PairingPublicKey(bytes: Self.bytes(hexadecimal)))
         let offer = PairingOffer(
             group: 7, key: try #require(ClusterKey(bytes: Array(0..<32))), isAdmission: false)
-        #expect(us.offer(offer, to: key, announced: Self.nonce(1), nonce: Self.nonce(2)) == nil)
-        #expect(us.acceptance(of: 7, from: key, offered: Self.nonce(1), nonce: Self.nonce(2)) == nil)
+        #expect(us.sealOffer(offer, to: key, announcedNonce: Self.nonce(1), nonce: Self.nonce(2)) == nil)
+        #expect(us.sealAcceptance(of: 7, from: key, offerNonce: Self.nonce(1), nonce: Self.nonce(2)) == nil)
         #expect(
-            us.open([UInt8](repeating: 0, count: 57), from: key, nonce: Self.nonce(1), announced: Self.nonce(2)) == nil)
+            us.openOffer(
+                [UInt8](repeating: 0, count: 57), from: key, nonce: Self.nonce(1), announcedNonce: Self.nonce(2)) == nil
+        )
     }
 }

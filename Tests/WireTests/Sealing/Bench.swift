@@ -13,7 +13,7 @@ enum Bench {
     static func sealingKeys(_ keys: ClusterKey...) throws -> SealingKeys { try SealingKeys(newestFirst: keys) }
 
     static func session(_ node: UInt64, boot: UInt64 = 1, salt: UInt64 = 1) -> Session {
-        Session(node: NodeID(high: node, low: node), boot: boot, salt: salt)
+        Session(node: NodeID(high: node, low: node), bootCounter: boot, salt: salt)
     }
 
     static func address(_ last: UInt32, port: UInt16 = 7373) -> SocketAddress {
@@ -35,7 +35,8 @@ struct Party {
         secret: UInt8? = nil,
         firstSequence: UInt64 = 0
     ) {
-        let seed = secret ?? UInt8(truncatingIfNeeded: session.node.low &* 31 &+ session.boot &* 7 &+ session.salt)
+        let seed =
+            secret ?? UInt8(truncatingIfNeeded: session.node.low &* 31 &+ session.bootCounter &* 7 &+ session.salt)
         link = SealedLink(
             session: session, sealingKeys: sealingKeys, secret: [UInt8](repeating: seed, count: 32),
             firstSequence: firstSequence)
@@ -52,20 +53,21 @@ struct Party {
 
     mutating func seal(_ payload: [UInt8] = Bench.message()) throws -> [UInt8] { try link.seal(payload) }
 
-    mutating func receive(_ datagram: [UInt8], from other: Party, at now: Instant = Bench.start) -> SealedLink.Received
+    mutating func receive(_ datagram: [UInt8], from other: Party, at now: Instant = Bench.start)
+        -> SealedLink.ReceiveResult
     {
         link.receive(datagram, from: other.address, at: now)
     }
 
-    func knows(_ other: Party) -> Bool { link.isProven(other.session, at: other.address) }
+    func knows(_ other: Party) -> Bool { link.isVerified(other.session, at: other.address) }
 }
 
-extension SealedLink.Received {
+extension SealedLink.ReceiveResult {
     /// What is to be sent back, if anything.
     var datagram: [UInt8]? {
         switch self {
         case .reply(let reply): reply
-        case .proven(_, let reply), .duplicateIdentity(_, let reply): reply
+        case .verified(_, let reply), .duplicateIdentity(_, let reply): reply
         case .message, .dropped: nil
         }
     }
@@ -75,8 +77,8 @@ extension SealedLink.Received {
 @discardableResult
 func introduce(
     _ first: inout Party, _ second: inout Party, at now: Instant = Bench.start
-) throws -> [SealedLink.Received] {
-    var received: [SealedLink.Received] = []
+) throws -> [SealedLink.ReceiveResult] {
+    var received: [SealedLink.ReceiveResult] = []
     var travelling: [UInt8]? = try first.seal()
     var towardsSecond = true
     while let datagram = travelling, received.count < 10 {

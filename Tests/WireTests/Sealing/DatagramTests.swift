@@ -4,7 +4,8 @@ import Testing
 @Suite("Datagrams")
 struct DatagramTests {
     private static let session = Session(
-        node: NodeID(high: 0x1011_1213_1415_1617, low: 0x1819_1A1B_1C1D_1E1F), boot: 7, salt: 0x0123_4567_89AB_CDEF)
+        node: NodeID(high: 0x1011_1213_1415_1617, low: 0x1819_1A1B_1C1D_1E1F), bootCounter: 7,
+        salt: 0x0123_4567_89AB_CDEF)
 
     /// Sealed by an implementation in another language: key bytes 0 to 31, the session above, sequence number 5,
     /// payload 0x10 "hello".
@@ -17,7 +18,7 @@ struct DatagramTests {
     @Test("a datagram is what the format says, byte by byte")
     func vector() throws {
         let key = try #require(ClusterKey(bytes: Array(0..<32)))
-        var seal = DatagramSeal(session: Self.session, sealingKeys: SealingKeys(key), firstSequence: 5)
+        var seal = DatagramCipher(session: Self.session, sealingKeys: SealingKeys(key), firstSequence: 5)
         let datagram = try seal.seal([0x10] + Array("hello".utf8))
         let text = datagram.map(\.hexadecimal).joined()
         #expect(text == Self.vector)
@@ -25,10 +26,10 @@ struct DatagramTests {
 
     @Test("payloads of every size come through, in 128 to 1,200 bytes")
     func sizes() throws {
-        var sender = DatagramSeal(session: Self.session, sealingKeys: SealingKeys(Bench.key), firstSequence: 0)
-        var receiver = DatagramSeal(session: Bench.session(2), sealingKeys: SealingKeys(Bench.key), firstSequence: 0)
-        #expect(SealedLink.maximumPayload == 1134)
-        for count in 1...SealedLink.maximumPayload {
+        var sender = DatagramCipher(session: Self.session, sealingKeys: SealingKeys(Bench.key), firstSequence: 0)
+        var receiver = DatagramCipher(session: Bench.session(2), sealingKeys: SealingKeys(Bench.key), firstSequence: 0)
+        #expect(SealedLink.maxPayloadSize == 1134)
+        for count in 1...SealedLink.maxPayloadSize {
             let payload = Bench.message(count, fill: UInt8(truncatingIfNeeded: count))
             let datagram = try sender.seal(payload)
             #expect((128...1200).contains(datagram.count))
@@ -47,7 +48,7 @@ struct DatagramTests {
         for kind in 0x00...0x0F as ClosedRange<UInt8> {
             #expect(throws: SealError.reservedKind(kind)) { try link.seal([kind, 1]) }
         }
-        let header = try DatagramHeader(reading: link.seal(Bench.message()))
+        let header = try DatagramHeader(decoding: link.seal(Bench.message()))
         #expect(header.sequence == 0)
     }
 
@@ -56,7 +57,7 @@ struct DatagramTests {
         var alice = Party(Bench.session(1), at: Bench.address(1), firstSequence: .max - 1)
         var bob = Party(2)
         let last = try alice.seal()
-        #expect(try DatagramHeader(reading: last).sequence == .max - 1)
+        #expect(try DatagramHeader(decoding: last).sequence == .max - 1)
         #expect(throws: SealError.exhausted) { try alice.seal() }
         let challenge = try #require(bob.receive(last, from: alice).datagram)
         #expect(alice.receive(challenge, from: bob) == .dropped(.unproven))
@@ -98,7 +99,7 @@ struct DatagramTests {
             let header = DatagramHeader(hint: Bench.key.hint, session: Self.session, sequence: 1).bytes
             return header + (try #require(key.seal(plaintext, header: header, sequence: 1)))
         }
-        func receive(_ plaintext: [UInt8]) throws -> SealedLink.Received {
+        func receive(_ plaintext: [UInt8]) throws -> SealedLink.ReceiveResult {
             bob.link.receive(try datagram(plaintext), from: Bench.address(1), at: Bench.start)
         }
         #expect(try receive([UInt8](repeating: 0, count: 64)) == .dropped(.malformed))

@@ -16,9 +16,9 @@ struct DropTests {
     @Test("the counts come in one fixed order, zeros too")
     func order() {
         var drops = DropCounts()
-        drops.count(.replayed, from: Bench.address(1), at: Bench.start)
-        drops.count(.tooShort, from: Bench.address(1), at: Bench.start)
-        drops.count(.replayed, from: Bench.address(1), at: Bench.start)
+        drops.record(.replayed, from: Bench.address(1), at: Bench.start)
+        drops.record(.tooShort, from: Bench.address(1), at: Bench.start)
+        drops.record(.replayed, from: Bench.address(1), at: Bench.start)
         #expect(drops.map(\.reason) == DropReason.allCases)
         #expect(drops.filter { $0.count > 0 }.map(\.count) == [1, 2])
         #expect(drops.total == 3)
@@ -29,16 +29,16 @@ struct DropTests {
     func sources() {
         var drops = DropCounts()
         func at(_ seconds: Int) -> Instant { Bench.start.advanced(by: .seconds(seconds)) }
-        for second in 0...4 { drops.count(.unproven, from: Bench.address(1), at: at(second)) }
+        for second in 0...4 { drops.record(.unproven, from: Bench.address(1), at: at(second)) }
         let found = drops.sources(at: at(4))
-        #expect(found.map(\.count) == [5] && found[0].first == at(0) && found[0].last == at(4))
-        #expect(found[0].isLasting)
-        drops.settled(.unproven, from: Bench.address(1).ip)
+        #expect(found.map(\.count) == [5] && found[0].firstSeen == at(0) && found[0].lastSeen == at(4))
+        #expect(found[0].isPersistent)
+        drops.removeSource(.unproven, from: Bench.address(1).ip)
         #expect(drops.sources(at: at(4)).isEmpty)
-        for number in 1...100 { drops.count(.forged, from: Bench.address(UInt32(number)), at: at(5)) }
+        for number in 1...100 { drops.record(.forged, from: Bench.address(UInt32(number)), at: at(5)) }
         #expect(drops.sources(at: at(5)).count == 16)
         #expect(drops.sources(at: at(65)).count == 16 && drops.sources(at: at(66)).isEmpty)
-        drops.count(.forged, from: Bench.address(1), at: at(100))
+        drops.record(.forged, from: Bench.address(1), at: at(100))
         #expect(drops.sources(at: at(100)).map(\.count) == [1], "the count begins anew after a pause")
     }
 
@@ -48,17 +48,17 @@ struct DropTests {
         func at(_ seconds: Int) -> Instant { Bench.start.advanced(by: .seconds(seconds)) }
         let real = Bench.address(1)
         for second in 0...30 {
-            drops.count(.otherCluster, from: real, at: at(second))
+            drops.record(.otherCluster, from: real, at: at(second))
             guard second > 4 else { continue }
             for number in 2...40 {
-                drops.count(.forged, from: Bench.address(UInt32(second * 40 + number)), at: at(second))
+                drops.record(.forged, from: Bench.address(UInt32(second * 40 + number)), at: at(second))
             }
         }
         #expect(drops.sources(at: at(30)).first { $0.ip == real.ip }?.count == 31)
         // Others that last do not drive it out, either; and once it is silent, it goes before they do.
         for second in 31...60 {
-            if second < 40 { drops.count(.otherCluster, from: real, at: at(second)) }
-            for number in 2...40 { drops.count(.forged, from: Bench.address(UInt32(number)), at: at(second)) }
+            if second < 40 { drops.record(.otherCluster, from: real, at: at(second)) }
+            for number in 2...40 { drops.record(.forged, from: Bench.address(UInt32(number)), at: at(second)) }
             #expect(drops.sources(at: at(second)).contains { $0.ip == real.ip } == (second <= 54), "\(second)")
         }
     }
@@ -81,7 +81,7 @@ struct AmplificationTests {
         var replies = 0
         for _ in 0..<3000 {
             let index = Int.random(in: parties.indices, using: &random)
-            let count = Int.random(in: 1...SealedLink.maximumPayload, using: &random)
+            let count = Int.random(in: 1...SealedLink.maxPayloadSize, using: &random)
             let datagram: [UInt8]
             switch Int.random(in: 0..<4, using: &random) {
             case 0: datagram = try parties[index].seal(Bench.message(1))
@@ -106,14 +106,15 @@ struct AmplificationTests {
     @Test("sealing's own messages all have the size of the smallest datagram")
     func ownSizes() throws {
         let cookie = try #require(Cookie(bytes: [UInt8](repeating: 1, count: 16)))
-        let own: [LinkMessage] = [
-            .challenge(Bench.session(1), cookie), .answer(cookie, challenge: nil), .answer(cookie, challenge: cookie),
+        let own: [HandshakeMessage] = [
+            .challenge(Bench.session(1), cookie), .response(cookie, challenge: nil),
+            .response(cookie, challenge: cookie),
         ]
-        var seal = DatagramSeal(session: Bench.session(1), sealingKeys: SealingKeys(Bench.key), firstSequence: 0)
+        var seal = DatagramCipher(session: Bench.session(1), sealingKeys: SealingKeys(Bench.key), firstSequence: 0)
         for message in own {
-            #expect(try LinkMessage(decoding: message.encoded) == message)
-            #expect(try seal.seal(message.encoded).count == DatagramHeader.minimumDatagram)
+            #expect(try HandshakeMessage(decoding: message.encoded) == message)
+            #expect(try seal.seal(message.encoded).count == DatagramHeader.minDatagramSize)
         }
-        #expect(try seal.seal([0x10]).count == DatagramHeader.minimumDatagram)
+        #expect(try seal.seal([0x10]).count == DatagramHeader.minDatagramSize)
     }
 }

@@ -82,7 +82,7 @@ struct HostileBytesTests {
             let sealed = try #require(key.seal(plaintext, header: header, sequence: sequence))
             let received = bob.link.receive(header + sealed, from: Bench.address(1), at: Bench.start)
             switch received {
-            case .message, .proven, .duplicateIdentity: Issue.record("\(received)")
+            case .message, .verified, .duplicateIdentity: Issue.record("\(received)")
             case .reply, .dropped: break
             }
         }
@@ -104,7 +104,7 @@ struct HostileBytesTests {
 
     private static func noise(_ count: Int, _ random: inout SeededGenerator) -> [UInt8] {
         var writer = ByteWriter(capacity: count + 8)
-        while writer.bytes.count < count { writer.integer(random.next() as UInt64) }
+        while writer.bytes.count < count { writer.writeInteger(random.next() as UInt64) }
         return Array(writer.bytes.prefix(count))
     }
 

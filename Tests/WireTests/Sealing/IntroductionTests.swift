@@ -10,8 +10,8 @@ struct IntroductionTests {
         let received = try introduce(&alice, &bob)
         #expect(received.count == 4)
         guard case .reply = received[0], case .reply = received[1] else { Issue.record("\(received)"); return }
-        guard case .proven(alice.session, .some) = received[2] else { Issue.record("\(received[2])"); return }
-        #expect(received[3] == .proven(bob.session, reply: nil))
+        guard case .verified(alice.session, .some) = received[2] else { Issue.record("\(received[2])"); return }
+        #expect(received[3] == .verified(bob.session, reply: nil))
         #expect(alice.knows(bob) && bob.knows(alice))
         #expect(bob.link.drops[.unproven] == 1)
         #expect(bob.receive(try alice.seal(), from: alice) == .message(from: alice.session, payload: Bench.message()))
@@ -24,7 +24,7 @@ struct IntroductionTests {
         var bob = Party(2)
         var toBob = [try alice.seal()]
         var toAlice = [try bob.seal()]
-        var all: [SealedLink.Received] = []
+        var all: [SealedLink.ReceiveResult] = []
         for _ in 0..<10 {
             let atBob = toBob.map { bob.receive($0, from: alice) }
             let atAlice = toAlice.map { alice.receive($0, from: bob) }
@@ -33,7 +33,7 @@ struct IntroductionTests {
             toBob = atAlice.compactMap(\.datagram)
         }
         #expect(toBob.isEmpty && toAlice.isEmpty)
-        #expect(all.filter { if case .proven = $0 { true } else { false } }.count == 2)
+        #expect(all.filter { if case .verified = $0 { true } else { false } }.count == 2)
         #expect(alice.knows(bob) && bob.knows(alice))
         #expect(bob.link.drops[.alreadyProven] == 1)
     }
@@ -74,7 +74,7 @@ struct IntroductionTests {
         let elsewhere = SocketAddress(ip: alice.address.ip, port: 9)
         #expect(bob.link.receive(answer, from: elsewhere, at: Bench.start) == .dropped(.badAnswer))
         #expect(!bob.knows(alice))
-        guard case .proven = bob.receive(answer, from: alice) else { Issue.record("not proven"); return }
+        guard case .verified = bob.receive(answer, from: alice) else { Issue.record("not proven"); return }
         #expect(bob.receive(answer, from: alice) == .dropped(.replayed))
         var reborn = Party(Bench.session(2, boot: 2), at: bob.address)
         #expect(reborn.receive(answer, from: alice) == .dropped(.badAnswer))

@@ -38,7 +38,7 @@ struct KeyRotationTests {
         var numbers: [UInt64] = []
         for key in [Self.old, Self.new, Self.old] {
             link.replaceKeys(SealingKeys(key))
-            numbers.append(try DatagramHeader(reading: link.seal(Bench.message())).sequence)
+            numbers.append(try DatagramHeader(decoding: link.seal(Bench.message())).sequence)
         }
         #expect(numbers == [0, 1, 2])
     }
@@ -57,7 +57,7 @@ struct KeyRotationTests {
         #expect(alice.receive(forged, from: bob, at: later) == .dropped(.forged))
         let both = alice.link.drops.sources(at: later)
         #expect(both.map(\.reason) == [.otherCluster, .forged] && both.last?.ip == bob.address.ip)
-        #expect(both.last?.first == later && both.last?.count == 1)
+        #expect(both.last?.firstSeen == later && both.last?.count == 1)
     }
 
     @Test("a key that was taken away opens nothing any more")
@@ -76,10 +76,10 @@ struct KeyRotationTests {
         #expect(bob.receive(try alice.link.seal(Bench.message()), from: alice) == .dropped(.otherCluster))
         try introduce(&bob, &alice)
         #expect(bob.knows(alice) && alice.knows(bob), "answers come under the key of the question")
-        #expect(alice.link.heardKey(at: bob.address) == .init(session: bob.session, key: Self.old))
+        #expect(alice.link.observedKey(at: bob.address) == .init(session: bob.session, key: Self.old))
         let message = try alice.link.seal(Bench.message(), under: Self.old)
         #expect(bob.receive(message, from: alice) == .message(from: alice.session, payload: Bench.message()))
-        #expect(bob.link.heardKey(at: alice.address) == nil, "with one key there is nothing to choose")
+        #expect(bob.link.observedKey(at: alice.address) == nil, "with one key there is nothing to choose")
     }
 
     @Test("a session that has once sealed with the newer key has it, whatever it seals with later")
@@ -89,16 +89,16 @@ struct KeyRotationTests {
         try introduce(&alice, &bob)
         for (key, heard) in [(Self.old, Self.new), (Self.new, Self.new)] {
             _ = bob.receive(try alice.link.seal(Bench.message(), under: key), from: alice)
-            #expect(bob.link.heardKey(at: alice.address)?.key == heard)
+            #expect(bob.link.observedKey(at: alice.address)?.key == heard)
         }
         var later = Party(1, boot: 2, sealingKeys: SealingKeys(Self.old))
         try introduce(&later, &bob)
-        #expect(bob.link.heardKey(at: later.address) == .init(session: later.session, key: Self.old))
+        #expect(bob.link.observedKey(at: later.address) == .init(session: later.session, key: Self.old))
     }
 
     @Test("who seals with a dropped key is told from strangers, and both are counted by where they are")
     func strangers() throws {
-        var alice = Party(1, sealingKeys: SealingKeys(Self.new, older: [], dropped: [Self.old.hint]))
+        var alice = Party(1, sealingKeys: SealingKeys(Self.new, older: [], droppedHints: [Self.old.hint]))
         var late = Party(2, sealingKeys: SealingKeys(Self.old))
         var other = Party(3, sealingKeys: SealingKeys(Bench.key(3)))
         for _ in 0..<3 { #expect(alice.receive(try late.seal(), from: late) == .dropped(.droppedKey)) }
@@ -107,7 +107,7 @@ struct KeyRotationTests {
         #expect(heard.map(\.reason) == [.droppedKey, .otherCluster] && heard.map(\.count) == [3, 1])
         #expect(heard.map(\.hint) == [Self.old.hint, Bench.key(3).hint])
         #expect(heard.map(\.node) == [late.session.node, other.session.node])
-        alice.link.replaceKeys(SealingKeys(Self.new, older: [Self.old], dropped: []))
+        alice.link.replaceKeys(SealingKeys(Self.new, older: [Self.old], droppedHints: []))
         #expect(alice.link.drops.sources(at: Bench.start).map(\.reason) == [.otherCluster], "it opens again")
     }
 
@@ -115,8 +115,8 @@ struct KeyRotationTests {
     private static func namesakes() throws -> (ClusterKey, ClusterKey) {
         func key(_ number: UInt64) throws -> ClusterKey {
             var writer = ByteWriter()
-            writer.append([UInt8](repeating: 0, count: 24))
-            writer.integer(number)
+            writer.writeBytes([UInt8](repeating: 0, count: 24))
+            writer.writeInteger(number)
             return try #require(ClusterKey(bytes: writer.bytes))
         }
         return (try key(14659), try key(41318))

@@ -14,7 +14,7 @@ struct PeerMemoryTests {
         alice.address = Bench.address(101)
         guard case .reply = bob.receive(try alice.seal(), from: alice) else { Issue.record("believed"); return }
         let received = try introduce(&alice, &bob)
-        #expect(received.contains(.proven(alice.session, reply: nil)))
+        #expect(received.contains(.verified(alice.session, reply: nil)))
         let message = try alice.seal()
         #expect(bob.receive(message, from: alice) == .message(from: alice.session, payload: Bench.message()))
         alice.address = home
@@ -24,57 +24,57 @@ struct PeerMemoryTests {
 
     @Test("the address that was not used for longest makes room")
     func addressLimit() {
-        var peers = ProvenPeers(own: NodeID(high: 9, low: 9))
-        let limit = UInt64(ProvenPeers.addressLimit)
+        var peers = VerifiedPeers(localNode: NodeID(high: 9, low: 9))
+        let limit = UInt64(VerifiedPeers.maxAddressesPerSession)
         for number in 0..<limit {
-            peers.prove(Self.alice, at: Bench.address(UInt32(number)), sequence: number, now: Bench.start)
+            peers.markVerified(Self.alice, at: Bench.address(UInt32(number)), sequence: number, now: Bench.start)
         }
         peers.accept(Self.alice, at: Bench.address(0), sequence: limit, now: Bench.start)
-        peers.prove(Self.alice, at: Bench.address(200), sequence: limit + 1, now: Bench.start)
-        #expect(peers.isProven(Self.alice, at: Bench.address(0)))
-        #expect(!peers.isProven(Self.alice, at: Bench.address(1)))
-        #expect(peers.isProven(Self.alice, at: Bench.address(2)))
-        #expect(peers.isProven(Self.alice, at: Bench.address(200)))
+        peers.markVerified(Self.alice, at: Bench.address(200), sequence: limit + 1, now: Bench.start)
+        #expect(peers.isVerified(Self.alice, at: Bench.address(0)))
+        #expect(!peers.isVerified(Self.alice, at: Bench.address(1)))
+        #expect(peers.isVerified(Self.alice, at: Bench.address(2)))
+        #expect(peers.isVerified(Self.alice, at: Bench.address(200)))
     }
 
     @Test("a thousand nodes are remembered; the one not heard for longest makes room")
     func nodeLimit() {
-        #expect(ProvenPeers.nodeLimit >= 1024)
-        var peers = ProvenPeers(own: NodeID(high: 9, low: 9), nodeLimit: 4)
+        #expect(VerifiedPeers.maxNodes >= 1024)
+        var peers = VerifiedPeers(localNode: NodeID(high: 9, low: 9), maxNodes: 4)
         for node in 1...4 as ClosedRange<UInt64> {
-            peers.prove(Bench.session(node), at: Bench.address(1), sequence: 1, now: Bench.start)
+            peers.markVerified(Bench.session(node), at: Bench.address(1), sequence: 1, now: Bench.start)
         }
         peers.accept(Bench.session(1), at: Bench.address(1), sequence: 2, now: Bench.start)
-        peers.prove(Bench.session(5), at: Bench.address(1), sequence: 1, now: Bench.start)
-        let known = (1...5 as ClosedRange<UInt64>).filter { peers.isProven(Bench.session($0), at: Bench.address(1)) }
+        peers.markVerified(Bench.session(5), at: Bench.address(1), sequence: 1, now: Bench.start)
+        let known = (1...5 as ClosedRange<UInt64>).filter { peers.isVerified(Bench.session($0), at: Bench.address(1)) }
         #expect(known == [1, 3, 4, 5])
     }
 
     @Test("sessions of one ID are bounded too")
     func sessionLimit() {
-        var peers = ProvenPeers(own: NodeID(high: 9, low: 9))
-        for salt in 0...UInt64(ProvenPeers.sessionLimit) {
-            peers.prove(Bench.session(1, salt: salt), at: Bench.address(1), sequence: 1, now: Bench.start)
+        var peers = VerifiedPeers(localNode: NodeID(high: 9, low: 9))
+        for salt in 0...UInt64(VerifiedPeers.maxSessionsPerNode) {
+            peers.markVerified(Bench.session(1, salt: salt), at: Bench.address(1), sequence: 1, now: Bench.start)
         }
-        #expect(!peers.isProven(Bench.session(1, salt: 0), at: Bench.address(1)))
-        #expect(peers.isProven(Bench.session(1, salt: 1), at: Bench.address(1)))
+        #expect(!peers.isVerified(Bench.session(1, salt: 0), at: Bench.address(1)))
+        #expect(peers.isVerified(Bench.session(1, salt: 1), at: Bench.address(1)))
     }
 
     @Test("a later run retires the earlier one for as long as it is heard, and for a minute more")
     func retirement() {
-        var peers = ProvenPeers(own: NodeID(high: 9, low: 9))
+        var peers = VerifiedPeers(localNode: NodeID(high: 9, low: 9))
         let (old, new) = (Bench.session(1, boot: 1), Bench.session(1, boot: 2))
-        func standing(_ session: Session, after delay: Duration) -> ProvenPeers.Standing {
-            peers.standing(
+        func standing(_ session: Session, after delay: Duration) -> VerifiedPeers.SenderStatus {
+            peers.status(
                 of: session, at: Bench.address(1), sequence: 50, now: Bench.start.advanced(by: delay))
         }
-        peers.prove(old, at: Bench.address(1), sequence: 1, now: Bench.start)
-        #expect(standing(old, after: .zero) == .proven)
-        peers.prove(new, at: Bench.address(1), sequence: 1, now: Bench.start)
-        #expect(!peers.isProven(old, at: Bench.address(1)))
+        peers.markVerified(old, at: Bench.address(1), sequence: 1, now: Bench.start)
+        #expect(standing(old, after: .zero) == .verified)
+        peers.markVerified(new, at: Bench.address(1), sequence: 1, now: Bench.start)
+        #expect(!peers.isVerified(old, at: Bench.address(1)))
         #expect(standing(old, after: .seconds(59)) == .retired)
-        #expect(standing(new, after: .seconds(59)) == .proven)
-        #expect(standing(old, after: .seconds(60)) == .unproven)
+        #expect(standing(new, after: .seconds(59)) == .verified)
+        #expect(standing(old, after: .seconds(60)) == .unverified)
         peers.accept(new, at: Bench.address(1), sequence: 2, now: Bench.start.advanced(by: .seconds(30)))
         #expect(standing(old, after: .seconds(89)) == .retired)
     }
@@ -103,10 +103,10 @@ struct PeerMemoryTests {
 
     @Test("no other node is retired, whatever its boot counter")
     func othersStay() {
-        var peers = ProvenPeers(own: NodeID(high: 9, low: 9))
-        peers.prove(Bench.session(1, boot: 1), at: Bench.address(1), sequence: 1, now: Bench.start)
-        peers.prove(Bench.session(2, boot: 5), at: Bench.address(2), sequence: 1, now: Bench.start)
-        #expect(peers.isProven(Bench.session(1, boot: 1), at: Bench.address(1)))
+        var peers = VerifiedPeers(localNode: NodeID(high: 9, low: 9))
+        peers.markVerified(Bench.session(1, boot: 1), at: Bench.address(1), sequence: 1, now: Bench.start)
+        peers.markVerified(Bench.session(2, boot: 5), at: Bench.address(2), sequence: 1, now: Bench.start)
+        #expect(peers.isVerified(Bench.session(1, boot: 1), at: Bench.address(1)))
     }
 
     @Test("strangers, forgeries and replays cost no memory")
@@ -121,19 +121,19 @@ struct PeerMemoryTests {
             forged[20] = 0xFF
             #expect(bob.receive(forged, from: alice) == .dropped(.forged))
         }
-        #expect(bob.link.cachedKeys == 0)
+        #expect(bob.link.cachedKeyCount == 0)
         for _ in 0..<100 { _ = bob.receive(authentic, from: alice) }
-        #expect(bob.link.cachedKeys == 1)
+        #expect(bob.link.cachedKeyCount == 1)
         #expect(!bob.knows(alice))
     }
 
     @Test("derived keys are kept for a bounded number of sessions")
     func cacheLimit() throws {
         var bob = Party(2)
-        for boot in 0..<UInt64(DatagramSeal.cacheLimit + 10) {
+        for boot in 0..<UInt64(DatagramCipher.maxCachedKeys + 10) {
             var alice = Party(1, boot: boot)
             _ = bob.receive(try alice.seal(), from: alice)
         }
-        #expect(bob.link.cachedKeys == DatagramSeal.cacheLimit)
+        #expect(bob.link.cachedKeyCount == DatagramCipher.maxCachedKeys)
     }
 }

@@ -83,9 +83,9 @@ struct ReplayWindowTests {
 struct BoundedTableTests {
     @Test("the longest unused makes room")
     func eviction() {
-        var table = BoundedTable<Int, String>(limit: 3)
+        var table = LRUCache<Int, String>(capacity: 3)
         for key in 1...3 { table.insert("\(key)", for: key) }
-        #expect(table.use(1) { $0 += "!" } != nil)
+        #expect(table.withValue(1) { $0 += "!" } != nil)
         table.insert("4", for: 4)
         #expect(table.peek(2) == nil)
         #expect(table.peek(1) == "1!")
@@ -97,13 +97,13 @@ struct BoundedTableTests {
 
     @Test("a key that is there already takes no room")
     func replacing() {
-        var table = BoundedTable<Int, Int>(limit: 2)
+        var table = LRUCache<Int, Int>(capacity: 2)
         table.insert(1, for: 1)
         table.insert(2, for: 2)
         table.insert(3, for: 2)
         #expect(table.peek(1) == 1)
         #expect(table.peek(2) == 3)
-        let absent: Void? = table.use(9) { $0 += 1 }
+        let absent: Void? = table.withValue(9) { $0 += 1 }
         #expect(absent == nil)
     }
 }

@@ -41,7 +41,7 @@ struct TwinTests {
                 for source in [now.address, bob.address, Bench.address(66)] {
                     let received = now.link.receive(datagram, from: source, at: at)
                     if case .duplicateIdentity = received { Issue.record("a recording looks alive") }
-                    if case .proven = received { Issue.record("a recording looks alive") }
+                    if case .verified = received { Issue.record("a recording looks alive") }
                     if case .message = received { Issue.record("a recording is passed on") }
                 }
             }

@@ -86,7 +86,7 @@ struct AddressTests {
         let network = try #require(IPNetwork(text))
         #expect(network.description == printed)
         #expect(IPNetwork(printed) == network)
-        #expect(network.contains(network.first))
+        #expect(network.contains(network.networkAddress))
         #expect(try network.contains(#require(IPAddress(String(text.prefix { $0 != "/" })))))
     }
 

@@ -9,13 +9,13 @@ struct ByteTests {
     /// One of each kind of value.
     private static var sample: [UInt8] {
         var writer = ByteWriter()
-        writer.integer(0xAB as UInt8)
-        writer.integer(0x0102 as UInt16)
-        writer.integer(0x0304_0506 as UInt32)
-        writer.integer(0x0708_090A_0B0C_0D0E as UInt64)
-        writer.nodeID(node)
-        writer.socketAddress(address)
-        writer.string("Brombeere 🫐")
+        writer.writeInteger(0xAB as UInt8)
+        writer.writeInteger(0x0102 as UInt16)
+        writer.writeInteger(0x0304_0506 as UInt32)
+        writer.writeInteger(0x0708_090A_0B0C_0D0E as UInt64)
+        writer.writeNodeID(node)
+        writer.writeSocketAddress(address)
+        writer.writeString("Brombeere 🫐")
         return writer.bytes
     }
 
@@ -25,10 +25,12 @@ struct ByteTests {
     ) throws(DecodeError) -> (UInt8, UInt16, UInt32, UInt64, NodeID, SocketAddress, String) {
         var reader = ByteReader(bytes)
         let values = (
-            try reader.integer(UInt8.self), try reader.integer(UInt16.self), try reader.integer(UInt32.self),
-            try reader.integer(UInt64.self), try reader.nodeID(), try reader.socketAddress(), try reader.string()
+            try reader.readInteger(UInt8.self), try reader.readInteger(UInt16.self),
+            try reader.readInteger(UInt32.self),
+            try reader.readInteger(UInt64.self), try reader.readNodeID(), try reader.readSocketAddress(),
+            try reader.readString()
         )
-        try reader.end()
+        try reader.expectEnd()
         return values
     }
 
@@ -62,21 +64,21 @@ struct ByteTests {
     @Test("a read that fails takes nothing")
     func failedReadTakesNothing() throws {
         var reader = ByteReader([1, 2, 3])
-        #expect(throws: DecodeError.truncated) { try reader.integer(UInt32.self) }
-        #expect(throws: DecodeError.truncated) { try reader.bytes(-1) }
-        #expect(throws: DecodeError.truncated) { try reader.bytes(.max) }
-        #expect(reader.count == 3)
-        #expect(try reader.integer(UInt16.self) == 0x0102)
-        #expect(throws: DecodeError.trailingBytes) { try reader.end() }
-        #expect(Array(reader.remainder()) == [3])
-        try reader.end()
+        #expect(throws: DecodeError.truncated) { try reader.readInteger(UInt32.self) }
+        #expect(throws: DecodeError.truncated) { try reader.readBytes(-1) }
+        #expect(throws: DecodeError.truncated) { try reader.readBytes(.max) }
+        #expect(reader.readableBytes == 3)
+        #expect(try reader.readInteger(UInt16.self) == 0x0102)
+        #expect(throws: DecodeError.trailingBytes) { try reader.expectEnd() }
+        #expect(Array(reader.readRemainingBytes()) == [3])
+        try reader.expectEnd()
     }
 
     @Test("a slice is read from its own start")
     func slices() throws {
         var reader = ByteReader([9, 9, 1, 2][2...])
-        #expect(try reader.integer(UInt16.self) == 0x0102)
-        try reader.end()
+        #expect(try reader.readInteger(UInt16.self) == 0x0102)
+        try reader.expectEnd()
     }
 
     @Test(
@@ -86,21 +88,21 @@ struct ByteTests {
         ] as [[UInt8]])
     func badAddress(bytes: [UInt8]) {
         var reader = ByteReader(bytes)
-        #expect(throws: DecodeError.badValue) { try reader.socketAddress() }
+        #expect(throws: DecodeError.badValue) { try reader.readSocketAddress() }
     }
 
     @Test("a string that is not UTF-8 is a bad value")
     func badString() {
         var reader = ByteReader([2, 0xC3, 0x28])
-        #expect(throws: DecodeError.badValue) { try reader.string() }
+        #expect(throws: DecodeError.badValue) { try reader.readString() }
     }
 
     @Test("a long string is cut between characters")
     func longString() throws {
         var writer = ByteWriter()
-        writer.string(String(repeating: "é", count: 200))
+        writer.writeString(String(repeating: "é", count: 200))
         var reader = ByteReader(writer.bytes)
-        #expect(try reader.string() == String(repeating: "é", count: 127))
-        try reader.end()
+        #expect(try reader.readString() == String(repeating: "é", count: 127))
+        try reader.expectEnd()
     }
 }

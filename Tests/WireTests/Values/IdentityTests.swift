@@ -30,10 +30,12 @@ struct IdentityTests {
         #expect(NodeID(high: 1, low: 9) < NodeID(high: 2, low: 0))
         #expect(NodeID(high: 1, low: 1) < NodeID(high: 1, low: 2))
         let node = NodeID(high: 1, low: 1)
-        #expect(Session(node: node, boot: 1, salt: 9) < Session(node: node, boot: 2, salt: 0))
-        #expect(Session(node: node, boot: 1, salt: 1) < Session(node: node, boot: 1, salt: 2))
-        #expect(Session(node: node, boot: 9, salt: 9) < Session(node: NodeID(high: 2, low: 0), boot: 0, salt: 0))
-        #expect(Session(node: node, boot: 7, salt: 1).description == "00000000#7")
+        #expect(Session(node: node, bootCounter: 1, salt: 9) < Session(node: node, bootCounter: 2, salt: 0))
+        #expect(Session(node: node, bootCounter: 1, salt: 1) < Session(node: node, bootCounter: 1, salt: 2))
+        #expect(
+            Session(node: node, bootCounter: 9, salt: 9)
+                < Session(node: NodeID(high: 2, low: 0), bootCounter: 0, salt: 0))
+        #expect(Session(node: node, bootCounter: 7, salt: 1).description == "00000000#7")
     }
 
     /// From an implementation of the published algorithms in another language.

@@ -2,7 +2,7 @@ internal import LinuxPlatform
 internal import Wire
 
 /// A floating address on an interface, which has this index.
-struct AddressPlace: Hashable, Sendable {
+struct AddressBinding: Hashable, Sendable {
     let ip: IPAddress
     let interface: UInt32
 }
@@ -11,64 +11,70 @@ struct AddressPlace: Hashable, Sendable {
 ///
 /// The kernel may keep a change waiting for as long as others hold its lock. What is wished meanwhile must not pile up:
 /// renewals become one, and a release takes back what was to be done before it.
-struct AddressWishes: Sendable {
+struct AddressRequestQueue: Sendable {
     /// The next thing to do.
     enum Step: Hashable, Sendable {
         /// Put the address there, or renew its lease.
-        case claim(AddressPlace, Claim)
+        case claim(AddressBinding, Claim)
         /// Tell the LAN where it is, if it is there.
-        case announce(AddressPlace, on: Interface)
+        case announce(AddressBinding, on: Interface)
         /// Take it off.
-        case release(AddressPlace)
+        case release(AddressBinding)
     }
 
     /// A lease that is wanted.
     struct Claim: Hashable, Sendable {
         /// When it was wanted last: one that nobody has repeated for as long as it lasts is void.
-        var decidedAt: Instant
+        var requestedAt: Instant
         /// Whether the node wants to know that the address is there. That it is refused, it is told in any case.
-        var isAwaited: Bool
+        var needsConfirmation: Bool
     }
 
-    private enum Wish {
+    private enum Request {
         case hold(Claim?, announcement: Interface?)
         case release
     }
 
-    private var wishes: [(place: AddressPlace, wish: Wish)] = []
+    private var pending: [(place: AddressBinding, wish: Request)] = []
 
     /// Whether all is done.
-    var isEmpty: Bool { wishes.isEmpty }
+    var isEmpty: Bool { pending.isEmpty }
 
     /// Wants an address there. What waits to be announced is announced after that.
-    mutating func claim(_ place: AddressPlace, _ claim: Claim) {
-        guard let index = index(of: place) else { return wishes.append((place, .hold(claim, announcement: nil))) }
-        switch wishes[index].wish {
+    mutating func claim(_ binding: AddressBinding, _ claim: Claim) {
+        guard let index = index(of: binding) else { return pending.append((binding, .hold(claim, announcement: nil))) }
+        switch pending[index].wish {
         case .hold(let before, let announcement):
             var claim = claim
-            if before?.isAwaited == true { claim.isAwaited = true }
-            wishes[index].wish = .hold(claim, announcement: announcement)
+            if before?.needsConfirmation == true { claim.needsConfirmation = true }
+            pending[index].wish = .hold(claim, announcement: announcement)
         // It is there still, or may be: its lease begins anew.
-        case .release: wishes[index].wish = .hold(claim, announcement: nil)
+        case .release: pending[index].wish = .hold(claim, announcement: nil)
         }
     }
 
     /// Wants the LAN told, unless the address is to go.
-    mutating func announce(_ place: AddressPlace, on interface: Interface) {
-        guard let index = index(of: place) else {
-            return wishes.append((place, .hold(nil, announcement: interface)))
+    mutating func announce(_ binding: AddressBinding, on interface: Interface) {
+        guard let index = index(of: binding) else {
+            return pending.append((binding, .hold(nil, announcement: interface)))
         }
-        if case .hold(let claim, _) = wishes[index].wish { wishes[index].wish = .hold(claim, announcement: interface) }
+        if case .hold(let claim, _) = pending[index].wish {
+            pending[index].wish = .hold(claim, announcement: interface)
+        }
     }
 
     /// Wants the address gone from there.
-    mutating func release(_ place: AddressPlace) {
-        if let index = index(of: place) { wishes[index].wish = .release } else { wishes.append((place, .release)) }
+    mutating func release(_ binding: AddressBinding) {
+        if let index = index(of: binding) {
+            pending[index].wish = .release
+        } else {
+            pending.append((binding, .release))
+        }
     }
 
     /// Whether it is still to be put there or taken off; to be announced is nothing new.
-    func isPending(_ place: AddressPlace) -> Bool {
-        switch index(of: place).map({ wishes[$0].wish }) {
+    func isPending(_ binding: AddressBinding) -> Bool {
+        switch index(of: binding).map({ pending[$0].wish }) {
         case nil, .hold(nil, _): false
         case .hold, .release: true
         }
@@ -76,22 +82,22 @@ struct AddressWishes: Sendable {
 
     /// Takes out what is to be done next; nil if there is nothing. Between a claim and its announcement a release may come.
     mutating func next() -> Step? {
-        guard let (place, wish) = wishes.first else { return nil }
-        switch wish {
+        guard let (binding, request) = pending.first else { return nil }
+        switch request {
         case .hold(let claim?, let announcement?):
-            wishes[0].wish = .hold(nil, announcement: announcement)
-            return .claim(place, claim)
+            pending[0].wish = .hold(nil, announcement: announcement)
+            return .claim(binding, claim)
         case .hold(let claim?, nil):
-            wishes.removeFirst()
-            return .claim(place, claim)
+            pending.removeFirst()
+            return .claim(binding, claim)
         case .hold(nil, let announcement):
-            wishes.removeFirst()
-            return announcement.map { .announce(place, on: $0) }
+            pending.removeFirst()
+            return announcement.map { .announce(binding, on: $0) }
         case .release:
-            wishes.removeFirst()
-            return .release(place)
+            pending.removeFirst()
+            return .release(binding)
         }
     }
 
-    private func index(of place: AddressPlace) -> Int? { wishes.firstIndex { $0.place == place } }
+    private func index(of binding: AddressBinding) -> Int? { pending.firstIndex { $0.place == binding } }
 }

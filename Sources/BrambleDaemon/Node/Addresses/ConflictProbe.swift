@@ -18,86 +18,86 @@ struct ConflictProbe {
 
     private let arp: ARPWatcher
     /// The IPv4 addresses that are listened for; they change when a DHCP server gives one.
-    private var heeded: [UInt32] = []
+    private var monitoredIPv4: [UInt32] = []
     private let neighbours: NeighbourWatcher?
     /// Marks this cluster's questions among those of others who are about to take an IPv6 address.
     private var nonce: [UInt8] = []
     /// The marks of members that have not taken the newest key yet, or that ask as they did before they had it.
-    private var nonces: [[UInt8]] = []
+    private var clusterNonces: [[UInt8]] = []
     /// The addresses that are asked for, sorted.
-    private var targets: [ProbeTarget] = []
+    private var targets: [ConflictProbeTarget] = []
     /// The links on which the question has been asked, by address.
-    private var asked: [IPAddress: UInt32] = [:]
+    private var probedInterfaces: [IPAddress: UInt32] = [:]
     private var claims: Set<Claim> = []
 
     /// A member's node ID would do as a mark, but is not known to others before they have met.
     init(for addresses: [IPAddress], of ring: KeyRing, poller: Poller, token: Poller.Token) throws(SystemError) {
-        let six = addresses.filter { !$0.isIPv4 }
+        let ipv6 = addresses.filter { !$0.isIPv4 }
         arp = try ARPWatcher()
         // Where IPv6 is off, no address of it is held, and nobody can have it.
-        neighbours = six.isEmpty ? nil : try? NeighbourWatcher(for: six)
-        heeded = Self.four(addresses)
-        use(ring)
-        try arp.listen(for: heeded)
+        neighbours = ipv6.isEmpty ? nil : try? NeighbourWatcher(for: ipv6)
+        monitoredIPv4 = Self.ipv4Addresses(addresses)
+        updateNonces(ring)
+        try arp.listen(for: monitoredIPv4)
         try poller.add(arp.descriptor, token: token)
         if let neighbours { try poller.add(neighbours.descriptor, token: token) }
     }
 
-    private static func four(_ addresses: [IPAddress]) -> [UInt32] {
+    private static func ipv4Addresses(_ addresses: [IPAddress]) -> [UInt32] {
         addresses.compactMap { if case .v4(let ip) = $0 { ip } else { nil } }
     }
 
     /// Marks its questions by the newest of these keys, and knows those of members by any of them.
-    mutating func use(_ ring: KeyRing) {
+    mutating func updateNonces(_ ring: KeyRing) {
         let fingerprints = ring.entries.map(\.key.fingerprint) + ring.dropped.map(\.fingerprint)
-        nonces = fingerprints.map { Array(($0.utf8 + Array(repeating: 0, count: 14)).prefix(14)) }
-        nonce = nonces.first ?? []
+        clusterNonces = fingerprints.map { Array(($0.utf8 + Array(repeating: 0, count: 14)).prefix(14)) }
+        nonce = clusterNonces.first ?? []
     }
 
     /// Listens for these IPv4 addresses from now on; those of IPv6 stay as they were at the start. Another may take an
     /// address that is none of them: it is asked for anew when it comes again.
-    mutating func heed(_ addresses: [IPAddress]) throws(SystemError) {
-        asked = asked.filter { addresses.contains($0.key) }
+    mutating func monitor(_ addresses: [IPAddress]) throws(SystemError) {
+        probedInterfaces = probedInterfaces.filter { addresses.contains($0.key) }
         targets.removeAll { !addresses.contains($0.ip) }
-        let four = Self.four(addresses)
-        guard four != heeded else { return }
-        try arp.listen(for: four)
-        heeded = four
+        let ipv4 = Self.ipv4Addresses(addresses)
+        guard ipv4 != monitoredIPv4 else { return }
+        try arp.listen(for: ipv4)
+        monitoredIPv4 = ipv4
     }
 
     /// When `advance` is to be called.
-    var nextDeadline: Instant? { targets.map(\.nextAt).min() }
+    var nextDeadline: Instant? { targets.map(\.nextDeadline).min() }
 
     /// Whether it is not known yet who has this address.
-    func isAsking(for address: IPAddress) -> Bool { targets.contains { $0.ip == address && $0.isOpen } }
+    func isProbing(for address: IPAddress) -> Bool { targets.contains { $0.ip == address && $0.isUndecided } }
 
     /// Asks for an address if it has come to a link on which nobody was asked for it.
-    mutating func look(for ip: IPAddress, on interface: Interface?, at now: Instant) {
+    mutating func probeIfNeeded(for ip: IPAddress, on interface: Interface?, at now: Instant) {
         guard let interface, interface.isRunning else {
-            asked[ip] = nil
+            probedInterfaces[ip] = nil
             targets.removeAll { $0.ip == ip }
             return
         }
-        guard asked[ip] != interface.index else { return }
-        asked[ip] = interface.index
+        guard probedInterfaces[ip] != interface.index else { return }
+        probedInterfaces[ip] = interface.index
         targets.removeAll { $0.ip == ip }
-        add(ProbeTarget(ip, on: interface, at: now))
+        add(ConflictProbeTarget(ip, on: interface, at: now))
     }
 
     /// Asks for every address anew at the next `look`.
-    mutating func forget() { asked = [:] }
+    mutating func reset() { probedInterfaces = [:] }
 
     /// Goes on asking for the addresses that a stranger is believed to have, and ends the watch over the others.
-    mutating func watch(over conflicted: [IPAddress], at now: Instant, home: (IPAddress) -> Interface?) {
+    mutating func watch(over conflicted: [IPAddress], at now: Instant, baseInterface: (IPAddress) -> Interface?) {
         guard !targets.isEmpty || !conflicted.isEmpty else { return }
-        targets.removeAll { !$0.isOpen && !conflicted.contains($0.ip) }
+        targets.removeAll { !$0.isUndecided && !conflicted.contains($0.ip) }
         for ip in conflicted where !targets.contains(where: { $0.ip == ip }) {
-            guard let interface = home(ip), interface.isRunning else { continue }
-            add(ProbeTarget(watching: ip, on: interface, at: now))
+            guard let interface = baseInterface(ip), interface.isRunning else { continue }
+            add(ConflictProbeTarget(watching: ip, on: interface, at: now))
         }
     }
 
-    private mutating func add(_ target: ProbeTarget) {
+    private mutating func add(_ target: ConflictProbeTarget) {
         neighbours?.join(target.ip, on: target.interface.index)
         targets.append(target)
         // One order, whatever the order of the configuration.
@@ -105,19 +105,20 @@ struct ConflictProbe {
     }
 
     /// Notes who answers and who claims: what has come in.
-    mutating func hear() {
-        for heard in arp.drain().heard {
-            note(.v4(heard.packet.senderIP), heard.packet.senderMAC, on: heard.interface, isQuestion: false)
+    mutating func receive() {
+        for received in arp.drain().packets {
+            record(.v4(received.packet.senderIP), received.packet.senderMAC, on: received.interface, isProbe: false)
         }
-        for heard in neighbours?.drain() ?? [] where !(heard.claim.isQuestion && nonces.contains(heard.claim.nonce)) {
-            note(heard.claim.ip, heard.mac, on: heard.interface, isQuestion: heard.claim.isQuestion)
+        for received in neighbours?.drain() ?? []
+        where !(received.claim.isProbe && clusterNonces.contains(received.claim.nonce)) {
+            record(received.claim.ip, received.mac, on: received.interface, isProbe: received.claim.isProbe)
         }
     }
 
-    private mutating func note(_ ip: IPAddress, _ owner: MACAddress, on interface: UInt32, isQuestion: Bool) {
-        for index in targets.indices { targets[index].hear(ip, from: owner, on: interface) }
+    private mutating func record(_ ip: IPAddress, _ owner: MACAddress, on interface: UInt32, isProbe: Bool) {
+        for index in targets.indices { targets[index].recordReply(ip, from: owner, on: interface) }
         // Who asks for an address in use is answered by the kernel of its holder.
-        if !isQuestion { claims.insert(Claim(address: ip, owner: owner, interface: interface)) }
+        if !isProbe { claims.insert(Claim(address: ip, owner: owner, interface: interface)) }
     }
 
     /// The claims that have been heard since this was last asked.
@@ -131,35 +132,35 @@ struct ConflictProbe {
     /// - Parameter isMembers: whether a member is heard to hold an address.
     /// - Returns: who answered; nil when no round has ended.
     mutating func advance(
-        at now: Instant, announcer: Announcer, isMembers: (IPAddress) -> Bool
+        at now: Instant, announcer: AddressAnnouncer, isHeldByMember: (IPAddress) -> Bool
     ) -> [Claim]? {
         guard let due = nextDeadline, due <= now else { return nil }
         // Also what came before the first question, which is no answer to it.
-        hear()
-        var answers: [Claim] = []
+        receive()
+        var replies: [Claim] = []
         var hasEnded = false
-        var remaining: [ProbeTarget] = []
+        var remaining: [ConflictProbeTarget] = []
         for var target in targets {
-            guard target.nextAt <= now else {
+            guard target.nextDeadline <= now else {
                 remaining.append(target)
                 continue
             }
-            let step = target.advance(at: now, isMembers: isMembers(target.ip))
+            let step = target.advance(at: now, isHeldByMember: isHeldByMember(target.ip))
             if step != .done { remaining.append(target) }
             switch step {
-            case .ask: ask(target, with: announcer)
-            case .report(let owner):
-                answers.append(Claim(address: target.ip, owner: owner, interface: target.interface.index))
+            case .sendProbe: sendProbe(target, with: announcer)
+            case .reportConflict(let owner):
+                replies.append(Claim(address: target.ip, owner: owner, interface: target.interface.index))
                 hasEnded = true
             case .wait, .done: hasEnded = true
             }
         }
         targets = remaining
-        return hasEnded ? answers : nil
+        return hasEnded ? replies : nil
     }
 
     /// A question that cannot be sent is as good as lost on the way; three more follow.
-    private func ask(_ target: ProbeTarget, with announcer: Announcer) {
+    private func sendProbe(_ target: ConflictProbeTarget, with announcer: AddressAnnouncer) {
         switch target.ip {
         case .v4(let ip): _ = announcer.probe(ip, on: target.interface)
         case .v6: _ = announcer.solicit(target.ip, nonce: nonce, on: target.interface)

@@ -6,33 +6,38 @@ internal import Wire
 /// may not wait for it. What came of a job goes to the mailbox.
 ///
 /// Without the packet filter every job is answered at once, as one that cannot be done.
-final class HandoverKeeper: Sendable {
+final class HandoverManager: Sendable {
     enum Job: Sendable {
         /// Lead the connections of an address that were made at `holder` there, for a time; but not those to `shared` ports.
         case adopt(IPAddress, on: HandoverRules.Link, from: IPAddress, shared: [UInt16])
         /// Answer no questions for an address, and say again and again how many connections to it are under way.
-        case silence(IPAddress, on: HandoverRules.Link)
+        case suppressARP(IPAddress, on: HandoverRules.Link)
         /// End that.
-        case speak(IPAddress)
-        case end
+        case resumeARP(IPAddress)
+        case stop
     }
 
     fileprivate let inbox: Inbox<[Job]>
 
     /// Starts the thread. `port` is that of gossip, `longest` how long connections may stay at a former holder.
-    init(port: UInt16, longest: Duration, mailbox: Mailbox, facts: Facts, logger: Logger) throws(SystemError) {
+    init(port: UInt16, maxDuration: Duration, mailbox: Mailbox, daemonState: DaemonState, logger: Logger)
+        throws(SystemError)
+    {
         inbox = try Inbox([])
-        let keeper = self
+        let manager = self
         _ = try NamedThread(name: "bramble-handover") {
-            HandoverWork(keeper, port: port, longest: longest, mailbox: mailbox, facts: facts, logger: logger).run()
+            HandoverWorker(
+                manager, port: port, maxDuration: maxDuration, mailbox: mailbox, daemonState: daemonState,
+                logger: logger
+            ).run()
         }
     }
 
     func post(_ job: Job) { inbox.post { $0.append(job) } }
 
-    fileprivate func take() -> [Job] {
+    fileprivate func takeJobs() -> [Job] {
         inbox.wakeUp.clear()
-        return inbox.take { waiting in
+        return inbox.withLock { waiting in
             defer { waiting = [] }
             return waiting
         }
@@ -40,99 +45,100 @@ final class HandoverKeeper: Sendable {
 }
 
 /// What the thread does. Belongs to it.
-private final class HandoverWork {
-    private let keeper: HandoverKeeper
-    private let longest: Duration
+private final class HandoverWorker {
+    private let manager: HandoverManager
+    private let maxDuration: Duration
     private let mailbox: Mailbox
     private let logger: Logger
     private let filter: Nftables?
     /// What is in force.
     private var rules: HandoverRules
-    private let none: HandoverRules
-    private var adoptions: [IPAddress: Instant] = [:]
-    private var silent: Set<IPAddress> = []
-    private var countAt: Instant?
+    private let emptyRules: HandoverRules
+    private var adoptionDeadlines: [IPAddress: Instant] = [:]
+    private var suppressed: Set<IPAddress> = []
+    private var nextCountAt: Instant?
     /// Whether people know that connections can't be counted here.
-    private var hasToldOfCounting = false
+    private var hasLoggedCountFailure = false
 
     /// The node thread waits for an answer for a quarter of a second only. Where this priority is refused, connections
     /// may be cut off on a busy machine.
     private static let realTimePriority: Int32 = 18
     /// How often the connections of silent addresses are counted.
-    private static let pause = Duration.milliseconds(100)
+    private static let minCountInterval = Duration.milliseconds(100)
     /// To count takes long where there are many connections, of whatever kind. Then it is done more rarely: this thread comes before
     /// most others.
-    private static let rest = 20
+    private static let countIntervalFactor = 20
 
     init(
-        _ keeper: HandoverKeeper, port: UInt16, longest: Duration, mailbox: Mailbox, facts: Facts, logger: Logger
+        _ manager: HandoverManager, port: UInt16, maxDuration: Duration, mailbox: Mailbox, daemonState: DaemonState,
+        logger: Logger
     ) {
-        self.keeper = keeper
-        self.longest = longest
+        self.manager = manager
+        self.maxDuration = maxDuration
         self.mailbox = mailbox
         self.logger = logger
-        none = HandoverRules(port: port, longest: longest)
-        rules = none
+        emptyRules = HandoverRules(port: port, maxAdoptionDuration: maxDuration)
+        rules = emptyRules
         do {
-            filter = try Self.rehearse(none)
+            filter = try Self.makeVerifiedFilter(emptyRules)
         } catch {
             filter = nil
-            let loss =
+            let warning =
                 "when a floating address moves (after a drain, a resign or a stop), its open connections will be "
                 + "cut off: \(error). Everything else works. \(error.advice)"
-            logger.notice("\(loss)")
-            facts.update { $0.warnings.append(loss) }
+            logger.notice("\(warning)")
+            daemonState.update { $0.warnings.append(warning) }
         }
     }
 
     /// Tries everything once, on the loopback interface and with an address of nobody's (RFC 5737): then it is known
     /// whether this kernel can do it, and what it has to load for that is there when it matters.
-    private static func rehearse(_ none: HandoverRules) throws(Nftables.Failure) -> Nftables {
+    private static func makeVerifiedFilter(_ emptyRules: HandoverRules) throws(Nftables.Failure) -> Nftables {
         let filter = try Nftables()
-        try filter.run(none.creation)
+        try filter.run(emptyRules.createTableCommand)
         guard let link = HandoverRules.Link.loopback else { return filter }
-        var trial = none
-        trial.adopt(.v4(0xC000_0201), on: link, from: .zero, local: [])
-        trial.silence(.v4(0xC000_0202), on: link)
-        try filter.run(trial.commands(replacing: none))
-        try filter.run(none.commands(replacing: trial))
+        var trial = emptyRules
+        trial.adopt(.v4(0xC000_0201), on: link, from: .zero, localClients: [])
+        trial.suppress(.v4(0xC000_0202), on: link)
+        try filter.run(trial.commands(replacing: emptyRules))
+        try filter.run(emptyRules.commands(replacing: trial))
         return filter
     }
 
     func run() {
-        _ = RealTime.schedule(Self.realTimePriority)
-        let wakeUp = keeper.inbox.wakeUp
+        _ = RealTime.setPriority(Self.realTimePriority)
+        let wakeUp = manager.inbox.wakeUp
         guard let poller = try? Poller(), (try? poller.add(wakeUp.descriptor, token: Poller.Token(0))) != nil
         else { return }
         while true {
-            let next = (adoptions.values + [countAt].compactMap { $0 }).min() ?? Instant(nanoseconds: .max)
+            let next = (adoptionDeadlines.values + [nextCountAt].compactMap { $0 }).min() ?? Instant(nanoseconds: .max)
             guard (try? poller.wait(until: next)) != nil else { return }
-            for job in keeper.take() {
-                if case .end = job { return }
-                carryOut(job)
+            for job in manager.takeJobs() {
+                if case .stop = job { return }
+                execute(job)
             }
             let now = MonotonicClock.now()
-            endAdoptions(at: now)
-            if let due = countAt, due <= now { count(at: now) }
+            expireAdoptions(at: now)
+            if let due = nextCountAt, due <= now { countConnections(at: now) }
         }
     }
 
-    private func carryOut(_ job: HandoverKeeper.Job) {
+    private func execute(_ job: HandoverManager.Job) {
         switch job {
         case .adopt(let ip, let link, let holder, let shared):
             adopt(ip, on: link, from: holder, shared: shared)
             mailbox.post(.adopted(ip))
-        case .silence(let ip, let link):
-            change { $0.silence(ip, on: link) }
-            let isSilent = rules.isSilent(ip)
-            if isSilent { silent.insert(ip) }
-            mailbox.post(.silenced(ip, isSilent))
-            countAt = silent.isEmpty ? nil : .zero
-        case .speak(let ip):
-            silent.remove(ip)
-            if silent.isEmpty { countAt = nil }
-            change { $0.speak(ip) }
-        case .end: break
+        case .suppressARP(let ip, let link):
+            updateRules { $0.suppress(ip, on: link) }
+            let isSuppressed = rules.isSuppressed(ip)
+            if isSuppressed { suppressed.insert(ip) }
+            mailbox.post(.arpSuppressed(ip, isSuppressed))
+            nextCountAt = suppressed.isEmpty ? nil : .zero
+        case .resumeARP(let ip):
+            suppressed.remove(ip)
+            if suppressed.isEmpty { nextCountAt = nil }
+            updateRules { $0.endSuppression(ip) }
+        case .stop: break
         }
     }
 
@@ -141,7 +147,7 @@ private final class HandoverWork {
         let began = MonotonicClock.now()
         let hardware: MACAddress?
         do {
-            hardware = try link.neighbour(holder)
+            hardware = try link.neighbourMAC(holder)
         } catch {
             return logger.warning("open connections to \(ip) at \(holder) will be cut off: \(error)")
         }
@@ -152,42 +158,42 @@ private final class HandoverWork {
         }
         // Where they can't be listed, they are led to the holder as well. It took the address over from here, and leads them
         // back for as long.
-        let local = (try? Connections.underWay(to: [ip]))?[ip] ?? []
-        silent.remove(ip)
-        change { $0.adopt(ip, on: link, from: hardware, local: local, shared: shared) }
+        let local = (try? SocketDiagnostics.activeConnections(to: [ip]))?[ip] ?? []
+        suppressed.remove(ip)
+        updateRules { $0.adopt(ip, on: link, from: hardware, localClients: local, sharedPorts: shared) }
         guard rules.isAdopted(ip) else { return }
         let now = MonotonicClock.now()
-        adoptions[ip] = now.advanced(by: longest)
+        adoptionDeadlines[ip] = now.advanced(by: maxDuration)
         logger.debug("connections to \(ip) stay at \(holder); prepared in \(began.duration(to: now))")
     }
 
-    private func endAdoptions(at now: Instant) {
-        let over = adoptions.filter { $0.value <= now }.map(\.key)
-        guard !over.isEmpty else { return }
-        for ip in over { adoptions[ip] = nil }
-        change { rules in
-            for ip in over { rules.forget(ip) }
+    private func expireAdoptions(at now: Instant) {
+        let expired = adoptionDeadlines.filter { $0.value <= now }.map(\.key)
+        guard !expired.isEmpty else { return }
+        for ip in expired { adoptionDeadlines[ip] = nil }
+        updateRules { rules in
+            for ip in expired { rules.endAdoption(ip) }
         }
     }
 
-    private func count(at now: Instant) {
-        countAt = nil
-        guard !silent.isEmpty else { return }
+    private func countConnections(at now: Instant) {
+        nextCountAt = nil
+        guard !suppressed.isEmpty else { return }
         var counts: [IPAddress: Int] = [:]
         do {
-            let found = try Connections.underWay(to: silent)
-            for ip in silent { counts[ip] = found[ip]?.count ?? 0 }
+            let found = try SocketDiagnostics.activeConnections(to: suppressed)
+            for ip in suppressed { counts[ip] = found[ip]?.count ?? 0 }
         } catch {
-            tellOfCounting(error)
+            logCountFailure(error)
         }
         let end = MonotonicClock.now()
-        countAt = end.advanced(by: max(Self.pause, now.duration(to: end) * Self.rest))
-        mailbox.post(.underWay(counts))
+        nextCountAt = end.advanced(by: max(Self.minCountInterval, now.duration(to: end) * Self.countIntervalFactor))
+        mailbox.post(.lingeringConnectionCounts(counts))
     }
 
-    private func tellOfCounting(_ error: SystemError) {
-        guard !hasToldOfCounting else { return }
-        hasToldOfCounting = true
+    private func logCountFailure(_ error: SystemError) {
+        guard !hasLoggedCountFailure else { return }
+        hasLoggedCountFailure = true
         let text =
             "this node can't tell whether a floating address that has moved away still has open connections here, so "
             + "it keeps the address for the whole [http] drain_timeout: \(error)"
@@ -196,32 +202,32 @@ private final class HandoverWork {
 
     /// Changes what is in force. If that fails, an interface may have gone and taken its rules along: the others keep
     /// theirs. If that fails, too, all is made anew.
-    private func change(_ edit: (inout HandoverRules) -> Void) {
+    private func updateRules(_ edit: (inout HandoverRules) -> Void) {
         guard let filter else { return }
         var wanted = rules
         edit(&wanted)
         guard wanted != rules else { return }
-        for isAgain in [false, true] {
-            if isAgain {
-                rules.leaveOutVanished()
-                wanted.leaveOutVanished()
+        for isRetry in [false, true] {
+            if isRetry {
+                rules.removeDeletedLinks()
+                wanted.removeDeletedLinks()
             }
             do {
                 try filter.run(wanted.commands(replacing: rules))
                 rules = wanted
                 return
             } catch {
-                logger.debug("\(isAgain ? "creating all rules again" : "an interface may be gone"): \(error)")
+                logger.debug("\(isRetry ? "creating all rules again" : "an interface may be gone"): \(error)")
             }
         }
-        rules = none
-        _ = try? filter.run(none.removal)
+        rules = emptyRules
+        _ = try? filter.run(emptyRules.deleteTableCommand)
         do {
-            try filter.run(none.creation + wanted.commands(replacing: none))
+            try filter.run(emptyRules.createTableCommand + wanted.commands(replacing: emptyRules))
             rules = wanted
         } catch {
             logger.warning("open connections at the node that had the address before will be cut off: \(error)")
-            _ = try? filter.run(none.creation)
+            _ = try? filter.run(emptyRules.createTableCommand)
         }
     }
 }

@@ -6,20 +6,23 @@ internal import Wire
 
 extension NodeLoop {
     /// Asks for the floating addresses on links that are new.
-    func lookForStrangers(at now: Instant) {
+    func startConflictProbes(at now: Instant) {
         guard announcer != nil else { return }
         do {
-            try probe?.heed(floating.map(\.ip))
+            try conflictProbe?.monitor(floating.map(\.ip))
         } catch {
             logger.warning("can't tell whether another device uses a floating address: \(error)")
         }
-        for address in floating { probe?.look(for: address.ip, on: home(of: address.ip), at: now) }
+        for address in floating {
+            conflictProbe?.probeIfNeeded(for: address.ip, on: baseInterface(of: address.ip), at: now)
+        }
     }
 
     /// Hears who claims the floating addresses, and tells the node of those that this node holds.
-    func hearClaims(at now: Instant) {
-        probe?.hear()
-        for claim in probe?.takeClaims() ?? [] where addresses.held[claim.address]?.interface == claim.interface {
+    func receiveAddressClaims(at now: Instant) {
+        conflictProbe?.receive()
+        for claim in conflictProbe?.takeClaims() ?? [] where addresses.held[claim.address]?.interface == claim.interface
+        {
             // RFC 5227 §2.4: no interface of this machine is meant. Nor is the address that holders of a virtual router
             // share (RFC 9568 §7.3).
             let isShared = claim.owner.isVirtualRouter && usesVirtualMACs
@@ -29,19 +32,21 @@ extension NodeLoop {
     }
 
     /// Whether those of the group answer for an address with its virtual router's MAC address, or may.
-    private var usesVirtualMACs: Bool { links.virtualMACs != nil || setup.configuration.floating.mode == .standard }
+    private var usesVirtualMACs: Bool {
+        interfaceCache.virtualMACs != nil || setup.configuration.floating.mode == .standard
+    }
 
     /// Carries the question on; at the end of a round, tells the node who answered.
-    func advanceProbe(at now: Instant) {
-        probe?.watch(over: ask { $0.conflictedAddresses }, at: now, home: home)
-        guard let announcer, let due = probe?.nextDeadline, due <= now else { return }
-        let members = node.snapshot.floating.filter(\.isHeld).map(\.address.ip)
-        let ended = probe?.advance(at: now, announcer: announcer) { members.contains($0) }
+    func advanceConflictProbes(at now: Instant) {
+        conflictProbe?.watch(over: withNode { $0.conflictedAddresses }, at: now, baseInterface: baseInterface)
+        guard let announcer, let due = conflictProbe?.nextDeadline, due <= now else { return }
+        let heldByMembers = node.snapshot.floatingAddresses.filter(\.isHeld).map(\.address.ip)
+        let ended = conflictProbe?.advance(at: now, announcer: announcer) { heldByMembers.contains($0) }
         guard let answers = ended else { return }
         for answer in answers {
-            perform(node.addressAnswered(answer.address, by: "\(answer.owner)", at: now))
+            perform(node.addressProbeAnswered(answer.address, by: "\(answer.owner)", at: now))
         }
-        probe?.watch(over: node.conflictedAddresses, at: now, home: home)
+        conflictProbe?.watch(over: node.conflictedAddresses, at: now, baseInterface: baseInterface)
         updateHealth(at: now)
     }
 }

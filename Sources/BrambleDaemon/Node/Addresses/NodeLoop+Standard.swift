@@ -8,14 +8,14 @@ internal import Wire
 /// Standard mode: advertisements travel as packets of their own, where keepalived or a router hears them.
 extension NodeLoop {
     /// Opens the way of advertisements if the mode is standard. Without it the node serves, and never leads.
-    static func openStandardGroup(_ setup: NodeSetup) -> StandardGroup? {
+    static func makeVRRPTransport(_ setup: NodeSetup) -> VRRPTransport? {
         guard setup.configuration.floating.mode == .standard else { return nil }
         do throws(SystemError) {
-            return try StandardGroup(setup.configuration)
+            return try VRRPTransport(setup.configuration)
         } catch {
             let warning =
                 "this node can't become leader, because [floating] mode = \"standard\" doesn't work here: \(error)"
-            setup.facts.update { $0.warnings.append(warning) }
+            setup.daemonState.update { $0.warnings.append(warning) }
             setup.logger.error("\(warning)")
             return nil
         }
@@ -23,36 +23,36 @@ extension NodeLoop {
 
     /// Interfaces or addresses have changed: joins the groups where the floating addresses are now, and tells the node
     /// which addresses its advertisements leave from.
-    func updateStandardGroup(at now: Instant) {
-        guard standard != nil else { return }
-        var homes: [IPAddress: Interface] = [:]
-        for address in floating { homes[address.ip] = home(of: address.ip) }
-        for error in standard?.update(homes: homes, floating: Set(floating.map(\.ip))) ?? [] {
+    func updateVRRPTransport(at now: Instant) {
+        guard vrrpTransport != nil else { return }
+        var baseInterfaces: [IPAddress: Interface] = [:]
+        for address in floating { baseInterfaces[address.ip] = baseInterface(of: address.ip) }
+        for error in vrrpTransport?.update(baseInterfaces: baseInterfaces, floating: Set(floating.map(\.ip))) ?? [] {
             logger.warning("\(error)")
         }
-        perform(node.update(primary: standard?.primary ?? PrimaryAddresses(), at: now))
+        perform(node.update(primary: vrrpTransport?.primaryAddresses ?? PrimaryAddresses(), at: now))
     }
 
     /// Hands the node the advertisements that wait.
     func receiveAdvertisements() {
-        for (advertisement, source) in standard?.receive() ?? [] {
+        for (advertisement, source) in vrrpTransport?.receive() ?? [] {
             perform(node.receive(advertisement, from: source, at: MonotonicClock.now()))
         }
     }
 
     /// A send that fails is no news: networks come and go, and each advertisement is repeated.
     func advertise(_ advertisement: Advertisement) {
-        for error in standard?.send(advertisement) ?? [] { logger.trace("\(error)") }
+        for error in vrrpTransport?.send(advertisement) ?? [] { logger.trace("\(error)") }
     }
 
     /// What stands against holding a floating address because nothing could be said of it in standard mode.
-    func silence(about ip: IPAddress, on interface: Interface) -> Health.Reason? {
+    func advertisingProblem(of ip: IPAddress, on interface: Interface) -> Health.Reason? {
         guard setup.configuration.floating.mode == .standard else { return nil }
-        guard let standard else {
+        guard let vrrpTransport else {
             return .cannotClaim(
                 "[floating] mode = \"standard\" needs raw sockets, and this process isn't allowed to open them")
         }
-        guard standard.primary[isIPv4: ip.isIPv4] == nil else { return nil }
+        guard vrrpTransport.primaryAddresses[isIPv4: ip.isIPv4] == nil else { return nil }
         return .cannotClaim(
             ip.isIPv4
                 ? "\(interface.name) has no IPv4 address of its own to send advertisements from"

@@ -11,59 +11,59 @@ extension NodeLoop {
     /// Carries out what the node wants. What follows from that comes after it; when this is called in the middle of it, it
     /// returns at once.
     func perform(_ actions: [Action]) {
-        guard agenda.add(actions) else { return }
-        var isNews = false
-        while let action = agenda.take() {
-            carryOut(action, at: MonotonicClock.now())
-            if action.isNews { isNews = true }
+        guard actionQueue.enqueue(actions) else { return }
+        var needsPublish = false
+        while let action = actionQueue.dequeue() {
+            execute(action, at: MonotonicClock.now())
+            if action.requiresPublish { needsPublish = true }
         }
-        if isNews { publish(at: MonotonicClock.now()) }
+        if needsPublish { publishState(at: MonotonicClock.now()) }
     }
 
-    private func carryOut(_ action: Action, at now: Instant) {
+    private func execute(_ action: Action, at now: Instant) {
         switch action {
         case .send(let bytes, let destination): send(bytes, to: destination)
         case .advertise(let advertisement): advertise(advertisement)
         case .claim(let address): claim(address, at: now)
         case .release(let address): release(address.ip)
-        case .relinquish(let address): linger(address)
-        case .adopt(let address, let holder): adopt(address, from: holder)
-        case .share(let plan): share(by: plan)
+        case .relinquish(let address): startLingering(address)
+        case .prepareTakeover(let address, let holder): adopt(address, from: holder)
+        case .applySharePlan(let plan): setSharePlan(to: plan)
         case .sendFrom(let origin, let bytes, let destination): send(bytes, from: origin, to: destination)
-        case .lifelines(let peers): lifelines.hold(peers, at: now)
-        case .askForSignOfLife(let holder): askForSignOfLife(holder, at: now)
-        case .knock(let target): knock(at: target, now: now)
+        case .setLifelines(let peers): lifelines.setPeers(peers, at: now)
+        case .probeLiveness(let holder): sendLivenessProbe(holder, at: now)
+        case .probeTCP(let target): startPortProbe(to: target, now: now)
         case .announce(let address): announce(address)
-        case .store(let peers): setup.keeper.keep(peers)
+        case .storePeers(let peers): setup.fileWriter.save(peers)
         case .sendDHCP(let request): sendDHCP(request)
-        case .storeLease(let record): setup.keeper.keep(record)
+        case .storeLease(let record): setup.fileWriter.save(record)
         case .storeKeys(let ring): store(ring)
-        case .setKeysAside: setup.keeper.keep(nil) { _ in }
+        case .archiveKeys: setup.fileWriter.save(nil) { _ in }
         case .storePairing(let record): store(record)
         case .fetch(let release, let sources, let receivers):
             setup.fetcher.fetch(release, from: sources, with: receivers)
-        case .collect(let release, let sources, let receivers):
-            setup.fetcher.collect(release, from: sources, with: receivers)
-        case .stopCollecting: setup.fetcher.stopCollecting()
+        case .prefetch(let release, let sources, let receivers):
+            setup.fetcher.fetchInBackground(release, from: sources, with: receivers)
+        case .stopPrefetching: setup.fetcher.cancelBackgroundFetch()
         case .serve(let release): setup.activator.activate(release)
-        case .showDrafts(let drafts): setup.activator.show(drafts)
+        case .serveDrafts(let drafts): setup.activator.serveDrafts(drafts)
         case .serveHosts(let sites): serve(sites)
-        case .clear(let releases): setup.activator.clear(releases)
-        case .setSiteAccess(let access): follow(access)
+        case .removeReleases(let releases): setup.activator.scheduleGarbageCollection(releases)
+        case .setSiteAccess(let access): applySiteAccess(access)
         case .storeSite(let bytes, let number): storeSite(bytes, number)
-        case .useApps(let reports, let node, let address):
-            setup.apps.hear(reports, of: node, at: ReleasePort.of(address))
-        case .forgetApps(let node): setup.apps.forget(node)
-        case .notePrograms(let programs, let node): setup.apps.hear(programs, of: node)
-        case .noteTraffic(let traffic, let node): setup.apps.hear(traffic, of: node)
+        case .setUpstreams(let reports, let node, let address):
+            setup.apps.receive(reports, of: node, at: ReleasePort.address(address))
+        case .removeUpstreams(let node): setup.apps.removeNode(node)
+        case .recordPrograms(let programs, let node): setup.apps.receive(programs, of: node)
+        case .recordTraffic(let traffic, let node): setup.apps.receive(traffic, of: node)
         case .setAppDraining(let app, let isDraining): setup.apps.setDraining(app, isDraining)
-        case .useAddresses: readdress(at: now)
-        case .show(let signal): lights.show(signal, at: now)
-        case .tell(let event):
+        case .setFloatingAddresses: handleFloatingAddressChange(at: now)
+        case .showSignal(let signal): lights.show(signal, at: now)
+        case .log(let event):
             log(event)
-            setup.hooks.note(event, on: node.session.node)
-            if case .draining(let isDraining) = event { follow(isDraining) }
-        case .takeNewIdentity: takeNewIdentity()
+            setup.hooks.enqueueHook(event, on: node.session.node)
+            if case .draining(let isDraining) = event { applyDrainState(isDraining) }
+        case .restartWithNewID: requestNewIdentity()
         }
     }
 
@@ -72,10 +72,10 @@ extension NodeLoop {
         switch destination {
         case .address(let address):
             if let error = gossip.send(bytes, to: address) { logger.trace("\(error)") }
-        case .group:
-            for error in gossip.sendToGroup(bytes) { logger.trace("\(error)") }
-        case .everyone:
-            for error in gossip.sendToEveryone(bytes) { logger.trace("\(error)") }
+        case .multicast:
+            for error in gossip.multicast(bytes) { logger.trace("\(error)") }
+        case .broadcast:
+            for error in gossip.broadcast(bytes) { logger.trace("\(error)") }
         }
     }
 
@@ -89,36 +89,36 @@ extension NodeLoop {
 
     /// The sockets stay, the node becomes another once its new ID is on the disk. Until then the old one, which has let
     /// go of everything, does nothing.
-    private func takeNewIdentity() {
+    private func requestNewIdentity() {
         let mailbox = setup.mailbox
-        setup.keeper.renewIdentity { mailbox.post(.renewed($0)) }
+        setup.fileWriter.renewIdentity { mailbox.post(.identityRenewed($0)) }
     }
 
     /// Starts anew under another ID.
-    func begin(_ identity: RenewedIdentity, at now: Instant) {
+    func restartNode(_ identity: RenewedIdentity, at now: Instant) {
         // The daemon ends.
-        guard stopsAt == nil else { return }
+        guard stopDeadline == nil else { return }
         let wasDraining = node.snapshot.isDraining
         if !setup.pairingSecret.isEmpty { setup.pairingSecret = identity.pairingSecret }
         node = setup.makeNode(identity, after: node, at: now)
         if let record = node.pairingRecord { store(record) }
         logger.notice("this node's ID is now \(identity.session.node)")
-        share(by: nil)
+        setSharePlan(to: nil)
         // It is told again which releases are on the disk.
-        setup.activator.clear([])
+        setup.activator.scheduleGarbageCollection([])
         // The new node knows of no conflict, of no leader and of no link.
-        probe?.forget()
-        lifelines.hold([], at: now)
+        conflictProbe?.reset()
+        lifelines.setPeers([], at: now)
         perform(node.restoreDraining(wasDraining, at: now))
-        considerNetwork(at: now)
+        reconcileNetwork(at: now)
     }
 }
 
 extension Action {
     /// Whether others may want to know at once what has changed with it; what goes on all the time is told now and then.
-    fileprivate var isNews: Bool {
+    fileprivate var requiresPublish: Bool {
         switch self {
-        case .send, .sendFrom, .advertise, .claim, .askForSignOfLife, .knock, .useApps: false
+        case .send, .sendFrom, .advertise, .claim, .probeLiveness, .probeTCP, .setUpstreams: false
         default: true
         }
     }

@@ -11,33 +11,33 @@ extension NodeLoop {
     /// Has the ring kept on disk, and tells the node when it is.
     func store(_ ring: KeyRing) {
         let mailbox = setup.mailbox
-        setup.keeper.keep(ring) { mailbox.post(.keysStored(ring, $0)) }
+        setup.fileWriter.save(ring) { mailbox.post(.keysStored(ring, $0)) }
     }
 
     /// The ring is on the disk, or cannot get there.
-    func keysStored(_ ring: KeyRing, _ isStored: Bool, at now: Instant) {
+    func handleKeysStored(_ ring: KeyRing, _ isStored: Bool, at now: Instant) {
         perform(isStored ? node.keysStored(ring, at: now) : node.keysNotStored(ring, at: now))
-        probe?.use(node.keyRing)
+        conflictProbe?.updateNonces(node.keyRing)
     }
 
     /// The file has been read anew, and names these keys.
-    func use(_ sealingKeys: SealingKeys, at now: Instant) {
-        let (ring, standing) = node.keyRing.with(file: sealingKeys)
-        setup.facts.update { facts in
-            facts.fileKeys = sealingKeys
-            facts.keyWarnings.removeAll { $0 == StartKeys.lineIsGone }
+    func applyConfiguredKeys(_ sealingKeys: SealingKeys, at now: Instant) {
+        let (ring, keyStatus) = node.keyRing.applying(file: sealingKeys)
+        setup.daemonState.update { daemonState in
+            daemonState.configuredKeys = sealingKeys
+            daemonState.keyWarnings.removeAll { $0 == StartupKeys.keyRemovedWarning }
         }
-        if standing == .foreign {
-            logger.warning("\(Self.movedAway)")
-            setup.facts.update { $0.keyWarnings = [Self.movedAway] }
-            setup.keeper.keep(nil) { _ in }
+        if keyStatus == .foreign {
+            logger.warning("\(Self.clusterChangedWarning)")
+            setup.daemonState.update { $0.keyWarnings = [Self.clusterChangedWarning] }
+            setup.fileWriter.save(nil) { _ in }
         }
-        perform(node.useKeys(ring, at: now))
-        perform(node.fixPairing())
-        probe?.use(node.keyRing)
+        perform(node.setKeyRing(ring, at: now))
+        perform(node.pinConfiguredKey())
+        conflictProbe?.updateNonces(node.keyRing)
     }
 
-    static let movedAway =
+    static let clusterChangedWarning =
         "bramble.toml has a cluster key that this node's cluster has never used, as far as this node knows. So this "
         + "node has moved to the cluster with that key. The old keys are still in [node] data, in a file whose name "
         + "begins with keys.set-aside. If you didn't want this, put the old key back and restart bramble."
@@ -45,12 +45,12 @@ extension NodeLoop {
     /// Begins a rotation.
     func rotateKey(at now: Instant) -> ControlReply {
         let key = ClusterKey.generate()
-        do throws(KeyRefusal) {
+        do throws(KeyRotationError) {
             perform(try node.rotateKey(to: key, at: now))
         } catch {
-            return .failed(Self.text(error))
+            return .failure(Self.errorMessage(error))
         }
-        var reply = ControlReply.done("the new cluster key \(key.fingerprint) is on its way to all nodes")
+        var reply = ControlReply.success("the new cluster key \(key.fingerprint) is on its way to all nodes")
         reply.key = key.fingerprint
         return reply
     }
@@ -58,51 +58,51 @@ extension NodeLoop {
     /// Drops every key but the newest.
     func dropKey(force: Bool, at now: Instant) -> ControlReply {
         let ring = node.keyRing
-        let keyless = node.snapshot.keyless
-        do throws(KeyRefusal) {
+        let keyless = node.snapshot.membersLackingKey
+        do throws(KeyRotationError) {
             perform(try node.dropOldKeys(force: force, at: now))
         } catch {
-            return .failed(Self.text(error))
+            return .failure(Self.errorMessage(error))
         }
         var text = "the only cluster key is now \(ring.newest.key.fingerprint)"
         if !keyless.isEmpty {
             text +=
-                ". \(PlainNumbers.list(keyless.map { VisibleText.of($0.name) })) may not have it: before you start "
+                ". \(HumanFormat.list(keyless.map { TerminalText.escape($0.name) })) may not have it: before you start "
                 + "bramble there, put the line from `sudo bramble key show` into bramble.toml"
         }
-        var reply = ControlReply.done(text)
+        var reply = ControlReply.success(text)
         reply.key = ring.newest.key.fingerprint
         return reply
     }
 
     /// A refusal for people: what is in the way, and what to do.
-    static func text(_ refusal: KeyRefusal) -> String {
+    static func errorMessage(_ rejection: KeyRotationError) -> String {
         func list(_ names: [String]) -> String {
-            PlainNumbers.list(names.sorted(by: NameOrder.isBefore).map(VisibleText.of))
+            HumanFormat.list(names.sorted(by: NameOrder.isBefore).map(TerminalText.escape))
         }
-        switch refusal {
-        case .underWay(let names):
+        switch rejection {
+        case .rotationInProgress(let names):
             let whom = names.isEmpty ? "this node's disk" : list(names)
             return
                 "the last new key hasn't reached \(whom) yet. Nothing was changed; `bramble status` shows when it has "
                 + "arrived"
-        case .tooOld(let names):
+        case .unsupportedMembers(let names):
             return
                 "this would lock out \(list(names)): the version of bramble there is too old to receive a new key. "
                 + "Nothing was changed. Update bramble there first"
-        case .tooMany(let count):
+        case .tooManyKeys(let count):
             return
                 "the cluster already has \(count) keys, and there is no room for more. Nothing was changed. First drop "
                 + "the old ones with `bramble key drop`"
         case .nothingToDrop:
             return "there is no older cluster key to drop. If bramble.toml lists older keys, remove them there"
-        case .lockedOut(let members):
-            let names = members.map { "\(VisibleText.of($0.name)) (\($0.state))" }
-            return "this would lock out \(PlainNumbers.list(names)): as far as this node knows, the newest key hasn't "
+        case .wouldLockOut(let members):
+            let names = members.map { "\(TerminalText.escape($0.name)) (\($0.state))" }
+            return "this would lock out \(HumanFormat.list(names)): as far as this node knows, the newest key hasn't "
                 + "arrived there. Nothing was changed. Start bramble there and wait until the node is a member again. "
                 + "If a node never comes back, run `bramble forget` for it, or run this again with --force. If it does "
                 + "come back after that, put the line from `sudo bramble key show` into bramble.toml there"
-        case .notYet:
+        case .notConverged:
             return "not every node uses the newest key yet. Nothing was changed; try again in a moment"
         case .stopping: return "this node is stopping; ask another one"
         }

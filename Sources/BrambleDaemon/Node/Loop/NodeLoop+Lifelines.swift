@@ -7,28 +7,28 @@ internal import Wire
 extension NodeLoop {
     /// Hears what became of lifelines. What has arrived by gossip is read first: who resigns says so and then ends the
     /// connection, and an answer may have come before the refusal that it explains.
-    func lifelinesReady(_ events: [Poller.Ready]) {
+    func handleLifelineEvents(_ events: [Poller.Event]) {
         // This is asked for at every turn.
-        lifelines.noteWork()
+        lifelines.recordHeartbeat()
         guard !events.isEmpty else { return }
         let changes = events.flatMap { lifelines.handle($0, poller: poller, at: MonotonicClock.now()) }
-        conclude(changes)
+        handleLifelineChanges(changes)
     }
 
     /// Tries lifelines again that are due.
     func advanceLifelines(at now: Instant) {
         guard let due = lifelines.nextDeadline, due <= now else { return }
-        conclude(lifelines.advance(poller: poller, at: now))
+        handleLifelineChanges(lifelines.advance(poller: poller, at: now))
     }
 
-    private func conclude(_ changes: [Lifelines.Change]) {
+    private func handleLifelineChanges(_ changes: [Lifelines.Change]) {
         guard !changes.isEmpty else { return }
-        receive()
+        receiveGossip()
         for change in changes {
             let now = MonotonicClock.now()
             switch change.kind {
-            case .broke:
-                perform(node.lifelineBroke(change.node, at: now))
+            case .disconnected:
+                perform(node.lifelineClosed(change.node, at: now))
                 logger.debug("the lifeline to \(change.node.short) has ended")
             case .refused:
                 perform(node.lifelineRefused(change.node, at: now))
@@ -37,19 +37,19 @@ extension NodeLoop {
         }
     }
 
-    func askForSignOfLife(_ holder: NodeID, at now: Instant) {
-        guard !lifelines.askForSignOfLife(holder, at: now) else { return }
-        perform(node.cannotAskForSignOfLife(holder, at: now))
+    func sendLivenessProbe(_ holder: NodeID, at now: Instant) {
+        guard !lifelines.sendLivenessProbe(holder, at: now) else { return }
+        perform(node.livenessProbeUnavailable(holder, at: now))
     }
 
     /// Before a deadline: who has shown that it lives is waited for.
-    func hearSignsOfLife() {
-        for id in lifelines.takeSignsOfLife() { perform(node.gaveSignOfLife(id, at: MonotonicClock.now())) }
+    func receiveLivenessAcks() {
+        for id in lifelines.takeLivenessAcks() { perform(node.livenessProbeSucceeded(id, at: MonotonicClock.now())) }
     }
 
     /// Says where members are: the listener keeps places for them, and the gossip socket hears them first.
-    func tellMembers(of snapshot: NodeSnapshot, at now: Instant) {
+    func updateMemberAddresses(of snapshot: NodeSnapshot, at now: Instant) {
         lifelines.update(members: Set(snapshot.members.compactMap(\.address?.ip)))
-        gossip.update(members: ask { $0.othersAddresses }, at: now)
+        gossip.update(members: withNode { $0.peerAddresses }, at: now)
     }
 }

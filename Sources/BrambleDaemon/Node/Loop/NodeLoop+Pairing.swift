@@ -8,64 +8,64 @@ extension NodeLoop {
     /// Has it kept on disk, soon, and tells the node when it is.
     func store(_ record: PairingRecord) {
         let mailbox = setup.mailbox
-        setup.keeper.keep(PairingFile(secret: setup.pairingSecret, record: record)) {
+        setup.fileWriter.save(PairingFile(secret: setup.pairingSecret, record: record)) {
             mailbox.post(.pairingStored(record, $0))
         }
-        probe?.use(node.keyRing)
+        conflictProbe?.updateNonces(node.keyRing)
     }
 
     /// The record is on the disk, or cannot get there.
-    func pairingStored(_ record: PairingRecord, _ isStored: Bool, at now: Instant) {
+    func handlePairingStored(_ record: PairingRecord, _ isStored: Bool, at now: Instant) {
         perform(isStored ? node.pairingStored(record) : node.pairingNotStored(record, at: now))
     }
 
     /// Lets a node in.
     func admit(_ fingerprint: String, at now: Instant) -> ControlReply {
-        do throws(PairingRefusal) {
+        do throws(PairingError) {
             let (other, actions) = try node.admit(fingerprint, at: now)
             perform(actions)
-            var reply = ControlReply.done(
-                "\(VisibleText.of(other.name)) (\(other.key.fingerprint)) at \(other.address.ip) gets the cluster's "
+            var reply = ControlReply.success(
+                "\(TerminalText.escape(other.name)) (\(other.key.fingerprint)) at \(other.address.ip) gets the cluster's "
                     + "key and joins in a moment. If it doesn't, it's waiting for the node that you chose there with "
                     + "`bramble pair join`: run this command on that node")
             reply.key = other.key.fingerprint
             return reply
         } catch {
-            return .failed(Self.text(error, node.snapshot.pairing))
+            return .failure(Self.errorMessage(error, node.snapshot.pairing))
         }
     }
 
     /// Opens, closes, or asks.
-    func pair(_ wish: ControlRequest.PairingWish, at now: Instant) -> ControlReply {
-        do throws(PairingRefusal) {
-            switch wish {
+    func pair(_ request: ControlRequest.PairingAction, at now: Instant) -> ControlReply {
+        do throws(PairingError) {
+            switch request {
             case .open:
                 perform(try node.openPairing(at: now))
-                return .done("nodes without a key can join this cluster for the next three minutes")
+                return .success("nodes without a key can join this cluster for the next three minutes")
             case .close:
                 perform(try node.closePairing(at: now))
-                return .done("from now on, a node can join this cluster only with `bramble admit`")
+                return .success("from now on, a node can join this cluster only with `bramble admit`")
             case .join(let other):
-                perform(try node.askForAdmission(by: other, at: now))
+                perform(try node.requestAdmission(by: other, at: now))
                 let fingerprint = node.snapshot.pairing?.fingerprint ?? ""
-                return .done(
+                return .success(
                     "for the next three minutes, this node asks to join the cluster of the node with the fingerprint "
                         + "\(other). Run `bramble admit \(fingerprint)` there. The other nodes of this cluster join too"
                 )
             }
         } catch {
-            return .failed(Self.text(error, node.snapshot.pairing))
+            return .failure(Self.errorMessage(error, node.snapshot.pairing))
         }
     }
 
-    private static func text(_ refusal: PairingRefusal, _ status: PairingStatus?) -> String {
-        switch refusal {
-        case .off:
+    private static func errorMessage(_ rejection: PairingError, _ status: PairingStatus?) -> String {
+        switch rejection {
+        case .disabled:
             return
                 "bramble.toml has `pairing = false` in [cluster]. Nothing was changed. Remove that line and restart "
                 + "bramble, or give the other node the key from `sudo bramble key show`"
-        case .unknown(let fingerprint):
-            let asking = status?.asking ?? []
+        case .unknownFingerprint(let fingerprint):
+            let asking = status?.awaitingAdmission ?? []
             guard !asking.isEmpty else {
                 return
                     "no node is asking to join, so there is none with the fingerprint \(fingerprint). Nothing was "
@@ -73,12 +73,12 @@ extension NodeLoop {
                     + "ask, run `bramble pair join \(status?.fingerprint ?? "")` there; the nodes that it has found "
                     + "join too"
             }
-            let names = asking.map { "\($0.key.fingerprint) (\(VisibleText.of($0.name)), \($0.address.ip))" }
+            let names = asking.map { "\($0.key.fingerprint) (\(TerminalText.escape($0.name)), \($0.address.ip))" }
             return
                 "none of the nodes that are asking to join has the fingerprint \(fingerprint). Nothing was changed. "
                 + "These nodes are asking: "
-                + PlainNumbers.list(names)
-        case .isHere:
+                + HumanFormat.list(names)
+        case .alreadyInGroup:
             return
                 "that fingerprint belongs to this node or to another node of its cluster. Nothing was changed. Use the "
                 + "fingerprint of a node in the cluster that you want to join: `bramble status` there shows it"

@@ -4,14 +4,14 @@ internal import Wire
 
 extension NodeLoop {
     /// Knocks at somebody's door, for the node wants to know who is there.
-    func knock(at target: KnockTarget, now: Instant) {
-        guard let result = knocks.begin(target, port: gossip.port, poller: poller, at: now) else { return }
-        perform(node.knocked(result.target, result.answer, at: now))
+    func startPortProbe(to target: TCPProbeTarget, now: Instant) {
+        guard let result = portProbes.start(target, port: gossip.port, poller: poller, at: now) else { return }
+        perform(node.tcpProbeCompleted(result.target, result.outcome, at: now))
     }
 
     /// Hears what became of knocks.
-    func knocksReady(_ events: [Poller.Ready], at now: Instant) {
-        let results = events.compactMap { knocks.handle($0, poller: poller, at: now) } + knocks.advance(at: now)
-        for result in results { perform(node.knocked(result.target, result.answer, at: now)) }
+    func handlePortProbeEvents(_ events: [Poller.Event], at now: Instant) {
+        let results = events.compactMap { portProbes.handle($0, poller: poller, at: now) } + portProbes.advance(at: now)
+        for result in results { perform(node.tcpProbeCompleted(result.target, result.outcome, at: now)) }
     }
 }

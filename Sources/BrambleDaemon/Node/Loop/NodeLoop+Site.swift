@@ -10,21 +10,22 @@ internal import Wire
 /// The site that all nodes serve: what the node decides is done elsewhere.
 extension NodeLoop {
     /// The web server answers visitors with the site, or with nothing.
-    func follow(_ access: SiteAccess) { setup.site.withhold(access.explanation) }
+    func applySiteAccess(_ access: SiteAccess) { setup.site.setSuspensionReason(access.unavailableMessage) }
 
     /// From now on, none of these hosts shows the main site, though it may take a moment to read their own.
     func serve(_ hosts: [HostedSite]) {
         let sites = hosts.filter { AppSite.app(of: $0.host) == nil }
-        setup.site.expectHosts(sites.map(\.host))
-        setup.activator.serve(sites)
-        setup.programs.follow(hosts.filter { AppSite.app(of: $0.host) != nil })
+        setup.site.setVirtualHosts(sites.map(\.host))
+        setup.activator.serveHosts(sites)
+        setup.programs.apply(hosts.filter { AppSite.app(of: $0.host) != nil })
     }
 
     /// Has it kept on disk, soon, and tells the node when it is.
     func storeSite(_ bytes: [UInt8], _ number: UInt32) {
         let mailbox = setup.mailbox
-        setup.keeper.keep(site: bytes) { isStored in
-            mailbox.post(.site { isStored ? $0.stored(number, at: $1) : $0.notStored(number, at: $1) })
+        setup.fileWriter.save(site: bytes) { isStored in
+            mailbox.post(
+                .updateSite { isStored ? $0.persistCompleted(number, at: $1) : $0.persistFailed(number, at: $1) })
         }
     }
 }
@@ -33,30 +34,30 @@ extension NodeLoop {
 extension NodeLoop {
     /// Goes back to an earlier release on all nodes.
     func rollBack(_ name: String?, of host: HostName?, at now: Instant) -> ControlReply {
-        if let host { return rollBack(name, ofOwnSiteOf: host, at: now) }
+        if let host { return rollBack(name, forHost: host, at: now) }
         let site = node.snapshot.site
-        let earlier: PublishedRelease
+        let target: PublishedRelease
         switch ReleaseLookup.find(name, in: site) {
-        case .found(let release): earlier = release
-        case .refused(let reason): return .failed(reason)
+        case .found(let release): target = release
+        case .failed(let reason): return .failure(reason)
         }
-        guard earlier.edition.release != site.current?.release || site.isChanging else {
-            return .failed("release \(earlier.edition) is live already; nothing was changed")
+        guard target.edition.release != site.current?.release || site.isChanging else {
+            return .failure("release \(target.edition) is live already; nothing was changed")
         }
-        guard site.nodes.contains(where: { $0.holds(earlier.edition.release) }) else {
-            return .failed(
-                "no node that can be reached has the files of release \(earlier.edition), so the site stays as it is. If a node "
+        guard site.nodes.contains(where: { $0.holds(target.edition.release) }) else {
+            return .failure(
+                "no node that can be reached has the files of release \(target.edition), so the site stays as it is. If a node "
                     + "is off, turn it on and try again")
         }
         var number: UInt64 = 0
         perform(
-            node.changeSite(at: now) { agreement in
-                let (release, actions) = agreement.goBack(to: earlier, at: now)
+            node.updateSite(at: now) { replication in
+                let (release, actions) = replication.rollBack(to: target, at: now)
                 number = release.edition.number
                 return actions
             })
-        var reply = ControlReply.done(
-            (earlier.isDraft ? "publishing draft \(earlier.edition)" : "going back to release \(earlier.edition)")
+        var reply = ControlReply.success(
+            (target.isDraft ? "publishing draft \(target.edition)" : "going back to release \(target.edition)")
                 + " on all nodes, as release \(number)")
         reply.release = number
         return reply
@@ -68,31 +69,31 @@ extension NodeLoop {
         let site = node.snapshot.site
         switch ReleaseLookup.find(name, in: site, of: host) {
         case .found(let found): release = found
-        case .refused(let reason): return .failed(reason)
+        case .failed(let reason): return .failure(reason)
         }
         var isRemoved = false
         perform(
-            node.changeSite(at: now) { agreement in
-                let actions = agreement.remove(release.edition.release, of: host, at: now)
+            node.updateSite(at: now) { replication in
+                let actions = replication.remove(release.edition.release, of: host, at: now)
                 isRemoved = actions != nil
                 return actions ?? []
             })
         guard isRemoved else {
-            return .failed(
+            return .failure(
                 "release \(release.edition) is live, so it can't be removed. Publish another version of the site first, or go back "
-                    + "to an earlier one with `bramble rollback\(host.option)`")
+                    + "to an earlier one with `bramble rollback\(host.siteOption)`")
         }
-        return .done(
-            "\(Self.names(of: release.edition.release, in: site.releases(of: host))) removed, with all files that no other release has. Nodes that "
+        return .success(
+            "\(Self.releaseSubject(of: release.edition.release, in: site.releases(of: host))) removed, with all files that no other release has. Nodes that "
                 + "are off remove the files when they come back")
     }
 }
 
 extension NodeLoop {
     /// A rollback gives a release a second number.
-    private static func names(of release: ReleaseID, in releases: [PublishedRelease]) -> String {
+    private static func releaseSubject(of release: ReleaseID, in releases: [PublishedRelease]) -> String {
         let all = releases.filter { $0.edition.release == release }.map(\.edition)
         guard all.count > 1 else { return "release \(all.first.map { "\($0)" } ?? release.short) is" }
-        return "releases \(PlainNumbers.list(all.map { "\($0)" })) are the same site. They are"
+        return "releases \(HumanFormat.list(all.map { "\($0)" })) are the same site. They are"
     }
 }

@@ -12,21 +12,21 @@ struct NodeSetup: Sendable {
     var nodeConfiguration: Node.Configuration
     var session: Session
     var files: NodeFiles
-    var keeper: FileKeeper
-    var facts: Facts
+    var fileWriter: NodeFileWriter
+    var daemonState: DaemonState
     var mailbox: Mailbox
     /// This node's X25519 key: 32 secret bytes; empty where there is no pairing.
     var pairingSecret: [UInt8]
-    var reloader: Reloader
+    var reloader: ConfigurationReloader
     var hooks: HookRunner
-    var names: NameService
+    var names: MDNSService
     var drain: DrainSwitch
     var site: ServedSite
-    var activator: SiteActivator
+    var activator: ReleaseActivator
     var fetcher: ReleaseFetcher
-    var apps: AppKeeper
-    var programs: ProgramKeeper
-    var farewell: Farewell
+    var apps: AppHealthMonitor
+    var programs: ProgramDeployer
+    var shutdown: Shutdown
     var logger: Logger
 
     /// The node of the session that the daemon began with.
@@ -36,7 +36,7 @@ struct NodeSetup: Sendable {
     func makeNode(_ renewed: RenewedIdentity, after node: Node, at now: Instant) -> Node {
         var nodeConfiguration = nodeConfiguration
         nodeConfiguration.keyRing = node.keyRing
-        nodeConfiguration.keptSite = node.keptSite
+        nodeConfiguration.storedSiteState = node.storedSiteState
         nodeConfiguration.pairing = nodeConfiguration.pairing.flatMap { setup in
             setup.renewed(PairingIdentity(bytes: renewed.pairingSecret), as: node)
         }
@@ -45,11 +45,11 @@ struct NodeSetup: Sendable {
 
     private func makeNode(_ session: Session, _ nodeConfiguration: Node.Configuration, at now: Instant) -> Node {
         var nodeConfiguration = nodeConfiguration
-        nodeConfiguration.rememberedLease = files.lease()
+        nodeConfiguration.storedLease = files.loadLease()
         var random = SystemRandomNumberGenerator()
         let secret = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) }
         return Node(
-            nodeConfiguration, session: session, linkSecret: secret, known: files.peers(),
+            nodeConfiguration, session: session, linkSecret: secret, known: files.loadPeers(),
             random: SeededGenerator(seed: random.next()), at: now)
     }
 }

@@ -8,24 +8,24 @@ enum WakeSource: UInt64 {
     /// The kernel tells of links and addresses.
     case network
     /// Somebody says who has an address.
-    case strangers
+    case addressClaims
     /// Advertisements in standard mode.
     case advertisements
     case dhcp
     /// A knock at another machine's door. There are many at once: each takes its token from `knocks`.
-    case knock
+    case portProbe
     /// A lifeline to another node. Each takes its token from `lifelines`.
     case lifeline
 
-    static let knocks: Range<UInt64> = 1 << 31..<1 << 32
-    static let lifelines: Range<UInt64> = 1 << 32..<UInt64.max
+    static let portProbeTokens: Range<UInt64> = 1 << 31..<1 << 32
+    static let lifelineTokens: Range<UInt64> = 1 << 32..<UInt64.max
 
     /// What has this token; nil if nothing has.
     init?(_ token: Poller.Token) {
-        switch token.number {
-        case Self.knocks: self = .knock
-        case Self.lifelines: self = .lifeline
-        default: self.init(rawValue: token.number)
+        switch token.rawValue {
+        case Self.portProbeTokens: self = .portProbe
+        case Self.lifelineTokens: self = .lifeline
+        default: self.init(rawValue: token.rawValue)
         }
     }
 

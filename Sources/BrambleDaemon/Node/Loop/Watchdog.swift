@@ -7,50 +7,52 @@ internal import Wire
 struct Watchdog {
     /// Between two notifications; nil when no one watches.
     private let period: Duration?
-    private var turnedAt: Instant?
-    private var fedAt: Instant
+    private var lastLiveAt: Instant?
+    private var lastFedAt: Instant
     /// Whether a notification is due and was withheld, for want of a full turn. The next one makes up for it.
     private var isWithheld = false
     private let startedAt: Instant
     private var isReady = false
 
     /// How old the last full turn may be: two rounds of the self-check with all their patience.
-    private static let freshness = Duration.seconds(8)
+    private static let maxCheckAge = Duration.seconds(8)
 
     /// How long the site may take to be read until the service manager is told that all is ready: it would take a
     /// node that is merely slow for one that failed to start.
-    private static let startPatience = Duration.seconds(30)
+    private static let startupTimeout = Duration.seconds(30)
 
     init(interval: Duration?, at now: Instant) {
         period = interval.map { $0 / 2 }
-        fedAt = now
+        lastFedAt = now
         startedAt = now
     }
 
     /// When to feed next; nil while only a full turn can change anything.
-    var nextDeadline: Instant? { isWithheld ? nil : period.map { fedAt.advanced(by: $0) } }
+    var nextDeadline: Instant? { isWithheld ? nil : period.map { lastFedAt.advanced(by: $0) } }
 
     /// The self-check has gone round.
-    mutating func turned(_ result: CheckResult, at now: Instant) {
-        if result.isFullTurn { turnedAt = now }
+    mutating func record(_ result: SelfCheckResult, at now: Instant) {
+        if result.provesLiveness { lastLiveAt = now }
     }
 
-    /// What the service manager is to be told now: readiness once, and that the node lives. `isSilent`: visitors get nothing yet,
+    /// What the service manager is to be told now: readiness once, and that the node lives. `isSiteWithheld`: visitors get nothing yet,
     /// because the others may have a later site.
-    mutating func feed(with result: CheckResult, isSilent: Bool = false, at now: Instant) -> [Systemd.Notification] {
+    mutating func feed(with result: SelfCheckResult, isSiteWithheld: Bool = false, at now: Instant) -> [Systemd
+        .Notification]
+    {
         var notifications: [Systemd.Notification] = []
-        if !isReady, turnedAt != nil, hasStarted(result, isSilent, at: now) {
+        if !isReady, lastLiveAt != nil, hasStarted(result, isSiteWithheld, at: now) {
             isReady = true
             notifications.append(.ready)
         }
-        guard let period, fedAt.duration(to: now) >= period else { return notifications }
-        isWithheld = turnedAt.map { $0.duration(to: now) > Self.freshness } ?? true
+        guard let period, lastFedAt.duration(to: now) >= period else { return notifications }
+        isWithheld = lastLiveAt.map { $0.duration(to: now) > Self.maxCheckAge } ?? true
         guard !isWithheld else { return notifications }
-        fedAt = now
+        lastFedAt = now
         return notifications + [.watchdog]
     }
 
-    private func hasStarted(_ result: CheckResult, _ isSilent: Bool, at now: Instant) -> Bool {
-        !isSilent && !result.reasons.contains(.starting) || startedAt.duration(to: now) >= Self.startPatience
+    private func hasStarted(_ result: SelfCheckResult, _ isSiteWithheld: Bool, at now: Instant) -> Bool {
+        !isSiteWithheld && !result.reasons.contains(.starting) || startedAt.duration(to: now) >= Self.startupTimeout
     }
 }

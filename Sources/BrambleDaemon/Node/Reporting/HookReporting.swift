@@ -4,30 +4,30 @@ internal import Wire
 
 extension HookStatus {
     /// Every hook that is configured; nil if none is.
-    static func all(_ facts: HookFacts, _ hooks: Configuration.Hooks, at now: Instant) -> [HookStatus]? {
+    static func all(_ stats: HookStats, _ hooks: Configuration.Hooks, at now: Instant) -> [HookStatus]? {
         let all = HookKind.allCases.compactMap { kind -> HookStatus? in
             let command = kind.command(in: hooks)
             guard !command.isEmpty else { return nil }
-            let counts = facts.counts[kind] ?? [:]
+            let counts = stats.counts[kind] ?? [:]
             let runs = counts.values.reduce(0, &+)
             return HookStatus(
                 hook: kind.key, command: command, runs: runs, failures: runs - (counts["success"] ?? 0),
-                last: facts.last[kind].map { result in
+                last: stats.lastResults[kind].map { result in
                     LastRun(
                         address: "\(result.call.address)", result: result.outcome.name,
-                        text: result.text(command: command, deadline: hooks.deadline),
+                        text: result.message(command: command, deadline: hooks.timeout),
                         milliseconds: UInt64(max(0, result.duration.wholeNanoseconds / 1_000_000)),
-                        agoSeconds: result.endedAt.elapsed(to: now))
+                        agoSeconds: result.endedAt.elapsedSeconds(to: now))
                 })
         }
         return all.isEmpty ? nil : all
     }
 
     /// A sentence for each hook whose last run failed.
-    static func warnings(_ facts: HookFacts, _ hooks: Configuration.Hooks) -> [String] {
+    static func warnings(_ stats: HookStats, _ hooks: Configuration.Hooks) -> [String] {
         HookKind.allCases.compactMap { kind in
-            guard let result = facts.last[kind], result.outcome != .succeeded else { return nil }
-            return result.text(command: kind.command(in: hooks), deadline: hooks.deadline) + "."
+            guard let result = stats.lastResults[kind], result.outcome != .succeeded else { return nil }
+            return result.message(command: kind.command(in: hooks), deadline: hooks.timeout) + "."
         }
     }
 }

@@ -11,15 +11,15 @@ enum LeaseReporting {
     static func report(_ node: NodeSnapshot, _ names: [NodeID: String], at now: Instant) -> LeaseReport? {
         guard let lease = node.lease else { return nil }
         var report = LeaseReport(
-            state: .waiting, hardwareAddress: hexadecimal(lease.identity.hardwareAddress, between: ":"),
-            clientIdentifier: hexadecimal(lease.identity.clientIdentifier, between: ":"))
-        report.address = lease.remembered.map { "\($0)" }
+            state: .waiting, hardwareAddress: hexadecimal(lease.identity.hardwareAddress, separatedBy: ":"),
+            clientIdentifier: hexadecimal(lease.identity.clientIdentifier, separatedBy: ":"))
+        report.address = lease.previousAddress.map { "\($0)" }
         switch lease.phase {
         case .leased(let lease):
             report.state = .leased
             report.address = "\(IPAddress.v4(lease.address))"
             report.server = "\(IPAddress.v4(lease.server))"
-            guard !lease.isEndless else { break }
+            guard !lease.isInfinite else { break }
             report.leaseSeconds = seconds(lease.duration)
             report.remainingSeconds = seconds(now.duration(to: lease.expiresAt))
             report.renewalInSeconds = seconds(now.duration(to: lease.renewAt))
@@ -27,33 +27,35 @@ enum LeaseReporting {
             report.state = .searching
             report.askedBy = names[searcher] ?? searcher.short
             report.unanswered = unanswered
-            report.problem = problem(unanswered, flaw, asking: report.askedBy ?? searcher.short)
+            report.problem = problemMessage(unanswered, flaw, requester: report.askedBy ?? searcher.short)
         case .waiting(let problem):
             report.problem = problem.map {
-                "This node can't ask a DHCP server for the cluster's address: \($0). \(LeaseAdvice.meanwhile) "
-                    + "Connect it to your network, \(LeaseAdvice.remedy)"
+                "This node can't ask a DHCP server for the cluster's address: \($0). \(LeaseAdvice.stillServing) "
+                    + "Connect it to your network, \(LeaseAdvice.useStaticAddress)"
             }
         }
         return report
     }
 
-    private static func problem(_ unanswered: Int, _ flaw: DHCPLease.Flaw?, asking name: String) -> String? {
+    private static func problemMessage(_ unanswered: Int, _ flaw: DHCPLease.OfferError?, requester name: String)
+        -> String?
+    {
         if let flaw { return LeaseEvent.unusable(flaw).text }
         guard unanswered > 0 else { return nil }
         return
             "No DHCP server answers, so the cluster has no address from one yet. \(name) has asked "
-            + "\(PlainNumbers.count(unanswered, "time")) and keeps trying. \(LeaseAdvice.meanwhile) "
-            + "\(LeaseAdvice.server), \(LeaseAdvice.remedy)"
+            + "\(HumanFormat.count(unanswered, "time")) and keeps trying. \(LeaseAdvice.stillServing) "
+            + "\(LeaseAdvice.checkServer), \(LeaseAdvice.useStaticAddress)"
     }
 
     private static func seconds(_ duration: Duration) -> UInt64 { UInt64(max(0, duration.components.seconds)) }
 
-    private static func hexadecimal(_ bytes: [UInt8], between separator: String) -> String {
+    private static func hexadecimal(_ bytes: [UInt8], separatedBy separator: String) -> String {
         bytes.map(\.hexadecimal).joined(separator: separator)
     }
 
     /// The metrics of a node that asks a DHCP server.
-    static func write(_ lease: LeaseStatus, to page: inout MetricsPage, at now: Instant) {
+    static func writeMetrics(_ lease: LeaseStatus, to page: inout MetricsPage, at now: Instant) {
         var (remaining, unanswered) = (0.0, 0)
         var isLeased = false
         switch lease.phase {
@@ -63,12 +65,12 @@ enum LeaseReporting {
         case .searching(_, let count, _): unanswered = count
         case .waiting: break
         }
-        page.gauge("bramble_lease", "Whether a DHCP server has given the cluster an address.", isLeased ? 1 : 0)
-        page.gauge("bramble_lease_remaining_seconds", "Seconds until the lease ends; 0 without one.", remaining)
-        page.gauge(
+        page.addGauge("bramble_lease", "Whether a DHCP server has given the cluster an address.", isLeased ? 1 : 0)
+        page.addGauge("bramble_lease_remaining_seconds", "Seconds until the lease ends; 0 without one.", remaining)
+        page.addGauge(
             "bramble_lease_unanswered", "Requests to DHCP servers that got no answer.", Double(unanswered))
-        page.gauge(
+        page.addGauge(
             "bramble_lease_keeper", "Whether this node is the one that asks the DHCP server.",
-            lease.isKeeper ? 1 : 0)
+            lease.runsClient ? 1 : 0)
     }
 }

@@ -8,102 +8,104 @@ internal import Wire
 /// The node's metrics in Prometheus' text format, version 0.0.4.
 enum Metrics {
     /// All metrics of the node itself; the web server adds its own.
-    static func text(_ contents: Facts.Contents, at now: Instant) -> String {
-        guard let node = contents.node else { return "" }
+    static func render(_ snapshot: DaemonState.Snapshot, at now: Instant) -> String {
+        guard let node = snapshot.node else { return "" }
         var page = MetricsPage()
-        page.gauge("bramble_up_seconds", "Seconds since the daemon's start.", node.startedAt.duration(to: now).seconds)
-        page.gauge("bramble_serving", "Whether this node can serve the site.", node.isServing ? 1 : 0)
-        page.gauge("bramble_draining", "Whether this node is out of service.", node.isDraining ? 1 : 0)
-        page.gauge("bramble_local_health", "Lifeguard's local health; 0 is good.", Double(node.localHealth))
-        page.family("bramble_members", "gauge", "Members by state, this node included.")
+        page.addGauge(
+            "bramble_up_seconds", "Seconds since the daemon's start.", node.startedAt.duration(to: now).seconds)
+        page.addGauge("bramble_serving", "Whether this node can serve the site.", node.isServing ? 1 : 0)
+        page.addGauge("bramble_draining", "Whether this node is out of service.", node.isDraining ? 1 : 0)
+        page.addGauge("bramble_local_health", "Lifeguard's local health; 0 is good.", Double(node.localHealth))
+        page.addFamily("bramble_members", "gauge", "Members by state, this node included.")
         for state in Member.State.allCases {
-            page.sample(
+            page.addSample(
                 "bramble_members", ["state": "\(state)"], Double(node.members.filter { $0.state == state }.count))
         }
-        page.gauge(
+        page.addGauge(
             "bramble_key_generation", "How often the cluster's key was rotated or older ones dropped.",
             Double(node.keyRing.newest.generation))
-        page.gauge("bramble_keys", "How many cluster keys are accepted.", Double(node.keyRing.entries.count))
-        page.family("bramble_floating_state", "gauge", "1 for this node's state in each virtual router.")
-        for floating in node.floating {
+        page.addGauge("bramble_keys", "How many cluster keys are accepted.", Double(node.keyRing.entries.count))
+        page.addFamily("bramble_floating_state", "gauge", "1 for this node's state in each virtual router.")
+        for floating in node.floatingAddresses {
             for state in [RouterState.initialize, .backup, .active] {
-                page.sample(
+                page.addSample(
                     "bramble_floating_state",
                     ["address": "\(floating.address.ip)", "state": state.rawValue], floating.state == state ? 1 : 0)
             }
         }
-        page.family("bramble_transitions_total", "counter", "Changes of state of each virtual router.")
-        for floating in node.floating {
-            page.sample(
-                "bramble_transitions_total", ["address": "\(floating.address.ip)"], Double(floating.transitions))
+        page.addFamily("bramble_transitions_total", "counter", "Changes of state of each virtual router.")
+        for floating in node.floatingAddresses {
+            page.addSample(
+                "bramble_transitions_total", ["address": "\(floating.address.ip)"], Double(floating.transitionCount))
         }
-        page.family(
+        page.addFamily(
             "bramble_advertisements_late_seconds", "gauge",
             "How late the leader's advertisements have recently been at most, as seen from this node.")
-        for floating in node.floating {
-            page.sample(
+        for floating in node.floatingAddresses {
+            page.addSample(
                 "bramble_advertisements_late_seconds", ["address": "\(floating.address.ip)"],
                 Double(floating.lateness.wholeNanoseconds) / 1e9)
         }
-        SharingReporting.write(contents, node, to: &page)
-        write(contents.lifelines, to: &page)
-        page.family(
+        SharingReporting.writeMetrics(snapshot, node, to: &page)
+        writeLifelines(snapshot.lifelines, to: &page)
+        page.addFamily(
             "bramble_transitions_by_reason_total", "counter",
             "Changes of state of each virtual router, by the state that they led to and the reason.")
-        for floating in node.floating {
-            for entry in floating.reasons {
-                page.sample(
+        for floating in node.floatingAddresses {
+            for entry in floating.transitionCountsByKind {
+                page.addSample(
                     "bramble_transitions_by_reason_total",
                     ["address": "\(floating.address.ip)", "to": entry.kind.to.rawValue, "reason": entry.kind.reason],
                     Double(entry.count))
             }
         }
-        hooks(contents.hooks, &page)
-        page.write(contents.apps, of: node)
-        if let lease = node.lease { LeaseReporting.write(lease, to: &page, at: now) }
-        page.family("bramble_dropped_datagrams_total", "counter", "Datagrams that were dropped, by reason.")
+        hookMetrics(snapshot.hooks, &page)
+        page.write(snapshot.apps, of: node)
+        if let lease = node.lease { LeaseReporting.writeMetrics(lease, to: &page, at: now) }
+        page.addFamily("bramble_dropped_datagrams_total", "counter", "Datagrams that were dropped, by reason.")
         for drop in node.drops {
-            page.sample("bramble_dropped_datagrams_total", ["reason": drop.reason.name], Double(drop.count))
+            page.addSample("bramble_dropped_datagrams_total", ["reason": drop.reason.name], Double(drop.count))
         }
-        let leftOut = contents.leftOut
+        let dropped = snapshot.droppedDatagrams
         for (reason, count) in [
-            ("copy", leftOut.copies), ("own_broadcast", leftOut.echoes), ("unread", leftOut.unread),
+            ("copy", dropped.copies), ("own_broadcast", dropped.echoes), ("unread", dropped.unread),
         ] {
-            page.sample("bramble_dropped_datagrams_total", ["reason": reason], Double(count))
+            page.addSample("bramble_dropped_datagrams_total", ["reason": reason], Double(count))
         }
-        for (reason, count) in contents.advertisementDrops.sorted(by: { $0.key < $1.key }) {
-            page.sample("bramble_dropped_datagrams_total", ["reason": reason], Double(count))
+        for (reason, count) in snapshot.advertisementDrops.sorted(by: { $0.key < $1.key }) {
+            page.addSample("bramble_dropped_datagrams_total", ["reason": reason], Double(count))
         }
-        page.family("bramble_ignored_messages_total", "counter", "Messages that changed nothing, by reason.")
+        page.addFamily("bramble_ignored_messages_total", "counter", "Messages that changed nothing, by reason.")
         for (reason, count) in node.ignored.sorted {
-            page.sample("bramble_ignored_messages_total", ["reason": reason], Double(count))
+            page.addSample("bramble_ignored_messages_total", ["reason": reason], Double(count))
         }
         return page.text
     }
 
-    private static func write(_ lifelines: LifelineFacts, to page: inout MetricsPage) {
-        page.family(
+    private static func writeLifelines(_ lifelines: LifelineStats, to page: inout MetricsPage) {
+        page.addFamily(
             "bramble_lifelines", "gauge", "Lifelines from other nodes to this one, and from this one to others.")
-        let held = lifelines.calls.count { $0.standing == .held }
-        page.sample("bramble_lifelines", ["direction": "from_others"], Double(lifelines.heldBy.values.reduce(0, +)))
-        page.sample("bramble_lifelines", ["direction": "to_others"], Double(held))
-        page.family(
+        let held = lifelines.outbound.count { $0.state == .held }
+        page.addSample(
+            "bramble_lifelines", ["direction": "from_others"], Double(lifelines.inboundCounts.values.reduce(0, +)))
+        page.addSample("bramble_lifelines", ["direction": "to_others"], Double(held))
+        page.addFamily(
             "bramble_lifelines_turned_away_total", "counter",
             "Connections to the lifeline port that were closed because there was no room or they sent data.")
-        page.sample("bramble_lifelines_turned_away_total", [:], Double(lifelines.turnedAway))
+        page.addSample("bramble_lifelines_turned_away_total", [:], Double(lifelines.rejectedCount))
     }
 
-    private static func hooks(_ hooks: HookFacts, _ page: inout MetricsPage) {
-        page.family("bramble_hook_runs_total", "counter", "Runs of the user's hooks, by result.")
+    private static func hookMetrics(_ hooks: HookStats, _ page: inout MetricsPage) {
+        page.addFamily("bramble_hook_runs_total", "counter", "Runs of the user's hooks, by result.")
         for kind in HookKind.allCases {
             for result in HookResult.Outcome.names {
                 let count = hooks.counts[kind]?[result] ?? 0
-                page.sample("bramble_hook_runs_total", ["hook": kind.key, "result": result], Double(count))
+                page.addSample("bramble_hook_runs_total", ["hook": kind.key, "result": result], Double(count))
             }
         }
-        page.family(
+        page.addFamily(
             "bramble_hooks_superseded_total", "counter", "Hooks that were replaced by a later one before they ran.")
-        page.sample("bramble_hooks_superseded_total", [:], Double(hooks.superseded))
+        page.addSample("bramble_hooks_superseded_total", [:], Double(hooks.supersededCount))
     }
 }
 
@@ -112,25 +114,25 @@ struct MetricsPage {
     private(set) var text = ""
 
     /// Begins a family of samples.
-    mutating func family(_ name: String, _ type: String, _ help: String) {
+    mutating func addFamily(_ name: String, _ type: String, _ help: String) {
         text += "# HELP \(name) \(help)\n# TYPE \(name) \(type)\n"
     }
 
     /// A sample of the family begun last.
-    mutating func sample(_ name: String, _ labels: KeyValuePairs<String, String>, _ value: Double) {
-        sample(name, Array(labels), value)
+    mutating func addSample(_ name: String, _ labels: KeyValuePairs<String, String>, _ value: Double) {
+        addSample(name, Array(labels), value)
     }
 
     /// The same for labels that are put together.
-    mutating func sample(_ name: String, _ labels: [(key: String, value: String)], _ value: Double) {
+    mutating func addSample(_ name: String, _ labels: [(key: String, value: String)], _ value: Double) {
         let list = labels.map { "\($0.key)=\"\(Self.escape($0.value))\"" }.joined(separator: ",")
         text += "\(name)\(list.isEmpty ? "" : "{\(list)}") \(Self.format(value))\n"
     }
 
     /// A family of one gauge.
-    mutating func gauge(_ name: String, _ help: String, _ value: Double) {
-        family(name, "gauge", help)
-        sample(name, [:], value)
+    mutating func addGauge(_ name: String, _ help: String, _ value: Double) {
+        addFamily(name, "gauge", help)
+        addSample(name, [:], value)
     }
 
     private static func escape(_ text: String) -> String {

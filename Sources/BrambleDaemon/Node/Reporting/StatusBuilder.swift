@@ -13,103 +13,108 @@ internal import Wire
 /// Makes the status report out of what the daemon's parts know.
 enum StatusBuilder {
     /// The report at `now`; before the node's first word, one that says so.
-    static func report(_ contents: Facts.Contents, _ configuration: Configuration, at now: Instant) -> StatusReport {
-        guard let node = contents.node else { return waiting(["the node has just started"], configuration) }
+    static func report(_ snapshot: DaemonState.Snapshot, _ configuration: Configuration, at now: Instant)
+        -> StatusReport
+    {
+        guard let node = snapshot.node else { return notRunningReport(["the node has just started"], configuration) }
         let names = node.names
         let pairing = node.pairing.map { PairingReport($0, at: now) }
         let lease = LeaseReporting.report(node, names, at: now)
-        let keys = KeyReporting.report(node, file: contents.fileKeys)
-        var warnings: [String] = contents.warnings + (pairing?.warnings ?? []) + contents.keyWarnings
+        let keys = KeyReporting.report(node, file: snapshot.configuredKeys)
+        var warnings: [String] = snapshot.warnings + (pairing?.warnings ?? []) + snapshot.keyWarnings
         warnings += KeyReporting.warnings(keys)
-        warnings += contents.networkWarnings + contents.configurationProblems + contents.systemNotices + obstacles(node)
-        warnings += node.troubles.map { sentence($0.text) }
-        let differences = SiteReporting.differences(
-            node, names, closed: contents.closedPorts, port: ReleasePort.after(configuration.cluster.port))
+        warnings +=
+            snapshot.networkWarnings + snapshot.configurationProblems + snapshot.systemNotices + addressWarnings(node)
+        warnings += node.problems.map { sentence($0.text) }
+        let differences = ReleaseStatusBuilder.replicationWarnings(
+            node, names, closed: snapshot.unreachablePeers, port: ReleasePort.after(configuration.cluster.port))
         warnings += differences.filter { !warnings.contains($0) }
         let web = [
-            contents.httpsProblem, contents.certificateProblem, contents.accessLogProblem,
+            snapshot.httpsProblem, snapshot.certificateProblem, snapshot.accessLogProblem,
         ]
-        warnings += web.compactMap { $0 } + contents.siteSettingsWarnings
-        warnings += SiteReporting.warnings(node, contents.exchangeProblem)
-        warnings += [privacyDifference(node)].compactMap { $0 }
-        warnings += SiteReporting.warnings(of: contents.gaps, node)
-        warnings += HookStatus.warnings(contents.hooks, configuration.hooks)
-        let apps = AppReporting.status(contents.apps, of: node, at: now)
-        warnings += AppReporting.warnings(apps ?? [])
-        let services = SharingReporting.services(contents, node)
-        warnings += SharingReporting.warnings(services, node, node.sharing == nil ? contents.shareObstacle : nil)
-        var site = site(contents, at: now)
+        warnings += web.compactMap { $0 } + snapshot.siteSettingsWarnings
+        warnings += ReleaseStatusBuilder.warnings(node, snapshot.exchangeProblem)
+        warnings += [privatePagesMismatchWarning(node)].compactMap { $0 }
+        warnings += ReleaseStatusBuilder.warnings(of: snapshot.incompleteReleases, node)
+        warnings += HookStatus.warnings(snapshot.hooks, configuration.hooks)
+        let apps = AppStatusBuilder.status(snapshot.apps, of: node, at: now)
+        warnings += AppStatusBuilder.warnings(apps ?? [])
+        let services = SharingReporting.services(snapshot, node)
+        warnings += SharingReporting.warnings(services, node, node.sharing == nil ? snapshot.sharingProblem : nil)
+        var site = siteStatus(snapshot, at: now)
         let isBehind = node.siteAccess == .behind
         if isBehind || !differences.isEmpty {
-            site.differences = differences + [isBehind ? node.siteAccess.reason : nil].compactMap { $0 }
+            site.differences = differences + [isBehind ? node.siteAccess.unavailableReason : nil].compactMap { $0 }
         }
         if let warning = site.leftOut?.warning { warnings.append(warning) }
         if let problem = lease?.problem { warnings.append(problem) }
-        let mdns = contents.name.map { NameReport($0.name, $0.standing) }
+        let mdns = snapshot.mdnsName.map { MDNSReport($0.name, $0.standing) }
         if let mdns, mdns.state == .taken, let problem = mdns.problem { warnings.append(sentence(problem)) }
         var report = StatusReport(
             node: NodeStatus(
                 id: "\(node.session.node)", short: node.session.node.short, name: configuration.node.name,
-                version: Version.current, uptimeSeconds: node.startedAt.elapsed(to: now),
-                signal: name(node.signal), isDraining: node.isDraining),
+                version: Version.current, uptimeSeconds: node.startedAt.elapsedSeconds(to: now),
+                signal: signalName(node.signal), isDraining: node.isDraining),
             cluster: ClusterStatus(
                 keyFingerprint: node.keyFingerprint,
-                members: node.members.map { member($0, of: node, configuration, at: now) }),
-            floating: node.floating.map { floating($0, configuration, names, at: now) },
-            site: site, health: health(node),
-            drops: drops(contents, node),
-            http: http(contents, configuration), lights: lights(contents),
-            hooks: HookStatus.all(contents.hooks, configuration.hooks, at: now), realTime: contents.isRealTime,
-            lifelines: lifelines(contents.lifelines, of: node, names),
+                members: node.members.map { memberStatus($0, of: node, configuration, at: now) }),
+            floating: node.floatingAddresses.map { floatingStatus($0, configuration, names, at: now) },
+            site: site, health: healthStatus(node),
+            drops: drops(snapshot, node),
+            http: httpStatus(snapshot, configuration), lights: lightStatus(snapshot),
+            hooks: HookStatus.all(snapshot.hooks, configuration.hooks, at: now), realTime: snapshot.isRealTime,
+            lifelines: lifelineStatus(snapshot.lifelines, of: node, names),
             warnings: warnings)
         (report.lease, report.apps, report.services) = (lease, apps, services)
-        report.sharing = SharingReporting.status(node, names, obstacle: contents.shareObstacle)
+        report.sharing = SharingReporting.status(node, names, sharingProblem: snapshot.sharingProblem)
         report.mdns = mdns
         report.pairing = pairing
         report.cluster.keys = keys
-        report.troubles = node.troubles.map { TroubleStatus($0, names, at: now) }
+        report.troubles = node.problems.map { ClusterProblemStatus($0, names, at: now) }
         return report
     }
 
-    private static func drops(_ contents: Facts.Contents, _ node: NodeSnapshot) -> DropStatus {
+    private static func drops(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot) -> DroppedDatagramStatus {
         var counts: [String: UInt64] = [:]
         for drop in node.drops { counts[drop.reason.name] = drop.count }
-        for (reason, count) in contents.advertisementDrops where counts[reason] == nil { counts[reason] = count }
-        if contents.leftOut.unread > 0, counts["unread"] == nil { counts["unread"] = contents.leftOut.unread }
-        return DropStatus(counts)
+        for (reason, count) in snapshot.advertisementDrops where counts[reason] == nil { counts[reason] = count }
+        if snapshot.droppedDatagrams.unread > 0, counts["unread"] == nil {
+            counts["unread"] = snapshot.droppedDatagrams.unread
+        }
+        return DroppedDatagramStatus(counts)
     }
 
     /// The report of a daemon whose node does not run.
-    static func waiting(_ problems: [String], _ configuration: Configuration) -> StatusReport {
+    static func notRunningReport(_ problems: [String], _ configuration: Configuration) -> StatusReport {
         StatusReport(
             node: NodeStatus(
                 id: "", short: "", name: configuration.node.name, version: Version.current, uptimeSeconds: 0,
-                signal: name(.cannotServe), isDraining: false),
+                signal: signalName(.cannotServe), isDraining: false),
             cluster: ClusterStatus(members: []), floating: [], site: SiteStatus(files: 0, bytes: 0),
-            health: HealthStatus(serving: false, reasons: problems), drops: DropStatus([:]),
-            http: HTTPStatus(port: configuration.http.port, requests: 0, openConnections: 0),
+            health: HealthStatus(serving: false, reasons: problems), drops: DroppedDatagramStatus([:]),
+            http: WebServerStatus(port: configuration.http.port, requests: 0, openConnections: 0),
             lights: LightStatus(output: configuration.lights.output.rawValue), realTime: false, warnings: [])
     }
 
     /// A signal's name for programs.
-    private static func name(_ signal: Signal) -> String {
+    private static func signalName(_ signal: Signal) -> String {
         SignalTable.row(signal).name.split(separator: " ").joined(separator: "_")
     }
 
-    private static func member(
+    private static func memberStatus(
         _ member: Member, of node: NodeSnapshot, _ configuration: Configuration, at now: Instant
     ) -> MemberStatus {
         let release = String(member.info.release, radix: 16)
         var status = MemberStatus(
             id: "\(member.id)", name: member.info.name, address: member.address.map { "\($0)" } ?? "",
-            state: state(member.state), sinceSeconds: member.since.elapsed(to: now),
-            isServing: member.info.serving,
-            isDraining: member.state.isPresent ? member.info.draining : node.drainedAbsentees.contains(member.id),
+            state: state(member.state), sinceSeconds: member.since.elapsedSeconds(to: now),
+            isServing: member.info.isServing,
+            isDraining: member.state.isPresent ? member.info.isDraining : node.drainedAbsentMembers.contains(member.id),
             release: member.info.release == 0
                 ? nil : String((String(repeating: "0", count: 16 - release.count) + release).prefix(12)),
             isSelf: member.id == node.session.node)
-        status.sharesSite = member.info.sharesSite
-        if member.info.draining, member.state.isPresent, node.sharing?.busy.contains(member.id) == true {
+        status.sharesSite = member.info.replicatesSite
+        if member.info.isDraining, member.state.isPresent, node.sharing?.busyNodes.contains(member.id) == true {
             status.isFinishing = true
         }
         // What the site's part of the node knows is newer than what the members say of each other.
@@ -136,49 +141,51 @@ enum StatusBuilder {
         }
     }
 
-    private static func floating(
-        _ floating: NodeSnapshot.Floating, _ configuration: Configuration, _ names: [NodeID: String], at now: Instant
+    private static func floatingStatus(
+        _ floating: NodeSnapshot.AddressStatus, _ configuration: Configuration, _ names: [NodeID: String],
+        at now: Instant
     ) -> FloatingStatus {
         FloatingStatus(
             address: "\(floating.address.ip)", routerID: floating.address.virtualRouterID, state: state(floating.state),
             holderID: floating.holder.map { "\($0)" }, holderName: floating.holder.flatMap { names[$0] },
-            holderAddress: floating.outsider.map { "\($0)" },
+            holderAddress: floating.externalHolder.map { "\($0)" },
             priority: floating.priority, intervalMilliseconds: UInt32(configuration.floating.interval) * 10,
             transitions: floating.history.map {
                 FloatingStatus.Transition(
                     from: state($0.from), to: state($0.to), reason: $0.reason.description,
-                    agoSeconds: $0.at.elapsed(to: now))
+                    agoSeconds: $0.at.elapsedSeconds(to: now))
             })
     }
 
-    private static func lifelines(
-        _ facts: LifelineFacts, of node: NodeSnapshot, _ names: [NodeID: String]
+    private static func lifelineStatus(
+        _ stats: LifelineStats, of node: NodeSnapshot, _ names: [NodeID: String]
     ) -> LifelineStatus {
-        let heldBy = facts.heldBy.map { ip, count in
+        let inbound = stats.inboundCounts.map { ip, count in
             let member = node.members.first { $0.state.isPresent && $0.address?.ip == ip }
-            return LifelineStatus.End(
+            return LifelineStatus.Peer(
                 id: member.map { "\($0.id)" }, name: member?.info.name, address: "\(ip)", state: "held", count: count)
         }
-        let calls = facts.calls.map { call in
-            LifelineStatus.End(
-                id: "\(call.node)", name: names[call.node], address: "\(call.address.ip)",
-                state: call.standing.rawValue, count: call.standing == .held ? 1 : 0)
+        let outbound = stats.outbound.map { connection in
+            LifelineStatus.Peer(
+                id: "\(connection.node)", name: names[connection.node], address: "\(connection.address.ip)",
+                state: connection.state.rawValue, count: connection.state == .held ? 1 : 0)
         }
         return LifelineStatus(
-            isListening: facts.isListening, heldByOthers: heldBy.sorted { $0.address < $1.address }, toOthers: calls,
-            turnedAway: facts.turnedAway)
+            isListening: stats.isListening, heldByOthers: inbound.sorted { $0.address < $1.address },
+            toOthers: outbound,
+            turnedAway: stats.rejectedCount)
     }
 
-    private static func health(_ node: NodeSnapshot) -> HealthStatus {
+    private static func healthStatus(_ node: NodeSnapshot) -> HealthStatus {
         let drained = node.isDraining ? ["out of service until you run `bramble resume`"] : []
-        let reasons = node.health.reasons.map(\.text) + [node.siteAccess.reason].compactMap { $0 } + drained
+        let reasons = node.health.reasons.map(\.text) + [node.siteAccess.unavailableReason].compactMap { $0 } + drained
         return HealthStatus(serving: reasons.isEmpty, reasons: reasons)
     }
 
     /// What stands against single floating addresses, as whole sentences.
-    private static func obstacles(_ node: NodeSnapshot) -> [String] {
-        node.floating.compactMap { floating in
-            if let owner = floating.stranger {
+    private static func addressWarnings(_ node: NodeSnapshot) -> [String] {
+        node.floatingAddresses.compactMap { floating in
+            if let owner = floating.conflictingMAC {
                 // Who is by itself may be outside of the cluster whose address it is.
                 let isAlone = !node.members.contains { $0.id != node.session.node && $0.state.isPresent }
                 return "Another device on this network (\(owner)) is using \(floating.address.ip), so "
@@ -187,22 +194,22 @@ enum StatusBuilder {
                             + "cluster. Otherwise, give"
                         : "no node takes it. Give") + " the cluster or that device another address."
             }
-            return switch floating.obstacle {
+            return switch floating.fault {
             case nil: nil
             case .starting: "\(floating.address.ip): checking whether another device has this address."
-            case .some(let obstacle): "\(floating.address.ip) is left to other nodes: \(obstacle.text)."
+            case .some(let problem): "\(floating.address.ip) is left to other nodes: \(problem.text)."
             }
         }
     }
 
     /// A page that is private here may be open on another node, and the floating address may move there.
-    private static func privacyDifference(_ node: NodeSnapshot) -> String? {
-        let own = node.members.first { $0.id == node.session.node }?.info.privacy ?? 0
+    private static func privatePagesMismatchWarning(_ node: NodeSnapshot) -> String? {
+        let own = node.members.first { $0.id == node.session.node }?.info.protectedPathsHash ?? 0
         let others = node.members.filter {
-            $0.id != node.session.node && $0.state.isPresent && $0.info.privacy ?? 0 != own
+            $0.id != node.session.node && $0.state.isPresent && $0.info.protectedPathsHash ?? 0 != own
         }
         guard !others.isEmpty else { return nil }
-        let names = PlainNumbers.list(others.map(\.info.name).sorted(by: NameOrder.isBefore))
+        let names = HumanFormat.list(others.map(\.info.name).sorted(by: NameOrder.isBefore))
         return "The private pages on \(names) aren't the same as on this node, so pages may be open that should need a "
             + "password. Write the same [[protect]] sections into bramble.toml on every node, and reload it."
     }
@@ -210,36 +217,39 @@ enum StatusBuilder {
     /// A text of the log as a sentence.
     static func sentence(_ text: String) -> String { text.prefix(1).uppercased() + text.dropFirst() + "." }
 
-    private static func site(_ contents: Facts.Contents, at now: Instant) -> SiteStatus {
+    private static func siteStatus(_ snapshot: DaemonState.Snapshot, at now: Instant) -> SiteStatus {
         var status = SiteStatus(
-            release: contents.site?.release, files: contents.site?.files ?? 0, bytes: contents.site?.bytes ?? 0,
-            activatedSecondsAgo: contents.site?.activatedAt.elapsed(to: now),
-            problem: contents.siteProblem ?? contents.siteWarning)
-        let served = contents.node?.site.served
+            release: snapshot.site?.release, files: snapshot.site?.fileCount ?? 0, bytes: snapshot.site?.byteCount ?? 0,
+            activatedSecondsAgo: snapshot.site?.activatedAt.elapsedSeconds(to: now),
+            problem: snapshot.siteProblem ?? snapshot.siteWarning)
+        let served = snapshot.node?.site.served
         if served?.release.description == status.release { status.number = served?.number }
-        if let node = contents.node {
-            status.releases = SiteReporting.releases(node)
-            status.hosts = SiteReporting.hosts(node)
+        if let node = snapshot.node {
+            status.releases = ReleaseStatusBuilder.releases(node)
+            status.hosts = ReleaseStatusBuilder.hosts(node)
         }
-        if let leftOut = contents.site?.leftOut, leftOut.count > 0 { status.leftOut = LeftOutStatus(leftOut) }
+        if let excluded = snapshot.site?.excludedFiles, excluded.count > 0 {
+            status.leftOut = SkippedFilesStatus(excluded)
+        }
         return status
     }
 
-    private static func http(_ contents: Facts.Contents, _ configuration: Configuration) -> HTTPStatus {
-        let traffic = contents.traffic?() ?? HTTPServer.Traffic()
-        return HTTPStatus(
+    private static func httpStatus(_ snapshot: DaemonState.Snapshot, _ configuration: Configuration) -> WebServerStatus
+    {
+        let traffic = snapshot.readTraffic?() ?? HTTPServer.TrafficStatistics()
+        return WebServerStatus(
             port: configuration.http.port, requests: traffic.requests, openConnections: traffic.openConnections,
             requestsInFlight: traffic.requestsInFlight)
     }
 
-    private static func lights(_ contents: Facts.Contents) -> LightStatus {
-        let (standing, hours) = contents.quietHours
-        var status = LightStatus(output: contents.lights, problem: contents.lightsProblem)
+    private static func lightStatus(_ snapshot: DaemonState.Snapshot) -> LightStatus {
+        let (quietState, hours) = snapshot.quietHours
+        var status = LightStatus(output: snapshot.lightOutputNames, problem: snapshot.lightsProblem)
         guard let hours else { return status }
-        status.quiet = QuietText.write(hours)
-        status.clock = WallClock.text()
-        if standing == .dark { status.darkUntil = QuietText.time(hours.end) }
-        if standing == .unknownTime { status.isWaitingForClock = true }
+        status.quiet = QuietHoursFormat.format(hours)
+        status.clock = WallClock.formattedTime()
+        if quietState == .dark { status.darkUntil = QuietHoursFormat.formatTime(hours.end) }
+        if quietState == .unknownTime { status.isWaitingForClock = true }
         return status
     }
 }

@@ -8,13 +8,14 @@ enum StatusLine {
     /// What matters most, in a few words.
     static func text(for node: NodeSnapshot) -> String {
         let alive = node.members.filter { $0.state == .alive }.count
-        let company = alive == 1 ? "alone" : "\(alive) nodes alive"
+        let aliveSummary = alive == 1 ? "alone" : "\(alive) nodes alive"
         guard node.isServing else {
-            let reason = node.health.reasons.first?.text ?? node.siteAccess.reason ?? "unknown"
-            return "cannot serve: \(reason); \(company)"
+            let reason = node.health.reasons.first?.text ?? node.siteAccess.unavailableReason ?? "unknown"
+            return "cannot serve: \(reason); \(aliveSummary)"
         }
-        if node.isDraining { return "draining; \(company)" }
-        let held = node.floating.filter { $0.state == .active }.map(\.address.ip.description)
-        return held.isEmpty ? "serving; \(company)" : "serving; has \(held.joined(separator: ", ")); \(company)"
+        if node.isDraining { return "draining; \(aliveSummary)" }
+        let held = node.floatingAddresses.filter { $0.state == .active }.map(\.address.ip.description)
+        return held.isEmpty
+            ? "serving; \(aliveSummary)" : "serving; has \(held.joined(separator: ", ")); \(aliveSummary)"
     }
 }

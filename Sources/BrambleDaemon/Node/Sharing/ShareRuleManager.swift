@@ -8,52 +8,52 @@ internal import Wire
 /// thread may not wait for that. What came of it goes to the mailbox.
 ///
 /// The holder alone has the addresses. The other nodes take what the rules mark for them (`MarkedRoutes`).
-final class ShareKeeper: Sendable {
+final class ShareRuleManager: Sendable {
     /// What is to be in force.
-    struct Wanted: Hashable, Sendable {
+    struct DesiredState: Hashable, Sendable {
         var plan: SharePlan
         var addresses: [IPAddress]
         /// The name of the interface that they belong on.
-        var link: String
+        var interfaceName: String
         var services: [Configuration.Service]
     }
 
-    fileprivate struct Wishes: Sendable {
+    fileprivate struct PendingRequests: Sendable {
         /// Nil if there is nothing new.
-        var wanted: Wanted??
+        var desired: DesiredState??
         var isCounting = false
-        var isEnding = false
+        var isStopping = false
     }
 
-    fileprivate let inbox: Inbox<Wishes>
+    fileprivate let inbox: Inbox<PendingRequests>
     /// The rules are gone in this time, or `bramble tidy` removes them.
-    private static let patience = Duration.milliseconds(1000)
+    private static let stopTimeout = Duration.milliseconds(1000)
 
     /// Starts the thread, which first finds out whether this kernel can do it at all.
     init(_ configuration: Configuration, mailbox: Mailbox, logger: Logger) throws(SystemError) {
-        inbox = try Inbox(Wishes())
-        let keeper = self
+        inbox = try Inbox(PendingRequests())
+        let manager = self
         _ = try NamedThread(name: "bramble-share") {
-            ShareWork(keeper, configuration, mailbox: mailbox, logger: logger).run()
+            ShareRuleWorker(manager, configuration, mailbox: mailbox, logger: logger).run()
         }
     }
 
     /// Brings this into force, in place of what was; nil ends it.
-    func use(_ wanted: Wanted?) { inbox.post { $0.wanted = .some(wanted) } }
+    func apply(_ desired: DesiredState?) { inbox.post { $0.desired = .some(desired) } }
 
     /// Says again and again how many connections to the addresses are under way here.
-    func count() { inbox.post { $0.isCounting = true } }
+    func startCountingConnections() { inbox.post { $0.isCounting = true } }
 
     /// Leaves nothing behind.
-    func end() { inbox.post { $0.isEnding = true } }
+    func stop() { inbox.post { $0.isStopping = true } }
 
     /// Waits until that is done, after `end`.
-    func waitForEnd() { inbox.waitForEnd(until: MonotonicClock.now().advanced(by: Self.patience)) }
+    func waitUntilStopped() { inbox.waitForStop(until: MonotonicClock.now().advanced(by: Self.stopTimeout)) }
 }
 
 /// What the thread does. Belongs to it.
-private final class ShareWork {
-    private let keeper: ShareKeeper
+private final class ShareRuleWorker {
+    private let manager: ShareRuleManager
     private let port: UInt16
     private let ports: [UInt16]
     private let spreadsConnections: Bool
@@ -62,22 +62,22 @@ private final class ShareWork {
     private var filter: Nftables?
     private var routes: MarkedRoutes?
     /// What is in force.
-    private var current: ShareKeeper.Wanted?
+    private var current: ShareRuleManager.DesiredState?
     private var installed: ShareRules?
     /// The IPv4 addresses of the nodes in this plan and in earlier ones, the latest last.
     private var knownNodes: [IPAddress] = []
     /// What couldn't be brought into force, and when that is tried again.
-    private var failed: (wanted: ShareKeeper.Wanted, retryAt: Instant)?
-    private var countAt = Instant(nanoseconds: .max)
-    private var repairAt = Instant.zero
+    private var failed: (wanted: ShareRuleManager.DesiredState, retryAt: Instant)?
+    private var nextCountAt = Instant(nanoseconds: .max)
+    private var nextRepairAt = Instant.zero
 
     private static let maxKnownNodes = 128
-    private static let repairPause = Duration.seconds(1)
-    private static let retryPause = Duration.seconds(5)
-    private static let countPause = Duration.milliseconds(100)
+    private static let repairInterval = Duration.seconds(1)
+    private static let retryDelay = Duration.seconds(5)
+    private static let minCountInterval = Duration.milliseconds(100)
 
-    init(_ keeper: ShareKeeper, _ configuration: Configuration, mailbox: Mailbox, logger: Logger) {
-        self.keeper = keeper
+    init(_ manager: ShareRuleManager, _ configuration: Configuration, mailbox: Mailbox, logger: Logger) {
+        self.manager = manager
         port = configuration.cluster.port
         ports = configuration.sharedPorts
         spreadsConnections = configuration.floating.shareBy == .connection
@@ -86,47 +86,49 @@ private final class ShareWork {
     }
 
     func run() {
-        mailbox.post(.canShare(prepare()))
+        mailbox.post(.sharingSupportChecked(checkKernelSupport()))
         while true {
-            keeper.inbox.wakeUp.clear()
-            let wishes = keeper.inbox.take { waiting in
-                defer { waiting.wanted = nil }
+            manager.inbox.wakeUp.clear()
+            let requests = manager.inbox.withLock { waiting in
+                defer { waiting.desired = nil }
                 return waiting
             }
-            if let wanted = wishes.wanted { bringAbout(wanted) }
-            if wishes.isEnding { break }
+            if let desired = requests.desired { reconcile(desired) }
+            if requests.isStopping { break }
             let now = MonotonicClock.now()
-            if let failed, failed.retryAt <= now { bringAbout(failed.wanted) }
-            if wishes.isCounting, countAt == Instant(nanoseconds: .max) || countAt <= now { count(at: now) }
-            if repairAt <= now { repair(at: now) }
-            let next = current == nil ? failed?.retryAt : repairAt
-            _ = keeper.inbox.wakeUp.wait(until: min(next ?? countAt, countAt))
+            if let failed, failed.retryAt <= now { reconcile(failed.wanted) }
+            if requests.isCounting, nextCountAt == Instant(nanoseconds: .max) || nextCountAt <= now {
+                countConnections(at: now)
+            }
+            if nextRepairAt <= now { repair(at: now) }
+            let next = current == nil ? failed?.retryAt : nextRepairAt
+            _ = manager.inbox.wakeUp.wait(until: min(next ?? nextCountAt, nextCountAt))
         }
-        end()
-        keeper.inbox.end()
+        uninstall()
+        manager.inbox.markStopped()
     }
 
     /// Tries everything once, on the loopback interface and with addresses of nobody's (RFC 5737, RFC 3849): then it is known
     /// whether this kernel can do it, and what it has to load for that is there when it matters. What an earlier run has left
     /// is gone then, too.
-    private func prepare() -> String? {
-        let nobody: [IPAddress] = [.v4(0xC000_0201), .v6(0x2001_0DB8 << 32, 1)]
+    private func checkKernelSupport() -> String? {
+        let testAddresses: [IPAddress] = [.v4(0xC000_0201), .v6(0x2001_0DB8 << 32, 1)]
         do throws(Nftables.Failure) {
             let filter = try Nftables()
-            let hop = ShareRules.Hop(ipv4: .v4(0xC000_0202), ipv6: .v6(0xFE80 << 48, 2))
+            let hop = ShareRules.NextHop(ipv4: .v4(0xC000_0202), ipv6: .v6(0xFE80 << 48, 2))
             let trial = ShareRules(
-                port: port, addresses: nobody, link: "lo", hops: [hop, hop], own: 0,
-                groups: [.init(ports: ports, ring: [0, 1], owners: [0, 1])], ownerTTL: SharePlan.ownerHops)
+                port: port, addresses: testAddresses, interfaceName: "lo", nextHops: [hop, hop], ownIndex: 0,
+                groups: [.init(ports: ports, ring: [0, 1], owners: [0, 1])], ownerTTL: SharePlan.ownerTTL)
             try filter.run(trial.commands)
-            try filter.run(ShareRules.removal(port: port))
+            try filter.run(ShareRules.removalCommands(port: port))
             self.filter = filter
         } catch {
             return "\(error)"
         }
         do throws(SystemError) {
             let routes = try MarkedRoutes(table: port)
-            try routes.add(nobody)
-            try routes.remove(nobody)
+            try routes.add(testAddresses)
+            try routes.remove(testAddresses)
             try routes.removeRules()
             self.routes = routes
             return nil
@@ -135,36 +137,36 @@ private final class ShareWork {
         }
     }
 
-    private func bringAbout(_ wanted: ShareKeeper.Wanted?) {
+    private func reconcile(_ desired: ShareRuleManager.DesiredState?) {
         failed = nil
-        guard let wanted, let filter, let routes, let own = wanted.plan.ownIndex else {
-            end()
-            return mailbox.post(.shared(nil))
+        guard let desired, let filter, let routes, let own = desired.plan.localIndex else {
+            uninstall()
+            return mailbox.post(.sharePlanApplied(nil))
         }
-        guard wanted != current else { return mailbox.post(.shared(wanted.plan)) }
+        guard desired != current else { return mailbox.post(.sharePlanApplied(desired.plan)) }
         do {
-            let present = wanted.plan.members.compactMap(\.place.ipv4)
+            let present = desired.plan.members.compactMap(\.address.ipv4)
             knownNodes = (knownNodes.filter { !present.contains($0) } + present).suffix(Self.maxKnownNodes)
-            try routes.add(wanted.addresses)
-            try install(rules(wanted, own), in: filter)
-            try routes.remove(Set(current?.addresses ?? []).subtracting(wanted.addresses))
-            current = wanted
-            mailbox.post(.shared(wanted.plan))
+            try routes.add(desired.addresses)
+            try install(makeRules(desired, own), in: filter)
+            try routes.remove(Set(current?.addresses ?? []).subtracting(desired.addresses))
+            current = desired
+            mailbox.post(.sharePlanApplied(desired.plan))
         } catch {
             logger.warning("only the leader answers at the floating addresses, for now: \(error)")
-            end()
-            failed = (wanted, MonotonicClock.now().advanced(by: Self.retryPause))
-            mailbox.post(.shared(nil))
+            uninstall()
+            failed = (desired, MonotonicClock.now().advanced(by: Self.retryDelay))
+            mailbox.post(.sharePlanApplied(nil))
         }
     }
 
     /// Brings back what others have removed: a firewall that reloads flushes all tables, and systemd-networkd clears routing rules.
     private func repair(at now: Instant) {
-        repairAt = now.advanced(by: Self.repairPause)
+        nextRepairAt = now.advanced(by: Self.repairInterval)
         guard let current, let filter, let installed else { return }
         do {
             try routes?.add(current.addresses)
-            if !installed.areInForce(in: filter) { try install(installed, in: filter) }
+            if !installed.areInstalled(in: filter) { try install(installed, in: filter) }
         } catch {
             // The next trial fails, and this node gets no visitors.
             logger.debug("\(error)")
@@ -174,49 +176,49 @@ private final class ShareWork {
     /// Replaces the installed rules, and logs it if they were gone. Another program may remove them until the moment of the commit.
     private func install(_ rules: ShareRules, in filter: Nftables) throws(Nftables.Failure) {
         let (before, commands) = (installed, rules.commands)
-        let wereThere = before.map {
-            $0.areInForce(in: filter) && (try? filter.run($0.strictRemoval + commands)) != nil
+        let wereInstalled = before.map {
+            $0.areInstalled(in: filter) && (try? filter.run($0.strictRemovalCommands + commands)) != nil
         }
-        if wereThere != true { try filter.run(commands) }
+        if wereInstalled != true { try filter.run(commands) }
         installed = rules
-        guard wereThere == false else { return }
+        guard wereInstalled == false else { return }
         logger.notice("another program removed Bramble's rules from the packet filter, so they were added again")
     }
 
-    private func rules(_ wanted: ShareKeeper.Wanted, _ own: Int) -> ShareRules {
-        let plan = wanted.plan
-        let web = ShareRules.Group(ports: ports, ring: plan.ring, owners: plan.owners())
-        var services = wanted.services.map { (port: $0.port, target: $0.target) }
+    private func makeRules(_ desired: ShareRuleManager.DesiredState, _ ownIndex: Int) -> ShareRules {
+        let plan = desired.plan
+        let web = ShareRules.PortGroup(ports: ports, ring: plan.ring, owners: plan.slotOwners())
+        var services = desired.services.map { (port: $0.port, target: $0.targetPort) }
         // While people give one node after the other its new settings, this one may not know of all yet.
         let others = Set(plan.members.flatMap(\.services)).subtracting(services.map(\.port))
         services += others.sorted().map { (port: $0, target: $0) }
         let groups = services.map { service in
-            ShareRules.Group(
-                ports: [service.port], service: service.target, ring: plan.ring(of: service.port),
-                owners: plan.owners(of: service.port))
+            ShareRules.PortGroup(
+                ports: [service.port], servicePort: service.target, ring: plan.ring(of: service.port),
+                owners: plan.slotOwners(of: service.port))
         }
         var rules = ShareRules(
-            port: port, addresses: wanted.addresses, link: wanted.link,
-            hops: plan.members.map { .init(ipv4: $0.place.ipv4, ipv6: $0.place.ipv6) }, own: own,
-            groups: [web] + groups, ownerTTL: SharePlan.ownerHops)
-        (rules.spreadsConnections, rules.knownNodes) = (spreadsConnections, knownNodes)
+            port: port, addresses: desired.addresses, interfaceName: desired.interfaceName,
+            nextHops: plan.members.map { .init(ipv4: $0.address.ipv4, ipv6: $0.address.ipv6) }, ownIndex: ownIndex,
+            groups: [web] + groups, ownerTTL: SharePlan.ownerTTL)
+        (rules.hashesClientPort, rules.knownNodes) = (spreadsConnections, knownNodes)
         return rules
     }
 
-    private func count(at now: Instant) {
-        let found = try? Connections.underWay(to: Set(current?.addresses ?? []), ports: Set(ports))
-        mailbox.post(.finishing(found.map { $0.values.reduce(0) { $0 + $1.count } }))
+    private func countConnections(at now: Instant) {
+        let found = try? SocketDiagnostics.activeConnections(to: Set(current?.addresses ?? []), ports: Set(ports))
+        mailbox.post(.sharedConnectionCount(found.map { $0.values.reduce(0) { $0 + $1.count } }))
         // More rarely where it takes long.
         let end = MonotonicClock.now()
-        countAt = end.advanced(by: max(Self.countPause, now.duration(to: end) * 20))
+        nextCountAt = end.advanced(by: max(Self.minCountInterval, now.duration(to: end) * 20))
     }
 
     /// Leaves nothing behind.
-    private func end() {
+    private func uninstall() {
         guard let current else { return }
         (self.current, installed) = (nil, nil)
         do {
-            try filter?.run(ShareRules.removal(port: port))
+            try filter?.run(ShareRules.removalCommands(port: port))
             try routes?.remove(current.addresses)
             try routes?.removeRules()
         } catch {
@@ -227,5 +229,5 @@ private final class ShareWork {
 
 extension Configuration {
     /// The ports that every node answers visitors at.
-    var sharedPorts: [UInt16] { https.isOn ? [http.port, https.port] : [http.port] }
+    var sharedPorts: [UInt16] { https.isEnabled ? [http.port, https.port] : [http.port] }
 }

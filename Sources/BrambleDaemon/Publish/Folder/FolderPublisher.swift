@@ -17,40 +17,41 @@ internal import Wire
 ///
 /// One thread does it all, for as long as the daemon runs: each new one would get memory of its own from the C library, and
 /// what it gives back is for no other.
-final class SitePublisher: Service {
-    private struct Inbox {
+final class FolderPublisher: Service {
+    private struct PendingWork {
         var directory: String
-        var isAsked = true
+        var needsImport = true
         /// Whether a person has asked, and not the start of the daemon.
-        var isOrdered = false
-        var isEnding = false
+        var isUserRequest = false
+        var isStopping = false
     }
 
-    private let inbox: Mutex<Inbox>
-    private let wakeUp: WakeUp
-    private let listedBefore: [ReleaseID]
-    private let holder: SiteHolder
+    private let inbox: Mutex<PendingWork>
+    private let wakeUp: EventFD
+    private let previouslyListed: [ReleaseID]
+    private let releaseManager: ReleaseManager
     private let cluster: ClusterPublisher
-    private let facts: Facts
+    private let daemonState: DaemonState
     private let logger: Logger
 
     /// How many releases of a folder are kept that nobody has published.
-    private static let keptReleases = 9
+    private static let maxUnpublishedReleases = 9
     /// How often is looked at most whether a copy is finished, and how long nothing may have changed then.
-    private static let looksAtCopy = 12
-    private static let pauseInCopy = Duration.seconds(5)
+    private static let maxCopyChecks = 12
+    private static let copyCheckInterval = Duration.seconds(5)
 
     /// `listed`: the releases that were on the list when the node ran last.
     init(
-        directory: String, listed: [ReleaseID], holder: SiteHolder, cluster: ClusterPublisher, facts: Facts,
+        directory: String, listed: [ReleaseID], releaseManager: ReleaseManager, cluster: ClusterPublisher,
+        daemonState: DaemonState,
         logger: Logger
     ) throws(SystemError) {
-        inbox = Mutex(Inbox(directory: directory))
-        wakeUp = try WakeUp()
-        listedBefore = listed
-        self.holder = holder
+        inbox = Mutex(PendingWork(directory: directory))
+        wakeUp = try EventFD()
+        previouslyListed = listed
+        self.releaseManager = releaseManager
         self.cluster = cluster
-        self.facts = facts
+        self.daemonState = daemonState
         self.logger = logger
     }
 
@@ -58,61 +59,64 @@ final class SitePublisher: Service {
     func publish(_ directory: String) {
         inbox.withLock {
             $0.directory = directory
-            ($0.isAsked, $0.isOrdered) = (true, true)
+            ($0.needsImport, $0.isUserRequest) = (true, true)
         }
         wakeUp.signal()
     }
 
     /// Publishes what came in by a command. Who names a folder gets it published as it is; but if it's the site folder, that is
     /// what its next reload is compared with.
-    func publish(_ site: ImportedSite, _ wish: PublishWish, tell: @Sendable (PublishProgress) -> Bool) -> PublishOutcome
+    func publish(_ site: ImportedSite, _ request: PublishOptions, reportProgress: @Sendable (PublishProgress) -> Bool)
+        -> PublishOutcome
     {
-        cluster.publish(site, wish, isOwnFolder: wish.isFolder || wish.path == siteFolder, tell: tell)
+        cluster.publish(
+            site, request, isSiteFolder: request.isFolder || request.path == siteFolder, reportProgress: reportProgress)
     }
 
     /// Shows a command what is in releases.
-    func compare(_ wish: ComparisonWish, on channel: UnixChannel) {
-        ReleaseReader(cluster: cluster).answer(wish, on: channel, siteFolder: siteFolder)
+    func compare(_ request: ComparisonRequest, on channel: UnixChannel) {
+        ReleaseComparisonHandler(cluster: cluster).respond(request, on: channel, siteFolder: siteFolder)
     }
 
-    private var siteFolder: String { RealPath.of(inbox.withLock { $0.directory }) }
+    private var siteFolder: String { RealPath.resolve(inbox.withLock { $0.directory }) }
 
     /// Nobody waits for the thread at the end. It stops at the next file; but a dying card may hold a read for minutes, and a
     /// store that is left at any instant is whole.
     func run() async throws {
-        _ = try NamedThread(name: "bramble-import") { self.work() }
+        _ = try NamedThread(name: "bramble-import") { self.runImportLoop() }
         try? await gracefulShutdown()
-        inbox.withLock { $0.isEnding = true }
+        inbox.withLock { $0.isStopping = true }
         wakeUp.signal()
     }
 
-    private func work() {
-        if let lost = holder.serveWhatWasActive() {
-            _ = holder.findGaps()
-            cluster.lost(lost)
+    private func runImportLoop() {
+        if let lost = releaseManager.restoreActiveRelease() {
+            _ = releaseManager.scanForMissingObjects()
+            cluster.reportLost(lost)
         }
         do {
             let poller = try Poller()
             try poller.add(wakeUp.descriptor, token: .init(0))
-            var retry: SiteRetry?
-            var isOrdered = false
-            var watch: FolderWatch?
+            var retry: FolderImportRetry?
+            var isUserRequest = false
+            var debouncer: FolderChangeDebouncer?
             while true {
                 wakeUp.clear()
-                let wish = inbox.withLock { inbox in
-                    defer { (inbox.isAsked, inbox.isOrdered) = (false, false) }
+                let pending = inbox.withLock { inbox in
+                    defer { (inbox.needsImport, inbox.isUserRequest) = (false, false) }
                     return inbox
                 }
-                if wish.isEnding { return }
+                if pending.isStopping { return }
                 // What a person asked for is tried until it is done.
-                isOrdered = wish.isOrdered || isOrdered && retry != nil
-                if wish.isAsked || retry != nil {
-                    retry = turn(wish.directory, isAsked: wish.isAsked, isOrdered: isOrdered, retry)
-                    watch = retry == nil && servesWelcomePage ? watch ?? FolderWatch() : nil
+                isUserRequest = pending.isUserRequest || isUserRequest && retry != nil
+                if pending.needsImport || retry != nil {
+                    retry = importIfNeeded(
+                        pending.directory, needsImport: pending.needsImport, isUserRequest: isUserRequest, retry)
+                    debouncer = retry == nil && servesWelcomePage ? debouncer ?? FolderChangeDebouncer() : nil
                 }
-                if let seen = watch { (watch, retry) = follow(wish.directory, seen) }
-                let pause = retry?.lookPause ?? watch?.pause
-                _ = try poller.wait(until: pause.map { MonotonicClock.now().advanced(by: $0) })
+                if let current = debouncer { (debouncer, retry) = checkForNewSite(pending.directory, current) }
+                let delay = retry?.scanInterval ?? debouncer?.scanInterval
+                _ = try poller.wait(until: delay.map { MonotonicClock.now().advanced(by: $0) })
             }
         } catch {
             logger.error("the site's directory is no longer read: \(error)")
@@ -121,159 +125,168 @@ final class SitePublisher: Service {
 
     /// Reads the directory if that is asked for or worth another trial. Answers when the next trial may be; nil if nothing
     /// is missing, or if people still see the release before it: whoever changes a site then says so.
-    private func turn(_ directory: String, isAsked: Bool, isOrdered: Bool, _ retry: SiteRetry?) -> SiteRetry? {
-        guard isOrdered || !holder.isPublished else { return nil }
-        let isServing = facts.now.site != nil
+    private func importIfNeeded(
+        _ directory: String, needsImport: Bool, isUserRequest: Bool, _ retry: FolderImportRetry?
+    ) -> FolderImportRetry? {
+        guard isUserRequest || !releaseManager.isPublished else { return nil }
+        let isServing = daemonState.snapshot.site != nil
         guard !isServing || retry != nil else {
-            return read(directory, isOrdered: isOrdered, seeing: nil)
+            return importFolder(directory, isUserRequest: isUserRequest, given: nil)
         }
         // Looked at before, so that nothing is written for a site that can't be, and no change in between is missed.
-        var sight = look(at: directory)
-        if !isAsked, let retry {
-            guard retry.isWorthwhile(seeing: sight, at: MonotonicClock.now()) else { return retry }
-            guard isServing || waitForCopy(to: directory, &sight) else { return retry }
+        var snapshot = scan(at: directory)
+        if !needsImport, let retry {
+            guard retry.shouldRetry(given: snapshot, at: MonotonicClock.now()) else { return retry }
+            guard isServing || waitForCopy(to: directory, &snapshot) else { return retry }
         }
-        return read(directory, isOrdered: isOrdered, seeing: sight, after: retry)
+        return importFolder(directory, isUserRequest: isUserRequest, given: snapshot, after: retry)
     }
 
     /// Whether nobody has a site yet, neither in the cluster nor on this node.
     private var servesWelcomePage: Bool {
-        guard !holder.isPublished, let served = facts.now.site.flatMap({ ReleaseID($0.release) }) else { return false }
-        return (try? holder.store.manifest(served)).map(PackagedSite.isAll) ?? false
+        guard !releaseManager.isPublished, let served = daemonState.snapshot.site.flatMap({ ReleaseID($0.release) })
+        else { return false }
+        return (try? releaseManager.store.manifest(served)).map(PackagedSite.isEntireContent) ?? false
     }
 
     /// Takes up what somebody has copied into the folder of a cluster that has no site yet. Answers how to go on watching, and when to
     /// try again what has failed.
-    private func follow(_ directory: String, _ before: FolderWatch) -> (FolderWatch?, SiteRetry?) {
-        var watch = before
-        let sight = look(at: directory)
-        if case .success(let survey) = sight.site,
-            watch.hasFinished(survey, after: sight.duration, at: MonotonicClock.now()), survey.hasIndexPage,
-            hasOwnPage(directory)
+    private func checkForNewSite(_ directory: String, _ previous: FolderChangeDebouncer) -> (
+        FolderChangeDebouncer?, FolderImportRetry?
+    ) {
+        var debouncer = previous
+        let snapshot = scan(at: directory)
+        if case .success(let survey) = snapshot.survey,
+            debouncer.recordScan(survey, after: snapshot.duration, at: MonotonicClock.now()), survey.hasIndexPage,
+            hasCustomIndexPage(directory)
         {
             logger.notice("there is a new site in \(directory)")
-            let retry = read(directory, isOrdered: false, seeing: sight)
-            return (servesWelcomePage ? watch : nil, retry)
+            let retry = importFolder(directory, isUserRequest: false, given: snapshot)
+            return (servesWelcomePage ? debouncer : nil, retry)
         }
-        return (servesWelcomePage ? watch : nil, nil)
+        return (servesWelcomePage ? debouncer : nil, nil)
     }
 
     /// Whether the first page of a folder is another than the one that comes with Bramble. What can't be read is one, too: people are
     /// told of it when it is to be served.
-    private func hasOwnPage(_ directory: String) -> Bool {
-        guard let manifest = try? holder.store.importAndKeep(directory, while: isWanted).manifest else { return true }
-        return !PackagedSite.hasFirstPage(manifest)
+    private func hasCustomIndexPage(_ directory: String) -> Bool {
+        guard let manifest = try? releaseManager.store.importAndSave(directory, while: shouldContinue).manifest else {
+            return true
+        }
+        return !PackagedSite.matchesIndexPage(manifest)
     }
 
     /// Somebody may just be copying a site: half of it should not be the first that people see. False if there is something else to do.
-    private func waitForCopy(to directory: String, _ sight: inout SiteRetry.Sight) -> Bool {
-        for _ in 0..<Self.looksAtCopy {
-            if wakeUp.wait(until: MonotonicClock.now().advanced(by: Self.pauseInCopy)) { return false }
-            let next = look(at: directory)
-            defer { sight = next }
-            if next.site == sight.site { return true }
+    private func waitForCopy(to directory: String, _ snapshot: inout FolderImportRetry.Snapshot) -> Bool {
+        for _ in 0..<Self.maxCopyChecks {
+            if wakeUp.wait(until: MonotonicClock.now().advanced(by: Self.copyCheckInterval)) { return false }
+            let next = scan(at: directory)
+            defer { snapshot = next }
+            if next.survey == snapshot.survey { return true }
         }
         // A file that never stops changing, such as a log, is no reason to show nothing.
         return true
     }
 
-    private func look(at directory: String) -> SiteRetry.Sight {
-        let began = MonotonicClock.now()
+    private func scan(at directory: String) -> FolderImportRetry.Snapshot {
+        let startedAt = MonotonicClock.now()
         let survey = Result { () throws(ImportError) in
-            try SiteSurvey(of: directory, servedFrom: holder.store.path)
+            try SiteScan(of: directory, servedFrom: releaseManager.store.path)
         }
-        return SiteRetry.Sight(
-            site: survey, room: Directory.freeBytes(in: holder.store.path) ?? 0,
-            duration: began.duration(to: MonotonicClock.now()))
+        return FolderImportRetry.Snapshot(
+            survey: survey, freeBytes: Directory.freeBytes(in: releaseManager.store.path) ?? 0,
+            duration: startedAt.duration(to: MonotonicClock.now()))
     }
 
-    private func read(
-        _ directory: String, isOrdered: Bool, seeing sight: SiteRetry.Sight?, after earlier: SiteRetry? = nil
-    ) -> SiteRetry? {
-        var obstacle: ImportError?
+    private func importFolder(
+        _ directory: String, isUserRequest: Bool, given snapshot: FolderImportRetry.Snapshot?,
+        after earlier: FolderImportRetry? = nil
+    ) -> FolderImportRetry? {
+        var failure: ImportError?
         var isUnfinished = false
         do throws(ImportError) {
-            _ = try sight?.site.get()
-            let isServing = facts.now.site != nil
-            let leftOut = try isOrdered && isServing ? publishFolder(directory) : serveFolder(directory, isOrdered)
-            isUnfinished = leftOut.isUnfinished
-        } catch .stopped {
+            _ = try snapshot?.survey.get()
+            let isServing = daemonState.snapshot.site != nil
+            let leftOut =
+                try isUserRequest && isServing ? publishFolder(directory) : serveFolder(directory, isUserRequest)
+            isUnfinished = leftOut.hasChangingFiles
+        } catch .cancelled {
             return nil
         } catch {
-            refuse(error)
-            obstacle = error
+            reportFailure(error)
+            failure = error
         }
         // What an earlier release lacked is still missing after a trial that failed.
-        guard isUnfinished || facts.now.site == nil || (obstacle != nil && earlier != nil) else { return nil }
-        var seen = sight ?? look(at: directory)
-        seen.room = Directory.freeBytes(in: holder.store.path) ?? 0
-        return SiteRetry(after: obstacle, seeing: seen, earlier: earlier, at: MonotonicClock.now())
+        guard isUnfinished || daemonState.snapshot.site == nil || (failure != nil && earlier != nil) else { return nil }
+        var latest = snapshot ?? scan(at: directory)
+        latest.freeBytes = Directory.freeBytes(in: releaseManager.store.path) ?? 0
+        return FolderImportRetry(after: failure, given: latest, earlier: earlier, at: MonotonicClock.now())
     }
 
-    private var isWanted: @Sendable () -> Bool { { [self] in !inbox.withLock { $0.isEnding } } }
+    private var shouldContinue: @Sendable () -> Bool { { [self] in !inbox.withLock { $0.isStopping } } }
 
     // MARK: - While nobody has published
 
     /// Serves what is in the folder, on this node.
-    private func serveFolder(_ directory: String, _ isOrdered: Bool) throws(ImportError) -> LeftOut {
-        let listed = facts.now.node?.site.allReleases.map(\.edition.release) ?? listedBefore
-        var ready: SiteHolder.Ready?
-        let publication = try holder.store.importAndActivate(
-            directory, keepingPrevious: Self.keptReleases, and: listed, while: isWanted
-        ) { manifest throws(StoreError) in ready = try holder.makeReady(manifest) }
-        tell(of: publication.leftOut, publication.warnings, in: directory)
+    private func serveFolder(_ directory: String, _ isUserRequest: Bool) throws(ImportError) -> SkipSummary {
+        let listed = daemonState.snapshot.node?.site.allReleases.map(\.edition.release) ?? previouslyListed
+        var loaded: ReleaseManager.LoadedRelease?
+        let result = try releaseManager.store.importAndActivate(
+            directory, keepingPrevious: Self.maxUnpublishedReleases, and: listed, while: shouldContinue
+        ) { manifest throws(StoreError) in loaded = try releaseManager.load(manifest) }
+        logImportProblems(of: result.skippedFiles, result.warnings, in: directory)
         var isServed = false
         do throws(StoreError) {
-            if let ready { isServed = try holder.serveOwn(ready, leftOut: publication.leftOut) }
+            if let loaded { isServed = try releaseManager.serveLocalSite(loaded, leftOut: result.skippedFiles) }
         } catch {
             throw .store(error)
         }
-        cluster.offer(publication.manifest)
+        cluster.offerLocalSite(result.manifest)
         if isServed {
-            let files = PlainNumbers.count(publication.manifest.files.count, "file")
-            logger.notice("serving release \(publication.release.short): \(files) (\(publication.changes))")
+            let files = HumanFormat.count(result.manifest.files.count, "file")
+            logger.notice("serving release \(result.release.short): \(files) (\(result.changes))")
         }
-        if isOrdered, !PackagedSite.isAll(of: publication.manifest) {
-            cluster.publish(publication.manifest, origin: PublishOrigin.of(directory))
+        if isUserRequest, !PackagedSite.isEntireContent(of: result.manifest) {
+            cluster.publish(result.manifest, origin: PublishOrigin.describe(directory))
         }
-        return publication.leftOut
+        return result.skippedFiles
     }
 
     // MARK: - When a person asks for it
 
     /// Publishes what has changed in the folder since it was last published or read.
-    private func publishFolder(_ directory: String) throws(ImportError) -> LeftOut {
-        let imported = try holder.store.importAndKeep(directory, while: isWanted)
+    private func publishFolder(_ directory: String) throws(ImportError) -> SkipSummary {
+        let imported = try releaseManager.store.importAndSave(directory, while: shouldContinue)
         let id = imported.manifest.id
-        holder.hold(id)
-        tell(of: imported.leftOut, imported.warnings, in: directory)
-        holder.note(imported.leftOut, of: id)
-        let known = facts.now.node?.site
-        let current = facts.now.site.flatMap { ReleaseID($0.release) }
-        if id == current || id == known?.folder || PackagedSite.isAll(of: imported.manifest) {
-            facts.update { $0.siteWarning = nil }
-            if id == current { cluster.noteFolder(id) }
+        releaseManager.pin(id)
+        logImportProblems(of: imported.skippedFiles, imported.warnings, in: directory)
+        releaseManager.recordLeftOut(imported.skippedFiles, of: id)
+        let report = daemonState.snapshot.node?.site
+        let current = daemonState.snapshot.site.flatMap { ReleaseID($0.release) }
+        if id == current || id == report?.folderRelease || PackagedSite.isEntireContent(of: imported.manifest) {
+            daemonState.update { $0.siteWarning = nil }
+            if id == current { cluster.setFolderBaseline(id) }
             let hint = "To publish it all the same, run `bramble publish`"
             logger.notice("nothing has changed in \(directory) since it was last published. \(hint)")
-            return imported.leftOut
+            return imported.skippedFiles
         }
-        if let objection = cluster.folderObjection(to: imported.manifest) {
-            let advice = objection.replacing("use --force", with: "run `bramble publish --force`")
+        if let reason = cluster.folderRejectionReason(for: imported.manifest) {
+            let advice = reason.replacing("use --force", with: "run `bramble publish --force`")
             let problem = "\(directory) isn't published: \(advice)"
             logger.error("\(problem)")
-            facts.update { $0.siteWarning = problem }
-            return imported.leftOut
+            daemonState.update { $0.siteWarning = problem }
+            return imported.skippedFiles
         }
-        facts.update { $0.siteWarning = nil }
-        cluster.noteFolder(id)
-        cluster.publish(imported.manifest, origin: PublishOrigin.of(directory))
-        return imported.leftOut
+        daemonState.update { $0.siteWarning = nil }
+        cluster.setFolderBaseline(id)
+        cluster.publish(imported.manifest, origin: PublishOrigin.describe(directory))
+        return imported.skippedFiles
     }
 
     // MARK: - What people are told
 
-    private func tell(of leftOut: LeftOut, _ warnings: [ImportWarning], in directory: String) {
-        for (list, level) in [(leftOut.faults, Logger.Level.warning), (leftOut.others, .notice)] {
+    private func logImportProblems(of leftOut: SkipSummary, _ warnings: [ImportWarning], in directory: String) {
+        for (list, level) in [(leftOut.problems, Logger.Level.warning), (leftOut.ignored, .notice)] {
             for file in list.files { logger.log(level: level, "left out of the site: \(directory)/\(file)") }
             let more = list.count - list.files.count
             if more > 0 { logger.log(level: level, "left out of the site: \(more) more, for similar reasons") }
@@ -282,16 +295,16 @@ final class SitePublisher: Service {
     }
 
     /// A directory that cannot become a release leaves the release before it in service, if there is one.
-    private func refuse(_ error: ImportError) {
-        let isServing = facts.now.site != nil
-        var problem = error.text(isServing: isServing)
-        if case .store(.noSpace) = error, let advice = holder.adviceOnRoom() { problem += " " + advice }
-        guard isServing || facts.now.siteProblem != problem else { return }
+    private func reportFailure(_ error: ImportError) {
+        let isServing = daemonState.snapshot.site != nil
+        var problem = error.message(isServing: isServing)
+        if case .store(.noSpace) = error, let advice = releaseManager.freeSpaceAdvice() { problem += " " + advice }
+        guard isServing || daemonState.snapshot.siteProblem != problem else { return }
         logger.error("\(problem)")
         if isServing {
-            facts.update { $0.siteWarning = problem }
+            daemonState.update { $0.siteWarning = problem }
         } else {
-            holder.lack(problem)
+            releaseManager.markUnavailable(problem)
         }
     }
 }

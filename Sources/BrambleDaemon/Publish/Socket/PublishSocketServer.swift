@@ -9,40 +9,40 @@ internal import Wire
 ///
 /// Its threads may wait for a card or for somebody's connection for as long as it takes. Nobody waits for them at the end: a
 /// store that is left at any instant is whole.
-final class PublishDesk: ThreadService {
+final class PublishSocketServer: ThreadService {
     private struct State {
-        var isEnding = false
-        var visits: [ObjectIdentifier: UnixChannel] = [:]
+        var isStopping = false
+        var sessions: [ObjectIdentifier: UnixChannel] = [:]
     }
 
     private let path: String
     private let store: ObjectStore
     private let logger: Logger
-    private let publish: Publish
-    private let compare: Compare
-    private let adviseOnRoom: @Sendable () -> String?
-    private let wakeUp: WakeUp
+    private let publish: PublishHandler
+    private let compare: CompareHandler
+    private let freeSpaceAdvice: @Sendable () -> String?
+    private let wakeUp: EventFD
     private let state = Mutex(State())
 
     let threadName = "bramble-publish"
 
     /// More at once would only slow each other down.
-    static let mostVisits = 4
-    private static let pause = Duration.seconds(1)
+    static let maxSessions = 4
+    private static let acceptBackoff = Duration.seconds(1)
 
     /// A desk at `path`, see ``PublishSocket``. `publish` is called on a thread that may wait; two sites may come at once.
-    /// `adviseOnRoom` says what to remove from a full disk.
+    /// `freeSpaceAdvice` says what to remove from a full disk.
     init(
-        path: String, store: ObjectStore, logger: Logger, adviseOnRoom: @escaping @Sendable () -> String? = { nil },
-        compare: @escaping Compare, publish: @escaping Publish
+        path: String, store: ObjectStore, logger: Logger, freeSpaceAdvice: @escaping @Sendable () -> String? = { nil },
+        compare: @escaping CompareHandler, publish: @escaping PublishHandler
     ) throws(SystemError) {
-        self.adviseOnRoom = adviseOnRoom
+        self.freeSpaceAdvice = freeSpaceAdvice
         self.compare = compare
         self.path = path
         self.store = store
         self.logger = logger
         self.publish = publish
-        wakeUp = try WakeUp()
+        wakeUp = try EventFD()
     }
 
     /// Listens until the service is to end. Throws if the socket can't be had.
@@ -50,58 +50,58 @@ final class PublishDesk: ThreadService {
         if case .failure(let error) = try await runThread() { throw error }
     }
 
-    func end() {
-        let visits = state.withLock { state in
-            state.isEnding = true
-            return Array(state.visits.values)
+    func requestStop() {
+        let sessions = state.withLock { state in
+            state.isStopping = true
+            return Array(state.sessions.values)
         }
-        for channel in visits { channel.close() }
+        for channel in sessions { channel.close() }
         wakeUp.signal()
     }
 
-    func work() -> Result<Void, SystemError> {
+    func threadMain() -> Result<Void, SystemError> {
         Result { () throws(SystemError) in
             if let slash = path.lastIndex(of: "/"), slash != path.startIndex {
-                try Directory.make(String(path[..<slash]))
+                try Directory.create(String(path[..<slash]))
             }
             let listener = try UnixListener(path: path)
             let poller = try Poller()
             try poller.add(wakeUp.descriptor, token: .init(0))
             try poller.add(listener.descriptor, token: .init(1))
-            while !state.withLock({ $0.isEnding }) {
+            while !state.withLock({ $0.isStopping }) {
                 _ = try poller.wait(until: nil)
                 do throws(SystemError) {
-                    while let channel = try listener.acceptChannel() { try receive(channel) }
+                    while let channel = try listener.acceptChannel() { try startSession(channel) }
                 } catch {
                     // The kernel has nothing left for another connection or thread. Who waits goes on waiting.
-                    _ = wakeUp.wait(until: MonotonicClock.now().advanced(by: Self.pause))
+                    _ = wakeUp.wait(until: MonotonicClock.now().advanced(by: Self.acceptBackoff))
                 }
             }
         }
     }
 
-    private func receive(_ channel: UnixChannel) throws(SystemError) {
-        let isWelcome = state.withLock { state in
-            guard !state.isEnding, state.visits.count < Self.mostVisits else { return false }
-            state.visits[ObjectIdentifier(channel)] = channel
+    private func startSession(_ channel: UnixChannel) throws(SystemError) {
+        let isAccepted = state.withLock { state in
+            guard !state.isStopping, state.sessions.count < Self.maxSessions else { return false }
+            state.sessions[ObjectIdentifier(channel)] = channel
             return true
         }
-        let visit = PublishVisit(
-            channel: channel, store: store, publish: publish, compare: compare, adviseOnRoom: adviseOnRoom,
+        let session = PublishSession(
+            channel: channel, store: store, publish: publish, compare: compare, freeSpaceAdvice: freeSpaceAdvice,
             logger: logger)
-        guard isWelcome else { return visit.turnAway() }
+        guard isAccepted else { return session.rejectAsBusy() }
         do throws(SystemError) {
             _ = try NamedThread(name: "bramble-visit") {
-                visit.run()
-                self.forget(channel)
+                session.run()
+                self.removeSession(channel)
             }
         } catch {
-            forget(channel)
+            removeSession(channel)
             throw error
         }
     }
 
-    private func forget(_ channel: UnixChannel) {
-        state.withLock { _ = $0.visits.removeValue(forKey: ObjectIdentifier(channel)) }
+    private func removeSession(_ channel: UnixChannel) {
+        state.withLock { _ = $0.sessions.removeValue(forKey: ObjectIdentifier(channel)) }
     }
 }

@@ -16,25 +16,25 @@ struct HPACKDecoder {
     init(maxListSize: Int) { self.maxListSize = maxListSize }
 
     /// Decodes a complete block. After an error the connection must end: the tables differ.
-    mutating func decode(_ block: ByteBuffer) throws(HTTP2Fault) -> [HPACKField] {
+    mutating func decode(_ block: ByteBuffer) throws(HTTP2Error) -> [HPACKField] {
         var (block, fields, listSize) = (block, [HPACKField](), 0)
         fields.reserveCapacity(16)
         while let first = block.readInteger(as: UInt8.self) {
             let field: HPACKField
             switch first {
-            case 0x80...: field = try entry(at: Self.integer(first, bits: 7, &block))
+            case 0x80...: field = try entry(at: Self.decodeInteger(first, bits: 7, &block))
             case 0x40...:
-                field = try literal(nameIndex: Self.integer(first, bits: 6, &block), &block)
+                field = try decodeLiteral(nameIndex: Self.decodeInteger(first, bits: 6, &block), &block)
                 table.append(field)
                 tableSize += field.size
                 evict()
             case 0x20...:
                 // Size updates come before all fields (§4.2).
-                tableCapacity = try Self.integer(first, bits: 5, &block)
+                tableCapacity = try Self.decodeInteger(first, bits: 5, &block)
                 guard fields.isEmpty, tableCapacity <= Self.maxTableSize else { throw .connection(.compressionError) }
                 evict()
                 continue
-            default: field = try literal(nameIndex: Self.integer(first, bits: 4, &block), &block)
+            default: field = try decodeLiteral(nameIndex: Self.decodeInteger(first, bits: 4, &block), &block)
             }
             listSize += field.size
             guard listSize <= maxListSize else { throw .connection(.enhanceYourCalm) }
@@ -43,15 +43,15 @@ struct HPACKDecoder {
         return fields
     }
 
-    private func entry(at index: Int) throws(HTTP2Fault) -> HPACKField {
-        let known = HPACKField.staticTable
-        guard (1...known.count + table.count).contains(index) else { throw .connection(.compressionError) }
-        return index <= known.count ? known[index - 1] : table[table.count - (index - known.count)]
+    private func entry(at index: Int) throws(HTTP2Error) -> HPACKField {
+        let staticTable = HPACKField.staticTable
+        guard (1...staticTable.count + table.count).contains(index) else { throw .connection(.compressionError) }
+        return index <= staticTable.count ? staticTable[index - 1] : table[table.count - (index - staticTable.count)]
     }
 
-    private func literal(nameIndex: Int, _ block: inout ByteBuffer) throws(HTTP2Fault) -> HPACKField {
-        let name = nameIndex == 0 ? try Self.string(&block) : try entry(at: nameIndex).name
-        return HPACKField(name: name, value: try Self.string(&block))
+    private func decodeLiteral(nameIndex: Int, _ block: inout ByteBuffer) throws(HTTP2Error) -> HPACKField {
+        let name = nameIndex == 0 ? try Self.decodeString(&block) : try entry(at: nameIndex).name
+        return HPACKField(name: name, value: try Self.decodeString(&block))
     }
 
     private mutating func evict() {
@@ -64,7 +64,7 @@ struct HPACKDecoder {
     }
 
     /// An integer that starts in the lowest `bits` of `first` (§5.1).
-    private static func integer(_ first: UInt8, bits: Int, _ block: inout ByteBuffer) throws(HTTP2Fault) -> Int {
+    private static func decodeInteger(_ first: UInt8, bits: Int, _ block: inout ByteBuffer) throws(HTTP2Error) -> Int {
         let mask = 1 << bits - 1
         var value = Int(first) & mask
         guard value == mask else { return value }
@@ -77,9 +77,9 @@ struct HPACKDecoder {
     }
 
     /// A string literal (§5.2).
-    private static func string(_ block: inout ByteBuffer) throws(HTTP2Fault) -> [UInt8] {
+    private static func decodeString(_ block: inout ByteBuffer) throws(HTTP2Error) -> [UInt8] {
         guard let first = block.readInteger(as: UInt8.self) else { throw .connection(.compressionError) }
-        let length = try integer(first, bits: 7, &block)
+        let length = try decodeInteger(first, bits: 7, &block)
         let bytes = block.readSlice(length: length)?.withUnsafeReadableBytes {
             first < 0x80 ? Array($0) : Huffman.decode($0)
         }

@@ -2,7 +2,7 @@ internal import NIOCore
 internal import Synchronization
 
 /// The fields of responses as HTTP/2 wants them: without reference to earlier ones, so that the same bytes go to every client.
-enum HTTP2Fields {
+enum HPACKResponseEncoder {
     /// The first index of each name in the static table.
     private static let nameIndexes: [[UInt8]: Int] = Dictionary(
         HPACKField.staticTable.enumerated().map { ($1.name, $0 + 1) }, uniquingKeysWith: min)
@@ -52,38 +52,38 @@ enum HTTP2Fields {
     private static func write(_ value: Int, bits: Int, flags: UInt8, to bytes: inout ByteBuffer) {
         let mask = 1 << bits - 1
         bytes.writeInteger(flags | UInt8(min(value, mask)))
-        var rest = value - mask
-        while rest >= 0x80 {
-            bytes.writeInteger(UInt8(rest & 0x7F) | 0x80)
-            rest >>= 7
+        var remainder = value - mask
+        while remainder >= 0x80 {
+            bytes.writeInteger(UInt8(remainder & 0x7F) | 0x80)
+            remainder >>= 7
         }
-        if rest >= 0 { bytes.writeInteger(UInt8(rest)) }
+        if remainder >= 0 { bytes.writeInteger(UInt8(remainder)) }
     }
 }
 
 /// The fields of a head that is sent again and again. They are made when they are first needed.
-final class HTTP2FieldCache: Sendable {
-    private final class Made: Sendable {
+final class HPACKBlockCache: Sendable {
+    private final class Box: Sendable {
         let bytes: ByteBuffer
 
         init(_ bytes: ByteBuffer) { self.bytes = bytes }
     }
 
-    private let made = AtomicLazyReference<Made>()
+    private let cached = AtomicLazyReference<Box>()
 
-    func fields(_ make: () -> ByteBuffer) -> ByteBuffer {
-        (made.load() ?? made.storeIfNil(Made(make()))).bytes
+    func headerBlock(_ make: () -> ByteBuffer) -> ByteBuffer {
+        (cached.load() ?? cached.storeIfNil(Box(make()))).bytes
     }
 }
 
 extension ResponseHead {
     /// The same for HTTP/2.
-    var fields: ByteBuffer { cache?.fields { encoded } ?? encoded }
+    var headerBlock: ByteBuffer { http2Cache?.headerBlock { encodedHeaderBlock } ?? encodedHeaderBlock }
 
-    private var encoded: ByteBuffer {
+    private var encodedHeaderBlock: ByteBuffer {
         var lines = bytes
         // Its first line has the status.
         if let end = lines.readableBytesView.firstIndex(of: UInt8(ascii: "\n")) { lines.moveReaderIndex(to: end + 1) }
-        return HTTP2Fields.encode(status.rawValue, lines)
+        return HPACKResponseEncoder.encode(status.rawValue, lines)
     }
 }

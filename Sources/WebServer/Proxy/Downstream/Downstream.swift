@@ -1,37 +1,37 @@
 internal import NIOCore
 
 /// Where an app's answer goes: a visitor's connection, or one stream of it.
-protocol AppVisitor: AnyObject {
+protocol Downstream: AnyObject {
     /// The answer of this request begins.
-    func take(_ head: AppAnswerHead, of exchange: AppExchange)
+    func writeResponseHead(_ head: UpstreamResponseHead, of exchange: ProxyExchange)
     /// A part of its body.
-    func take(_ content: ByteBuffer, of exchange: AppExchange)
+    func writeResponseBody(_ content: ByteBuffer, of exchange: ProxyExchange)
     /// What was taken can go out: nothing more is here yet.
-    func flush(_ exchange: AppExchange)
+    func flushResponse(_ exchange: ProxyExchange)
     /// All of it has come.
-    func end(_ exchange: AppExchange)
+    func finishResponse(_ exchange: ProxyExchange)
     /// It breaks off.
-    func breakOff(_ exchange: AppExchange)
+    func abortResponse(_ exchange: ProxyExchange)
     /// There is none, for this reason.
-    func fail(_ exchange: AppExchange, _ failure: AppFailure)
+    func sendErrorResponse(_ exchange: ProxyExchange, _ failure: ProxyFailure)
     /// The app can take more of the request's body.
-    func goOn(_ exchange: AppExchange)
+    func resumeReading(_ exchange: ProxyExchange)
     /// Whether the visitor can take more of the answer.
-    func canTakeMore(of exchange: AppExchange) -> Bool
+    func canWriteResponse(of exchange: ProxyExchange) -> Bool
 }
 
 /// Why a visitor gets no answer from an app.
-public enum AppFailure: Hashable, Sendable {
+public enum ProxyFailure: Hashable, Sendable {
     /// No copy is well.
-    case noCopy
+    case noHealthyUpstream
     /// The copy that had the request broke off, and nobody knows how far it got.
-    case broken
+    case connectionBroken
     /// It took too long.
-    case late
+    case timedOut
     /// This node has too much to do.
-    case busy
+    case nodeOverloaded
     /// All copies have too much to do.
-    case full
+    case upstreamsOverloaded
     /// It would go round in a circle.
-    case circle
+    case loopDetected
 }

@@ -1,163 +1,166 @@
 internal import NIOCore
 
 /// A stream whose request an app is answering.
-struct HTTP2AppStream {
-    let exchange: AppExchange
-    var log: AppLog
+struct HTTP2ProxiedStream {
+    let exchange: ProxyExchange
+    var log: ProxyLogRecord
     /// What has come of the request's body and the app has not taken.
-    var input = ByteBuffer()
-    var hasAllInput: Bool
+    var requestBody = ByteBuffer()
+    var isRequestComplete: Bool
     /// What has come of the answer's body and is not on its way.
-    var content = ByteBuffer()
-    var hasAllContent = false
+    var responseBody = ByteBuffer()
+    var isResponseComplete = false
     /// When the visitor last took some of it, and when it last sent some of its own.
-    var lastTaken = NIODeadline.now()
-    var lastSent = NIODeadline.now()
+    var lastWriteTime = NIODeadline.now()
+    var lastReadTime = NIODeadline.now()
 
     /// So much of an answer waits here at most, and one read more.
-    static let room = 64 << 10
+    static let highWatermark = 64 << 10
 }
 
 // Requests that an app answers.
-extension HTTP2Connection: AppVisitor {
-    func begin(
-        _ errand: AppErrand, _ head: RequestHead, in text: ByteBuffer, of asking: Visitor, _ request: Request,
-        _ log: AppLog
+extension HTTP2Connection: Downstream {
+    func startProxying(
+        _ proxyTarget: ProxyTarget, _ head: RequestHead, in text: ByteBuffer, of client: ClientInfo, _ request: Request,
+        _ log: ProxyLogRecord
     ) {
-        let introduction = visitorLines.lines(
-            for: head, in: text.readableBytesUInt8Span, of: asking, at: context?.channel.localAddress?.port)
-        let appRequest = AppRequest(
-            head, in: text.readableBytesUInt8Span, of: asking, introduction: introduction, for: errand)
-        let exchange = AppExchange(
-            appRequest, for: errand.app, of: loop.settings.apps, over: loop.appConnections, to: self,
-            stream: request.stream,
+        let forwardedLines = forwardedHeaderCache.headerLines(
+            for: head, in: text.readableBytesUInt8Span, of: client, at: context?.channel.localAddress?.port)
+        let upstreamRequest = UpstreamRequest(
+            head, in: text.readableBytesUInt8Span, of: client, forwardedHeaders: forwardedLines, for: proxyTarget)
+        let exchange = ProxyExchange(
+            upstreamRequest, for: proxyTarget.app, of: loop.settings.apps, over: loop.upstreamPool, to: self,
+            streamID: request.stream,
             arrival: log.arrival)
-        self.apps[request.stream] = HTTP2AppStream(exchange: exchange, log: log, hasAllInput: request.isWhole)
-        if head.expectsContinue { session.send((Self.continuation, ByteBuffer()), on: request.stream, isWhole: false) }
+        self.proxiedStreams[request.stream] = HTTP2ProxiedStream(
+            exchange: exchange, log: log, isRequestComplete: request.endStream)
+        if head.expectsContinue {
+            session.sendHeaders((Self.continueHeaderBlock, ByteBuffer()), on: request.stream, endStream: false)
+        }
         exchange.start()
     }
 
-    func endApps() {
-        for stream in Array(apps.keys) { endApp(stream) }
+    func cancelProxiedStreams() {
+        for stream in Array(proxiedStreams.keys) { cancelProxiedStream(stream) }
     }
 
     /// Nobody waits for the answer any more.
-    func endApp(_ stream: HTTP2StreamID) {
-        guard let ended = apps.removeValue(forKey: stream) else { return }
-        if ended.log.status > 0 { note(ended.log) }
+    func cancelProxiedStream(_ stream: HTTP2StreamID) {
+        guard let ended = proxiedStreams.removeValue(forKey: stream) else { return }
+        if ended.log.status > 0 { recordResponse(ended.log) }
         ended.exchange.cancel()
     }
 
-    private func note(_ log: AppLog) {
-        loop.counters.countResponse(log.status, bytes: log.bytes, over: .http2, isOwn: visitor.isThisNode)
-        loop.log(log.entry, status: log.status, bytes: log.bytes)
+    private func recordResponse(_ log: ProxyLogRecord) {
+        loop.counters.countResponse(log.status, bytes: log.bodyBytes, over: .http2, isThisNode: client.isThisNode)
+        loop.log(log.entry, status: log.status, bytes: log.bodyBytes)
     }
 
-    func checkApps(_ now: NIODeadline) {
-        for (stream, app) in apps {
-            app.exchange.checkDeadlines(now)
-            let isPaused = app.content.readableBytes > 0 && session.isPaused(stream)
-            let takesNothing = isPaused && now - app.lastTaken > loop.settings.deadlines.write
+    func checkProxyDeadlines(_ now: NIODeadline) {
+        for (stream, proxied) in proxiedStreams {
+            proxied.exchange.checkDeadlines(now)
+            let isPaused = proxied.responseBody.readableBytes > 0 && session.isBlocked(stream)
+            let isWriteTimedOut = isPaused && now - proxied.lastWriteTime > loop.settings.timeouts.write
             // The client can't send while other streams fill the connection's window.
-            if session.window.in == 0 { apps[stream]?.lastSent = now }
-            let isOwed =
-                app.exchange.isAwaitingRequest && session.window.in > 0
-                && now - app.lastSent > loop.settings.deadlines.upload
-            guard takesNothing || isOwed else { continue }
+            if session.window.in == 0 { proxiedStreams[stream]?.lastReadTime = now }
+            let isUploadTimedOut =
+                proxied.exchange.needsRequestBody && session.window.in > 0
+                && now - proxied.lastReadTime > loop.settings.timeouts.upload
+            guard isWriteTimedOut || isUploadTimedOut else { continue }
             loop.counters.countTimeout()
             reset(stream, .cancel)
-            advance()
+            processIO()
         }
     }
 
-    func receiveForApp(_ content: ByteBuffer, _ isLast: Bool, _ stream: HTTP2StreamID) {
-        apps[stream]?.input.writeImmutableBuffer(content)
-        apps[stream]?.lastSent = .now()
-        if isLast { apps[stream]?.hasAllInput = true }
-        if let exchange = apps[stream]?.exchange { feed(exchange) }
+    func receiveProxiedBody(_ content: ByteBuffer, _ isLast: Bool, _ stream: HTTP2StreamID) {
+        proxiedStreams[stream]?.requestBody.writeImmutableBuffer(content)
+        proxiedStreams[stream]?.lastReadTime = .now()
+        if isLast { proxiedStreams[stream]?.isRequestComplete = true }
+        if let exchange = proxiedStreams[stream]?.exchange { forwardRequestBody(exchange) }
     }
 
     /// Hands on what has come of the request's body.
-    private func feed(_ exchange: AppExchange) {
-        guard let app = apps[exchange.stream], exchange.isAwaitingRequest else { return }
-        if app.input.readableBytes > 0 {
-            apps[exchange.stream]?.input = ByteBuffer()
-            exchange.send(app.input)
+    private func forwardRequestBody(_ exchange: ProxyExchange) {
+        guard let proxied = proxiedStreams[exchange.streamID], exchange.needsRequestBody else { return }
+        if proxied.requestBody.readableBytes > 0 {
+            proxiedStreams[exchange.streamID]?.requestBody = ByteBuffer()
+            exchange.sendBody(proxied.requestBody)
         }
-        if app.hasAllInput { exchange.endRequest() } else { exchange.flushRequest() }
+        if proxied.isRequestComplete { exchange.endRequest() } else { exchange.flushRequest() }
     }
 
-    func goOn(_ exchange: AppExchange) {
-        feed(exchange)
-        advance()
+    func resumeReading(_ exchange: ProxyExchange) {
+        forwardRequestBody(exchange)
+        processIO()
     }
 
-    func canTakeMore(of exchange: AppExchange) -> Bool {
-        (apps[exchange.stream]?.content.readableBytes ?? .max) < HTTP2AppStream.room
+    func canWriteResponse(of exchange: ProxyExchange) -> Bool {
+        (proxiedStreams[exchange.streamID]?.responseBody.readableBytes ?? .max) < HTTP2ProxiedStream.highWatermark
     }
 
-    func take(_ head: AppAnswerHead, of exchange: AppExchange) {
-        guard let log = apps[exchange.stream]?.log else { return }
-        apps[exchange.stream]?.log.status = head.status
+    func writeResponseHead(_ head: UpstreamResponseHead, of exchange: ProxyExchange) {
+        guard let log = proxiedStreams[exchange.streamID]?.log else { return }
+        proxiedStreams[exchange.streamID]?.log.status = head.status
         lastProgress = .now()
-        if !visitor.isThisNode { loop.counters.latencies.count(.now() - log.arrival) }
-        session.send(
-            (HTTP2Fields.encode(head.status, head.fields), loop.commonFields()),
-            on: exchange.stream, isWhole: false)
+        if !client.isThisNode { loop.counters.latencies.record(.now() - log.arrival) }
+        session.sendHeaders(
+            (HPACKResponseEncoder.encode(head.status, head.headerLines), loop.commonHTTP2Fields()),
+            on: exchange.streamID, endStream: false)
     }
 
-    func take(_ content: ByteBuffer, of exchange: AppExchange) {
-        apps[exchange.stream]?.log.bytes += content.readableBytes
+    func writeResponseBody(_ content: ByteBuffer, of exchange: ProxyExchange) {
+        proxiedStreams[exchange.streamID]?.log.bodyBytes += content.readableBytes
         // Else it grows by all that was ever sent.
-        apps[exchange.stream]?.content.discardReadBytes()
-        apps[exchange.stream]?.content.writeImmutableBuffer(content)
+        proxiedStreams[exchange.streamID]?.responseBody.discardReadBytes()
+        proxiedStreams[exchange.streamID]?.responseBody.writeImmutableBuffer(content)
     }
 
-    func flush(_ exchange: AppExchange) { advance() }
+    func flushResponse(_ exchange: ProxyExchange) { processIO() }
 
-    func end(_ exchange: AppExchange) {
-        apps[exchange.stream]?.hasAllContent = true
-        advance()
+    func finishResponse(_ exchange: ProxyExchange) {
+        proxiedStreams[exchange.streamID]?.isResponseComplete = true
+        processIO()
     }
 
-    func breakOff(_ exchange: AppExchange) {
-        reset(exchange.stream, .internalError)
-        advance()
+    func abortResponse(_ exchange: ProxyExchange) {
+        reset(exchange.streamID, .internalError)
+        processIO()
     }
 
-    func fail(_ exchange: AppExchange, _ failure: AppFailure) {
-        guard let ended = apps.removeValue(forKey: exchange.stream) else { return }
+    func sendErrorResponse(_ exchange: ProxyExchange, _ failure: ProxyFailure) {
+        guard let ended = proxiedStreams.removeValue(forKey: exchange.streamID) else { return }
         var response = loop.responder.respond(to: failure, of: exchange.app.route)
-        if exchange.request.isHead { response = response.withoutBody }
+        if exchange.request.isHeadRequest { response = response.withoutBody }
         loop.log(ended.log.entry, response)
-        send(response, on: exchange.stream)
-        advance()
+        send(response, on: exchange.streamID)
+        processIO()
     }
 
     /// Adds what clients may have of apps' answers, a frame of each in turn.
-    func addAppContent(upTo limit: Int) {
-        var hasAdded = true
-        while hasAdded, session.output.readableBytes < limit {
-            hasAdded = false
-            for stream in apps.keys where add(stream) { hasAdded = true }
+    func writeProxiedBodies(upTo limit: Int) {
+        var didWrite = true
+        while didWrite, session.output.readableBytes < limit {
+            didWrite = false
+            for stream in proxiedStreams.keys where writeProxiedFrame(stream) { didWrite = true }
         }
     }
 
     /// False if nothing could be added.
-    private func add(_ stream: HTTP2StreamID) -> Bool {
-        guard var app = apps[stream] else { return false }
-        let wasFull = app.content.readableBytes >= HTTP2AppStream.room
-        let size = min(app.content.readableBytes, session.room(on: stream))
-        let isLast = app.hasAllContent && size == app.content.readableBytes
-        guard size > 0 || isLast, let piece = app.content.readSlice(length: size) else { return false }
-        app.lastTaken = .now()
-        if app.content.readableBytes == 0 { app.content = ByteBuffer() }
-        session.send(piece, on: stream, isLast: isLast)
-        apps[stream] = isLast ? nil : app
+    private func writeProxiedFrame(_ stream: HTTP2StreamID) -> Bool {
+        guard var proxied = proxiedStreams[stream] else { return false }
+        let wasFull = proxied.responseBody.readableBytes >= HTTP2ProxiedStream.highWatermark
+        let size = min(proxied.responseBody.readableBytes, session.sendCapacity(on: stream))
+        let isLast = proxied.isResponseComplete && size == proxied.responseBody.readableBytes
+        guard size > 0 || isLast, let chunk = proxied.responseBody.readSlice(length: size) else { return false }
+        proxied.lastWriteTime = .now()
+        if proxied.responseBody.readableBytes == 0 { proxied.responseBody = ByteBuffer() }
+        session.sendData(chunk, on: stream, isLast: isLast)
+        proxiedStreams[stream] = isLast ? nil : proxied
         if isLast {
-            note(app.log)
-        } else if wasFull, app.content.readableBytes < HTTP2AppStream.room {
-            app.exchange.goOn()
+            recordResponse(proxied.log)
+        } else if wasFull, proxied.responseBody.readableBytes < HTTP2ProxiedStream.highWatermark {
+            proxied.exchange.resumeReading()
         }
         return true
     }

@@ -3,256 +3,265 @@ internal import NIOCore
 internal import Wire
 
 /// One request on its way to an app and back. If a copy can't be reached, another one gets it.
-final class AppExchange: AppListener {
-    private(set) var app: ServedApp
-    let request: AppRequest
+final class ProxyExchange: UpstreamConnectionDelegate {
+    private(set) var app: ProxiedApp
+    let request: UpstreamRequest
     /// For the one who asks on behalf of several.
-    let stream: UInt32
-    let apps: Apps
-    let connections: AppConnections
-    private(set) var visitor: (any AppVisitor)?
-    var connection: AppConnection?
+    let streamID: UInt32
+    let registry: AppRegistry
+    let pool: UpstreamConnectionPool
+    private(set) var downstream: (any Downstream)?
+    var connection: UpstreamConnection?
     /// The copy that has the request.
-    private(set) var copy: ServedCopy?
-    private(set) var ticket: WaitingLine.Ticket?
-    private(set) var waitingSince: NIODeadline?
+    private(set) var upstream: Upstream?
+    private(set) var ticket: PendingRequestQueue.Ticket?
+    private(set) var queuedSince: NIODeadline?
     /// The copy that has failed at it, as long as no other one has it.
-    private var former: ServedCopy?
-    private(set) var tried: [ObjectIdentifier] = []
+    private var failedUpstream: Upstream?
+    private(set) var triedUpstreams: [ObjectIdentifier] = []
     /// How often a copy has broken off before its answer.
-    var losses = 0
+    var failedAttempts = 0
     /// Whether the app may have seen a part of the request's body.
     private(set) var hasSentBody = false
-    private(set) var hasWholeRequest: Bool
-    private(set) var hasAnswer = false
+    private(set) var isRequestComplete: Bool
+    private(set) var hasResponseStarted = false
     /// Whether both sides speak another protocol now.
-    private(set) var isOpen = false
+    private(set) var isUpgraded = false
     /// When the app last said something, or was asked.
-    private(set) var lastWord: NIODeadline
-    private let beganAt: NIODeadline
+    private(set) var lastActivity: NIODeadline
+    private let arrivalTime: NIODeadline
 
     /// How long a computer that is there may take to accept a connection, or to acknowledge what it was sent. Then another one is asked.
-    static let patience = TimeAmount.milliseconds(200)
+    static let failoverTimeout = TimeAmount.milliseconds(200)
     /// How long a server outside the cluster gets nothing when it has failed.
-    private static let rest = TimeAmount.seconds(10)
+    private static let externalCooldown = TimeAmount.seconds(10)
 
     init(
-        _ request: AppRequest, for app: ServedApp, of apps: Apps, over connections: AppConnections,
-        to visitor: any AppVisitor, stream: UInt32 = 0, arrival: NIODeadline = .now()
+        _ request: UpstreamRequest, for app: ProxiedApp, of registry: AppRegistry, over pool: UpstreamConnectionPool,
+        to downstream: any Downstream, streamID: UInt32 = 0, arrival: NIODeadline = .now()
     ) {
-        (self.request, self.app, self.apps, self.connections) = (request, app, apps, connections)
-        (self.visitor, self.stream, beganAt, lastWord) = (visitor, stream, arrival, arrival)
-        hasWholeRequest = request.body == .none
+        (self.request, self.app, self.registry, self.pool) = (request, app, registry, pool)
+        (self.downstream, self.streamID, arrivalTime, lastActivity) = (downstream, streamID, arrival, arrival)
+        isRequestComplete = request.body == .none
     }
 
     /// Gives the request to the copy that is next.
     func start() {
         // Whoever came first goes first.
-        if ticket == nil, app.copies.limit < .max, !app.state.line.isEmpty { return wait() }
-        switch app.choose(for: request.visitor, besides: tried) {
-        case .copy(let copy): give(to: copy)
-        case .busy: waitForCopy()
-        case .nobody where app.isChanging && losses == 0: waitForCopy()
-        case .nobody: fail(losses > 0 ? .broken : .noCopy)
+        if ticket == nil, app.balancer.maxInFlight < .max, !app.state.queue.isEmpty { return enqueue() }
+        switch app.selectUpstream(for: request.affinityKey, excluding: triedUpstreams) {
+        case .upstream(let upstream): send(to: upstream)
+        case .allBusy: enqueueForAnyUpstream()
+        case .unavailable where app.isUpdating && failedAttempts == 0: enqueueForAnyUpstream()
+        case .unavailable: fail(failedAttempts > 0 ? .connectionBroken : .noHealthyUpstream)
         }
     }
 
-    private func give(to copy: ServedCopy) {
-        if case .outside = copy.place, request.passings >= AppRequest.mostPassings { return fail(.circle) }
-        guard copy.meter.begin(atMost: copy.node == nil ? .max : app.copies.limit) else { return wait() }
+    private func send(to upstream: Upstream) {
+        if case .external = upstream.address, request.hopCount >= UpstreamRequest.maxHopCount {
+            return fail(.loopDetected)
+        }
+        guard upstream.meter.beginRequest(atMost: upstream.node == nil ? .max : app.balancer.maxInFlight) else {
+            return enqueue()
+        }
         ticket = nil
-        endWait()
-        former?.meter.add(.repeats)
-        (former, self.copy) = (nil, copy)
-        let canComeTwice = request.isRepeatable && request.body == .none
-        if losses == 0, let connection = connections.take(to: copy, isRepeatable: canComeTwice) {
-            return begin(over: connection)
+        leaveQueue()
+        failedUpstream?.meter.add(.retries)
+        (failedUpstream, self.upstream) = (nil, upstream)
+        let isReplayable = request.isIdempotent && request.body == .none
+        if failedAttempts == 0, let connection = pool.checkOut(to: upstream, isRetryable: isReplayable) {
+            return startRequest(over: connection)
         }
-        connect(to: copy)
+        connect(to: upstream)
     }
 
-    private func connect(to copy: ServedCopy, isAgain: Bool = false) {
-        let limit = TimeAmount(app.route.connectTimeout)
+    private func connect(to upstream: Upstream, isReconnect: Bool = false) {
+        let timeout = TimeAmount(app.route.connectTimeout)
         // Whoever isn't there says nothing at all.
-        let isHasty = copy.place.canVanish && app.hasOther(than: copy, besides: tried)
-        connections.open(to: copy, within: isHasty ? min(limit, Self.patience) : limit) { result in
-            guard self.visitor != nil else {
+        let usesShortTimeout = upstream.address.isRemote && app.hasAlternative(to: upstream, excluding: triedUpstreams)
+        pool.openConnection(to: upstream, within: usesShortTimeout ? min(timeout, Self.failoverTimeout) : timeout) {
+            result in
+            guard self.downstream != nil else {
                 if case .success(let connection) = result { connection.close() }
                 return
             }
             switch result {
-            case .success(let connection): self.begin(over: connection)
-            case .failure(.busy): self.fail(.busy)
+            case .success(let connection): self.startRequest(over: connection)
+            case .failure(.resourcesExhausted): self.fail(.nodeOverloaded)
             // A computer that is only slow gets its next chance with the next request.
-            case .failure(.copy(.silent)) where isHasty: self.goElsewhere(nil)
-            case .failure(.copy(let problem)):
+            case .failure(.upstream(.timedOut)) where usesShortTimeout: self.retryNextUpstream(nil)
+            case .failure(.upstream(let problem)):
                 // It was no stale connection: the copy has died with this request.
-                if isAgain { self.losses += 1 }
-                self.goElsewhere(problem)
+                if isReconnect { self.failedAttempts += 1 }
+                self.retryNextUpstream(problem)
             }
         }
     }
 
-    private func begin(over connection: AppConnection) {
+    private func startRequest(over connection: UpstreamConnection) {
         self.connection = connection
-        lastWord = .now()
-        connection.begin(request, for: self, in: connections.flushes)
-        if copy?.place.canVanish ?? false { connections.watch(self) }
+        lastActivity = .now()
+        connection.startRequest(request, for: self, in: pool.flushBatch)
+        if upstream?.address.isRemote ?? false { pool.startMonitoring(self) }
         // After an attempt that failed, nobody says it again.
-        if hasWholeRequest { connection.endRequest() } else { visitor?.goOn(self) }
+        if isRequestComplete { connection.endRequest() } else { downstream?.resumeReading(self) }
     }
 
     /// `problem`: what is wrong with the copy, if something is.
-    func goElsewhere(_ problem: CopyProblem?, hasVanished: Bool = false) {
-        guard let copy else { return }
-        if let problem { apps.failed(copy, of: app.route.name, problem, hasVanished: hasVanished) }
-        if copy.node == nil { copy.meter.rest(for: Self.rest, because: problem) }
-        endChoice(isFailure: true)
-        former = copy
-        tried.append(ObjectIdentifier(copy))
-        app = apps.table.app(named: app.route.name) ?? app
+    func retryNextUpstream(_ problem: UpstreamProblem?, isHostUnreachable: Bool = false) {
+        guard let upstream else { return }
+        if let problem {
+            registry.markFailed(upstream, of: app.route.name, problem, isHostUnreachable: isHostUnreachable)
+        }
+        if upstream.node == nil { upstream.meter.startCooldown(for: Self.externalCooldown, because: problem) }
+        releaseUpstream(isFailure: true)
+        failedUpstream = upstream
+        triedUpstreams.append(ObjectIdentifier(upstream))
+        app = registry.table.app(named: app.route.name) ?? app
         start()
     }
 
-    private func endChoice(isFailure: Bool) {
-        connections.unwatch(self)
-        guard let copy else { return }
-        self.copy = nil
-        copy.meter.end()
-        if isFailure { copy.meter.add(.failures) }
-        app.callWaiting()
+    private func releaseUpstream(isFailure: Bool) {
+        pool.stopMonitoring(self)
+        guard let upstream else { return }
+        self.upstream = nil
+        upstream.meter.endRequest()
+        if isFailure { upstream.meter.add(.failures) }
+        app.wakeQueuedRequests()
     }
 
-    func fail(_ failure: AppFailure) {
+    func fail(_ failure: ProxyFailure) {
         // What a copy has failed at is counted there.
-        if copy == nil, former == nil { app.state.meter.add(.turnedAway) }
-        endChoice(isFailure: true)
-        endWait()
-        apps.noteFailure(failure, of: app.route)
-        let visitor = visitor
-        (self.visitor, connection) = (nil, nil)
-        if hasAnswer { visitor?.breakOff(self) } else { visitor?.fail(self, failure) }
+        if upstream == nil, failedUpstream == nil { app.state.meter.add(.rejected) }
+        releaseUpstream(isFailure: true)
+        leaveQueue()
+        registry.reportFailure(failure, of: app.route)
+        let downstream = downstream
+        (self.downstream, connection) = (nil, nil)
+        if hasResponseStarted { downstream?.abortResponse(self) } else { downstream?.sendErrorResponse(self, failure) }
     }
 
     /// The visitor is gone.
     func cancel() {
-        visitor = nil
-        if !isOpen { copy?.meter.add(.abandoned) }
-        endChoice(isFailure: false)
-        endWait()
+        downstream = nil
+        if !isUpgraded { upstream?.meter.add(.abandoned) }
+        releaseUpstream(isFailure: false)
+        leaveQueue()
         connection?.close()
         connection = nil
     }
 }
 
 // Waiting for a copy that has room.
-extension AppExchange {
-    private func wait() {
-        let me = NIOLoopBound(self, eventLoop: connections.eventLoop)
-        let ticket = WaitingLine.Ticket(since: beganAt) {
-            me.eventLoop.execute { me.value.tryAgain() }
+extension ProxyExchange {
+    private func enqueue() {
+        let boundSelf = NIOLoopBound(self, eventLoop: pool.eventLoop)
+        let ticket = PendingRequestQueue.Ticket(arrival: arrivalTime) {
+            boundSelf.eventLoop.execute { boundSelf.value.resumeFromQueue() }
         }
         self.ticket = ticket
-        if waitingSince == nil {
-            waitingSince = .now()
-            app.state.meter.begin(.queued)
+        if queuedSince == nil {
+            queuedSince = .now()
+            app.state.meter.beginRequest(.queued)
         }
-        guard app.state.line.join(ticket) else { return fail(.full) }
+        guard app.state.queue.enqueue(ticket) else { return fail(.upstreamsOverloaded) }
         // A copy may have become free just before this one had its place in the line.
-        app = apps.table.app(named: app.route.name) ?? app
-        if case .copy = app.choose(for: request.visitor, besides: tried) { app.callWaiting() }
+        app = registry.table.app(named: app.route.name) ?? app
+        if case .upstream = app.selectUpstream(for: request.affinityKey, excluding: triedUpstreams) {
+            app.wakeQueuedRequests()
+        }
     }
 
     /// Whichever copy is free next will do, also one that was tried: what was wrong with it is known to all by then.
-    private func waitForCopy() {
-        tried = []
-        wait()
+    private func enqueueForAnyUpstream() {
+        triedUpstreams = []
+        enqueue()
     }
 
-    private func tryAgain() {
-        guard ticket != nil, visitor != nil else { return app.callWaiting() }
-        app = apps.table.app(named: app.route.name) ?? app
+    private func resumeFromQueue() {
+        guard ticket != nil, downstream != nil else { return app.wakeQueuedRequests() }
+        app = registry.table.app(named: app.route.name) ?? app
         start()
     }
 
-    private func endWait() {
-        guard let since = waitingSince else { return }
-        if let ticket { app.state.line.leave(ticket) }
-        (ticket, waitingSince) = (nil, nil)
-        app.state.meter.end()
+    private func leaveQueue() {
+        guard let since = queuedSince else { return }
+        if let ticket { app.state.queue.remove(ticket) }
+        (ticket, queuedSince) = (nil, nil)
+        app.state.meter.endRequest()
         app.state.meter.add(.queueTime, .now() - since)
     }
 }
 
 // The request's body.
-extension AppExchange {
+extension ProxyExchange {
     /// Whether the app can take more of it now.
-    var hasRoom: Bool { connection?.isWritable ?? false }
+    var isUpstreamWritable: Bool { connection?.isWritable ?? false }
     /// How much of it waits in the write buffer.
     var unsentBytes: Int { hasSentBody ? connection?.unsentBytes ?? 0 : 0 }
     /// Whether the visitor is to send more of it now.
-    var isAwaitingRequest: Bool { !hasWholeRequest && hasRoom }
+    var needsRequestBody: Bool { !isRequestComplete && isUpstreamWritable }
 
-    func send(_ content: ByteBuffer) {
+    func sendBody(_ content: ByteBuffer) {
         hasSentBody = true
-        lastWord = .now()
-        copy?.meter.add(.received, content.readableBytes)
-        if isOpen { connection?.sendRaw(content) } else { connection?.send(content) }
+        lastActivity = .now()
+        upstream?.meter.add(.bytesReceived, content.readableBytes)
+        if isUpgraded { connection?.sendRaw(content) } else { connection?.sendBody(content) }
     }
 
     func flushRequest() { connection?.flush() }
 
     func endRequest() {
-        hasWholeRequest = true
-        lastWord = .now()
+        isRequestComplete = true
+        lastActivity = .now()
         connection?.endRequest()
     }
 }
 
 // The answer.
-extension AppExchange {
-    var canTakeMore: Bool { visitor?.canTakeMore(of: self) ?? false }
+extension ProxyExchange {
+    var isDownstreamWritable: Bool { downstream?.canWriteResponse(of: self) ?? false }
 
     /// The visitor can take more again.
-    func goOn() { connection?.goOn() }
+    func resumeReading() { connection?.resumeReading() }
 
-    func appAnswered(_ head: AppAnswerHead) {
-        (hasAnswer, lastWord, isOpen) = (true, .now(), head.status == 101)
-        copy?.meter.count(head.status, after: lastWord - beganAt)
-        visitor?.take(request.isGuarded ? head.keptFromSharedCaches : head, of: self)
+    func didReceiveHead(_ head: UpstreamResponseHead) {
+        (hasResponseStarted, lastActivity, isUpgraded) = (true, .now(), head.status == 101)
+        upstream?.meter.recordResponse(head.status, after: lastActivity - arrivalTime)
+        downstream?.writeResponseHead(request.isPasswordProtected ? head.withPrivateCaching : head, of: self)
     }
 
-    func appSent(_ content: ByteBuffer) {
-        lastWord = .now()
-        copy?.meter.add(.sent, content.readableBytes)
-        visitor?.take(content, of: self)
+    func didReceiveBody(_ content: ByteBuffer) {
+        lastActivity = .now()
+        upstream?.meter.add(.bytesSent, content.readableBytes)
+        downstream?.writeResponseBody(content, of: self)
     }
 
-    func appPauses() { visitor?.flush(self) }
+    func didCompleteRead() { downstream?.flushResponse(self) }
 
-    func appEnded() {
-        if let connection, connection.isIdle { connections.keep(connection) }
-        if !isOpen {
-            copy?.meter.add(.finished)
-            copy?.meter.add(.totalTime, lastWord - beganAt)
+    func didFinishResponse() {
+        if let connection, connection.isIdle { pool.checkIn(connection) }
+        if !isUpgraded {
+            upstream?.meter.add(.completed)
+            upstream?.meter.add(.totalTime, lastActivity - arrivalTime)
         }
-        endChoice(isFailure: false)
-        let visitor = visitor
-        (self.visitor, connection) = (nil, nil)
-        visitor?.end(self)
+        releaseUpstream(isFailure: false)
+        let downstream = downstream
+        (self.downstream, connection) = (nil, nil)
+        downstream?.finishResponse(self)
     }
 
-    func appFailed(_ problem: CopyProblem, wasReused: Bool) {
+    func didFail(_ problem: UpstreamProblem, wasReused: Bool) {
         connection = nil
         // An app may end a connection that waits at any time. Whether it is well shows with a new one.
-        let isStale = wasReused && isRepeatable
-        guard isStale || mayRepeat() else { return fail(.broken) }
-        guard isStale, let copy else {
-            losses += 1
-            return goElsewhere(nil)
+        let isStale = wasReused && isRetryable
+        guard isStale || acquireRetry() else { return fail(.connectionBroken) }
+        guard isStale, let upstream else {
+            failedAttempts += 1
+            return retryNextUpstream(nil)
         }
-        connect(to: copy, isAgain: true)
+        connect(to: upstream, isReconnect: true)
     }
 
-    func appHasRoom() { visitor?.goOn(self) }
+    func upstreamDidBecomeWritable() { downstream?.resumeReading(self) }
 }

@@ -8,12 +8,12 @@ internal import Synchronization
 internal import Wire
 
 /// Connections to web servers outside the cluster.
-enum OutsideConnection {
+enum ExternalConnector {
     /// What the system trusts. To read it takes a while, so it is kept.
-    private static let security = Mutex<NIOSSLContext?>(nil)
+    private static let cachedTLSContext = Mutex<NIOSSLContext?>(nil)
 
-    private static func context() throws -> NIOSSLContext {
-        try security.withLock { known in
+    private static func tlsContext() throws -> NIOSSLContext {
+        try cachedTLSContext.withLock { known in
             if let known { return known }
             var configuration = TLSConfiguration.makeClientConfiguration()
             configuration.minimumTLSVersion = .tlsv12
@@ -25,61 +25,63 @@ enum OutsideConnection {
     }
 
     static func open(
-        to host: OutsideHost, within limit: TimeAmount, on eventLoop: any EventLoop
+        to host: ExternalHost, within timeout: TimeAmount, on eventLoop: any EventLoop
     ) -> EventLoopFuture<any Channel> {
-        let opened = eventLoop.makePromise(of: (any Channel).self)
+        let promise = eventLoop.makePromise(of: (any Channel).self)
         ClientBootstrap(group: eventLoop)
-            .resolver(OutsideResolver(host, on: eventLoop))
-            .paced(within: limit)
+            .resolver(ExternalHostResolver(host, on: eventLoop))
+            .withBackpressure(within: timeout)
             .connect(host: host.origin.host, port: Int(host.origin.port))
             .assumeIsolated()
             .whenComplete { result in
                 switch result {
                 case .success(let channel) where host.isSecure:
                     // Not here: other visitors wait for this thread.
-                    OutsideResolver.threads.runIfActive(eventLoop: eventLoop) { try context() }.assumeIsolated()
-                        .whenComplete { greet(channel, host.origin.host, by: $0, within: limit, opened) }
-                case .success(let channel): opened.succeed(channel)
+                    ExternalHostResolver.threadPool.runIfActive(eventLoop: eventLoop) { try tlsContext() }
+                        .assumeIsolated()
+                        .whenComplete { startTLS(channel, host.origin.host, using: $0, within: timeout, promise) }
+                case .success(let channel): promise.succeed(channel)
                 case .failure(let error as NIOConnectionError) where error.connectionErrors.isEmpty:
-                    opened.fail(CopyProblem.unknownHost)
-                case .failure(let error): opened.fail(CopyProblem(outside: error))
+                    promise.fail(UpstreamProblem.unknownHost)
+                case .failure(let error): promise.fail(UpstreamProblem(external: error))
                 }
             }
-        return opened.futureResult
+        return promise.futureResult
     }
 
     /// Makes a connection secure. `opened` is told when both sides have agreed on keys.
-    private static func greet(
-        _ channel: any Channel, _ name: String, by security: Result<NIOSSLContext, any Error>, within limit: TimeAmount,
-        _ opened: EventLoopPromise<any Channel>
+    private static func startTLS(
+        _ channel: any Channel, _ hostname: String, using contextResult: Result<NIOSSLContext, any Error>,
+        within timeout: TimeAmount,
+        _ promise: EventLoopPromise<any Channel>
     ) {
         do {
-            let secure = try NIOSSLClientHandler(
-                context: security.get(), serverHostname: IPAddress(name) == nil ? name : nil)
-            try channel.pipeline.syncOperations.addHandlers(secure, Greeting(within: limit, opened))
+            let tlsHandler = try NIOSSLClientHandler(
+                context: contextResult.get(), serverHostname: IPAddress(hostname) == nil ? hostname : nil)
+            try channel.pipeline.syncOperations.addHandlers(tlsHandler, TLSHandshakeHandler(within: timeout, promise))
         } catch {
             channel.close(promise: nil)
-            opened.fail(CopyProblem.broken)
+            promise.fail(UpstreamProblem.connectionBroken)
         }
     }
 }
 
 /// Waits until both sides have agreed on keys.
-private final class Greeting: ChannelInboundHandler, RemovableChannelHandler {
+private final class TLSHandshakeHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
 
-    private let limit: TimeAmount
-    private var opened: EventLoopPromise<any Channel>?
-    private var timeout: Scheduled<Void>?
+    private let handshakeTimeout: TimeAmount
+    private var promise: EventLoopPromise<any Channel>?
+    private var timeoutTask: Scheduled<Void>?
 
-    init(within limit: TimeAmount, _ opened: EventLoopPromise<any Channel>) {
-        (self.limit, self.opened) = (limit, opened)
+    init(within handshakeTimeout: TimeAmount, _ promise: EventLoopPromise<any Channel>) {
+        (self.handshakeTimeout, self.promise) = (handshakeTimeout, promise)
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
         let channel = context.channel
-        timeout = context.eventLoop.assumeIsolated().scheduleTask(in: limit) {
-            self.end(.failure(CopyProblem.silent), channel)
+        timeoutTask = context.eventLoop.assumeIsolated().scheduleTask(in: handshakeTimeout) {
+            self.complete(.failure(UpstreamProblem.timedOut), channel)
         }
         context.read()
     }
@@ -90,35 +92,37 @@ private final class Greeting: ChannelInboundHandler, RemovableChannelHandler {
         }
         let channel = context.channel
         context.pipeline.syncOperations.removeHandler(self, promise: nil)
-        end(.success(channel), channel)
+        complete(.success(channel), channel)
     }
 
-    func channelReadComplete(context: ChannelHandlerContext) { if opened != nil { context.read() } }
+    func channelReadComplete(context: ChannelHandlerContext) { if promise != nil { context.read() } }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        let isSecurity = error is NIOSSLError || error is BoringSSLError || error is NIOSSLExtraError
-        end(.failure(isSecurity ? CopyProblem.untrusted : CopyProblem(outside: error)), context.channel)
+        let isTLSError = error is NIOSSLError || error is BoringSSLError || error is NIOSSLExtraError
+        complete(
+            .failure(isTLSError ? UpstreamProblem.untrustedCertificate : UpstreamProblem(external: error)),
+            context.channel)
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        end(.failure(CopyProblem.broken), context.channel)
+        complete(.failure(UpstreamProblem.connectionBroken), context.channel)
         context.fireChannelInactive()
     }
 
-    private func end(_ result: Result<any Channel, any Error>, _ channel: any Channel) {
-        timeout?.cancel()
-        guard let opened else { return }
-        self.opened = nil
+    private func complete(_ result: Result<any Channel, any Error>, _ channel: any Channel) {
+        timeoutTask?.cancel()
+        guard let promise else { return }
+        self.promise = nil
         if case .failure = result { channel.close(promise: nil) }
-        opened.completeWith(result)
+        promise.completeWith(result)
     }
 }
 
-extension CopyProblem {
+extension UpstreamProblem {
     /// Why a web server outside could not be reached.
-    fileprivate init(outside error: any Error) {
+    fileprivate init(external error: any Error) {
         let errors = (error as? NIOConnectionError)?.connectionErrors.map(\.error) ?? [error]
-        let isSilent = errors.contains { if case .connectTimeout? = $0 as? ChannelError { true } else { false } }
-        self = isSilent ? .silent : .refused
+        let didTimeOut = errors.contains { if case .connectTimeout? = $0 as? ChannelError { true } else { false } }
+        self = didTimeOut ? .timedOut : .connectionRefused
     }
 }

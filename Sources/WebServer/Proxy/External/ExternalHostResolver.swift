@@ -4,29 +4,31 @@ internal import NIOPosix
 internal import Wire
 
 /// Asks the system for the addresses of a host, and leaves out those to which it must not lead.
-final class OutsideResolver: Resolver, Sendable {
-    private let host: OutsideHost
+final class ExternalHostResolver: Resolver, Sendable {
+    private let host: ExternalHost
     private let eventLoop: any EventLoop
 
-    init(_ host: OutsideHost, on eventLoop: any EventLoop) { (self.host, self.eventLoop) = (host, eventLoop) }
+    init(_ host: ExternalHost, on eventLoop: any EventLoop) { (self.host, self.eventLoop) = (host, eventLoop) }
 
     /// Its own threads: the system may take long, and others wait for theirs.
-    static let threads: NIOThreadPool = {
+    static let threadPool: NIOThreadPool = {
         let pool = NIOThreadPool(numberOfThreads: 2)
         pool.start()
         return pool
     }()
 
-    func initiateAQuery(host: String, port: Int) -> EventLoopFuture<[NIOCore.SocketAddress]> { look(up: host, AF_INET) }
+    func initiateAQuery(host: String, port: Int) -> EventLoopFuture<[NIOCore.SocketAddress]> {
+        resolve(host: host, AF_INET)
+    }
     func initiateAAAAQuery(host: String, port: Int) -> EventLoopFuture<[NIOCore.SocketAddress]> {
-        look(up: host, AF_INET6)
+        resolve(host: host, AF_INET6)
     }
     func cancelQueries() {}
 
     /// The system may take its time, so a thread that may wait asks it.
-    private func look(up name: String, _ family: CInt) -> EventLoopFuture<[NIOCore.SocketAddress]> {
+    private func resolve(host name: String, _ family: CInt) -> EventLoopFuture<[NIOCore.SocketAddress]> {
         let host = host
-        return Self.threads.runIfActive(eventLoop: eventLoop) {
+        return Self.threadPool.runIfActive(eventLoop: eventLoop) {
             try Self.addresses(of: name, family).filter(host.allows).map {
                 try NIOCore.SocketAddress(ipAddress: $0.description, port: Int(host.origin.port))
             }

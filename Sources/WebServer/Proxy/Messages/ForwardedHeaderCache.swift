@@ -2,21 +2,22 @@ internal import NIOCore
 internal import Wire
 
 /// The lines that tell an app who its visitor is. All but a few connections ask for one host, so they are made once.
-struct VisitorLines {
-    private var host: [UInt8] = []
-    private var lines = ByteBuffer()
+struct ForwardedHeaderCache {
+    private var cachedHost: [UInt8] = []
+    private var cachedLines = ByteBuffer()
 
     /// The lines for a request of this connection. `port`: at which the visitor came.
-    mutating func lines(
-        for head: RequestHead, in bytes: Span<UInt8>, of visitor: Visitor, at port: @autoclosure () -> Int?
+    mutating func headerLines(
+        for head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, at port: @autoclosure () -> Int?
     ) -> ByteBuffer {
-        let isTrusted = visitor.cameThroughProxy && visitor.trust >= .trusted
+        let isTrusted = client.cameThroughProxy && client.proxyTrust >= .trusted
         let range = head.host ?? 0..<0
-        if !isTrusted, lines.readableBytes > 0, Self.matches(range, of: bytes, host) { return lines }
-        let text = Self.write(head, in: bytes, of: visitor, host: bytes.text(range), port: port(), isTrusted: isTrusted)
+        if !isTrusted, cachedLines.readableBytes > 0, Self.matches(range, of: bytes, cachedHost) { return cachedLines }
+        let text = Self.makeLines(
+            head, in: bytes, of: client, host: bytes.text(range), port: port(), isTrusted: isTrusted)
         guard !isTrusted else { return text }
-        host = bytes.withUnsafeBufferPointer { Array($0[range]) }
-        lines = text
+        cachedHost = bytes.withUnsafeBufferPointer { Array($0[range]) }
+        cachedLines = text
         return text
     }
 
@@ -27,29 +28,30 @@ struct VisitorLines {
     }
 
     /// What a trusted proxy says of the visitor stays, with the proxy itself added to it.
-    private static func write(
-        _ head: RequestHead, in bytes: Span<UInt8>, of visitor: Visitor, host: String, port: Int?, isTrusted: Bool
+    private static func makeLines(
+        _ head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, host: String, port: Int?, isTrusted: Bool
     ) -> ByteBuffer {
-        func said(_ name: StaticString) -> String? {
-            isTrusted ? AppRequestFields.joined(name, head, in: bytes) : nil
+        func trustedValue(_ name: StaticString) -> String? {
+            isTrusted ? RequestHeaderFilter.joinedValues(name, head, in: bytes) : nil
         }
-        let address = visitor.address?.description ?? "unknown"
-        let scheme = (isTrusted ? visitor.scheme : nil) ?? (visitor.isSecure ? "https" : "http")
-        let usual = scheme == "https" ? "443" : "80"
+        let address = client.address?.description ?? "unknown"
+        let scheme = (isTrusted ? client.forwardedScheme : nil) ?? (client.isSecure ? "https" : "http")
+        let defaultPort = scheme == "https" ? "443" : "80"
         // A proxy that tells it in one way may pass the other on as a visitor has sent it.
-        let chain = said("x-forwarded-for")
-        let origin = isTrusted ? visitor.origin?.description : nil
-        let publicHost = (isTrusted ? visitor.forwardedHost : nil) ?? host
-        let earlier = (chain == nil ? said("forwarded") : nil) ?? origin.map { "for=" + quoted($0) }
+        let chain = trustedValue("x-forwarded-for")
+        let origin = isTrusted ? client.forwardedAddress?.description : nil
+        let publicHost = (isTrusted ? client.forwardedHost : nil) ?? host
+        let earlier = (chain == nil ? trustedValue("forwarded") : nil) ?? origin.map { "for=" + quoted($0) }
         let elements: String = (earlier.map { $0 + ", " } ?? "") + "for=" + quoted(address)
-        let forwarded = completing(elements, host: publicHost, scheme: scheme)
-        let saidPort = said("x-forwarded-port") ?? (isTrusted ? Self.port(of: publicHost) ?? usual : nil)
+        let forwarded = addingHostAndScheme(elements, host: publicHost, scheme: scheme)
+        let forwardedPort =
+            trustedValue("x-forwarded-port") ?? (isTrusted ? Self.port(of: publicHost) ?? defaultPort : nil)
         var text = ByteBuffer()
         let fields: [(String, String)] = [
             ("X-Forwarded-For", ((chain ?? origin).map { $0 + ", " } ?? "") + address),
-            ("X-Real-IP", visitor.origin?.description ?? address), ("X-Forwarded-Proto", scheme),
-            ("X-Forwarded-Host", said("x-forwarded-host") ?? publicHost),
-            ("X-Forwarded-Port", saidPort ?? port.map(String.init) ?? usual),
+            ("X-Real-IP", client.forwardedAddress?.description ?? address), ("X-Forwarded-Proto", scheme),
+            ("X-Forwarded-Host", trustedValue("x-forwarded-host") ?? publicHost),
+            ("X-Forwarded-Port", forwardedPort ?? port.map(String.init) ?? defaultPort),
             ("Forwarded", forwarded),
         ]
         for (name, value) in fields {
@@ -63,17 +65,17 @@ struct VisitorLines {
 
     /// Gives each element of `Forwarded` the visitor's host and scheme, unless it has its own. Rack reads the last element, and
     /// Spring the first.
-    private static func completing(_ elements: String, host: String, scheme: String) -> String {
+    private static func addingHostAndScheme(_ elements: String, host: String, scheme: String) -> String {
         elements.split(separator: ",").map { element in
             var text = String(element)
-            if !text.lowercased().contains("host=") { text += ";host=\"\(unquoted(host))\"" }
+            if !text.lowercased().contains("host=") { text += ";host=\"\(sanitized(host))\"" }
             if !text.lowercased().contains("proto=") { text += ";proto=\(scheme)" }
             return text
         }.joined(separator: ",")
     }
 
     /// A host without what would end a quoted string.
-    private static func unquoted(_ host: String) -> String {
+    private static func sanitized(_ host: String) -> String {
         String(decoding: host.utf8.filter { $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }, as: UTF8.self)
     }
 

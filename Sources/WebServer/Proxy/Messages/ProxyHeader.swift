@@ -2,14 +2,14 @@ internal import Wire
 
 /// A request header that apps expect a proxy to set, so that a visitor must not be able to send it.
 enum ProxyHeader {
-    /// ``VisitorLines`` writes it anew.
+    /// ``ForwardedHeaderCache`` writes it anew.
     case rewritten
     /// It reaches the app from a peer with at least this trust.
-    case passes(from: ProxyTrust)
+    case allowed(from: ProxyTrust)
     /// It repeats the visitor's address. Tunnels pass it on unchecked, so it only reaches the app if it's right.
-    case address
+    case clientAddress
     /// One of the others, with `_` for `-`. CGI-style servers read both alike, and proxies don't filter this form.
-    case disguised
+    case underscoreVariant
 
     private static let rewrittenNames: Set<String> = [
         "forwarded", "x-real-ip", "x-forwarded-for", "x-forwarded-proto", "x-forwarded-host", "x-forwarded-port",
@@ -37,17 +37,17 @@ enum ProxyHeader {
             self = .rewritten
         } else if name.hasPrefix("x-forwarded-") {
             let isIdentity = !name.hasSuffix("-user-agent") && Self.identityWords.contains { name.contains($0) }
-            self = .passes(from: isIdentity ? .signIn : .trusted)
+            self = .allowed(from: isIdentity ? .signIn : .trusted)
         } else if name == "x-client-ip" || name == "true-client-ip" {
-            self = .address
+            self = .clientAddress
         } else if name.hasPrefix("cf-connecting-ip") {
-            self = .passes(from: .trusted)
+            self = .allowed(from: .trusted)
         } else if Self.identityPrefixes.contains(where: name.hasPrefix) {
-            self = .passes(from: .signIn)
+            self = .allowed(from: .signIn)
         } else {
             return nil
         }
-        if name != written { self = .disguised }
+        if name != written { self = .underscoreVariant }
     }
 
     /// Sorts out what browsers send without making a string.
@@ -62,11 +62,11 @@ enum ProxyHeader {
     }
 
     /// `origin`: the visitor's address, as a trusted proxy has told it.
-    func reachesApp(value: String, from trust: ProxyTrust, origin: IPAddress?) -> Bool {
+    func shouldForward(value: String, from trust: ProxyTrust, origin: IPAddress?) -> Bool {
         switch self {
-        case .passes(let needed): needed <= trust
-        case .address: origin != nil && IPAddress(value) == origin
-        case .rewritten, .disguised: false
+        case .allowed(let needed): needed <= trust
+        case .clientAddress: origin != nil && IPAddress(value) == origin
+        case .rewritten, .underscoreVariant: false
         }
     }
 }

@@ -2,7 +2,7 @@ internal import NIOCore
 internal import Wire
 
 /// The lines of a head, one by one. They are known to be valid.
-struct FieldLines {
+struct HeaderLineIterator {
     struct Field {
         let line: Range<Int>
         let name: Range<Int>
@@ -13,7 +13,7 @@ struct FieldLines {
     private let end: Int
 
     init(_ head: RequestHead, in bytes: Span<UInt8>) {
-        let line = Self.beginning(of: bytes)..<head.length
+        let line = Self.requestLineOffset(of: bytes)..<head.length
         start = (bytes.firstIndex(of: UInt8(ascii: "\n"), in: line) ?? head.length - 1) + 1
         end = head.length - 2
     }
@@ -29,41 +29,43 @@ struct FieldLines {
     }
 
     /// Where the request line begins: an empty line may stand before it (RFC 9112 §2.2).
-    static func beginning(of bytes: Span<UInt8>) -> Int { !bytes.isEmpty && bytes[0] == UInt8(ascii: "\r") ? 2 : 0 }
+    static func requestLineOffset(of bytes: Span<UInt8>) -> Int {
+        !bytes.isEmpty && bytes[0] == UInt8(ascii: "\r") ? 2 : 0
+    }
 }
 
 /// What a request's fields are for: the app, or only this end of the connection (RFC 9110 §7.6.1).
-struct AppRequestFields {
+struct RequestHeaderFilter {
     /// The names that `Connection` lists, in small letters, but for those that never reach an app.
-    private var listed: [String] = []
+    private var hopByHopNames: [String] = []
     /// The protocol to which the visitor wants to change.
     private(set) var upgrade: String?
 
     init(_ head: RequestHead, in bytes: Span<UInt8>) {
-        var (wanted, wantsUpgrade) = (Range<Int>?.none, false)
-        var lines = FieldLines(head, in: bytes)
+        var (upgradeValue, wantsUpgrade) = (Range<Int>?.none, false)
+        var lines = HeaderLineIterator(head, in: bytes)
         while let field = lines.next(in: bytes) {
-            if field.name.count == 7, bytes.matchesIgnoringCase(field.name, "upgrade") { wanted = field.value }
+            if field.name.count == 7, bytes.matchesIgnoringCase(field.name, "upgrade") { upgradeValue = field.value }
             guard field.name.count == 10, bytes.matchesIgnoringCase(field.name, "connection") else { continue }
-            var options = ListElements(field.value)
+            var options = HeaderListIterator(field.value)
             while let option = options.next(in: bytes) {
                 if bytes.matchesIgnoringCase(option, "upgrade") {
                     wantsUpgrade = true
                 } else if !bytes.matchesIgnoringCase(option, "keep-alive"), !bytes.matchesIgnoringCase(option, "close")
                 {
-                    listed.append(bytes.text(option).lowercased())
+                    hopByHopNames.append(bytes.text(option).lowercased())
                 }
             }
         }
-        guard wantsUpgrade, let wanted else { return }
-        let name = bytes.text(wanted)
+        guard wantsUpgrade, let upgradeValue else { return }
+        let name = bytes.text(upgradeValue)
         // HTTP/2 would go past this server's rules, in a connection of its own.
         if !name.lowercased().contains("h2") { upgrade = name }
     }
 
     /// All values of the field with this name, which is in small letters; nil if there is none.
-    static func joined(_ name: StaticString, _ head: RequestHead, in bytes: Span<UInt8>) -> String? {
-        var (found, lines) = ([String](), FieldLines(head, in: bytes))
+    static func joinedValues(_ name: StaticString, _ head: RequestHead, in bytes: Span<UInt8>) -> String? {
+        var (found, lines) = ([String](), HeaderLineIterator(head, in: bytes))
         while let field = lines.next(in: bytes) {
             if bytes.matchesIgnoringCase(field.name, name), !field.value.isEmpty {
                 found.append(bytes.text(field.value))
@@ -73,10 +75,11 @@ struct AppRequestFields {
     }
 
     /// Whether a field is for the app as it came: neither between the visitor and this server alone, nor written anew.
-    func isForApp(_ field: FieldLines.Field, in bytes: Span<UInt8>, from trust: ProxyTrust, origin: IPAddress?) -> Bool
-    {
+    func shouldForward(
+        _ field: HeaderLineIterator.Field, in bytes: Span<UInt8>, from trust: ProxyTrust, origin: IPAddress?
+    ) -> Bool {
         let name = field.name
-        let isOwn =
+        let isHandledByProxy =
             switch name.count {
             case 2: bytes.matchesIgnoringCase(name, "te")
             case 4: bytes.matchesIgnoringCase(name, "host")
@@ -89,13 +92,13 @@ struct AppRequestFields {
             case 17: bytes.matchesIgnoringCase(name, "transfer-encoding")
             default: false
             }
-        if isOwn
-            || ProxyHeader(name, in: bytes)?.reachesApp(value: bytes.text(field.value), from: trust, origin: origin)
+        if isHandledByProxy
+            || ProxyHeader(name, in: bytes)?.shouldForward(value: bytes.text(field.value), from: trust, origin: origin)
                 == false
         {
             return false
         }
-        return listed.isEmpty || !listed.contains(bytes.text(name).lowercased())
+        return hopByHopNames.isEmpty || !hopByHopNames.contains(bytes.text(name).lowercased())
     }
 }
 
@@ -119,10 +122,10 @@ extension ByteBuffer {
         writeWithUnsafeMutableBytes(minimumWritableBytes: 20) { bytes in
             var (count, power) = (1, number)
             while power >= 10 { (count, power) = (count + 1, power / 10) }
-            var rest = number
-            for place in (0..<count).reversed() {
-                bytes[place] = UInt8(ascii: "0") + UInt8(rest % 10)
-                rest /= 10
+            var remaining = number
+            for position in (0..<count).reversed() {
+                bytes[position] = UInt8(ascii: "0") + UInt8(remaining % 10)
+                remaining /= 10
             }
             return count
         }

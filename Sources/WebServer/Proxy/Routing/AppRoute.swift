@@ -14,11 +14,11 @@ public struct AppRoute: Hashable, Sendable {
     /// The port at which it listens on each node.
     public var port: UInt16
     /// Whether it gets paths without ``path``, or without the path of the route that matched.
-    public var strips = false
+    public var stripsPrefix = false
     /// How requests are spread over its copies.
-    public var balance = Balance.nearest
+    public var policy = LoadBalancingPolicy.nearest
     /// How many requests of one node a copy gets at once.
-    public var limit = Int.max
+    public var maxInFlight = Int.max
     /// Who answers if no copy can, in this order.
     public var backups: [WebOrigin] = []
     /// How long a connection to it may take.
@@ -26,9 +26,9 @@ public struct AppRoute: Hashable, Sendable {
     /// How long a request may wait until a copy has room for it.
     public var queueTimeout = Duration.seconds(10)
     /// How long it may take until its answer begins.
-    public var answerTimeout = Duration.seconds(60)
+    public var responseTimeout = Duration.seconds(60)
     /// How long nothing may come, once the answer has begun.
-    public var silence = Duration.seconds(3600)
+    public var idleTimeout = Duration.seconds(3600)
 
     /// An app that answers for a path, or for these hosts.
     public init(name: String, path: String? = nil, hosts: Set<String> = [], port: UInt16) {
@@ -36,5 +36,5 @@ public struct AppRoute: Hashable, Sendable {
     }
 
     /// Whether it stands for a web server outside the cluster, to which a rule of a site leads.
-    public var isOutside: Bool { port == 0 }
+    public var isExternal: Bool { port == 0 }
 }

@@ -27,7 +27,7 @@ struct PathPrefix: Sendable {
 
     /// What follows the prefix in a path as the client sent it. The prefix may be percent-encoded there, or have doubled slashes.
     /// The rest is not normalized: `/https://example.org` and `%2F` mean something to apps.
-    func rest(of range: Range<Int>, in raw: Span<UInt8>) -> Range<Int> {
+    func remainder(of range: Range<Int>, in raw: Span<UInt8>) -> Range<Int> {
         var (index, matched) = (range.lowerBound, 0)
         while matched < bytes.count, index < range.upperBound {
             var (byte, width) = (raw[index], 1)

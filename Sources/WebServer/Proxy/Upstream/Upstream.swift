@@ -2,35 +2,35 @@ internal import Balancing
 internal import Wire
 
 /// Where a copy of an app is found.
-enum AppPlace: Hashable, Sendable {
+enum UpstreamAddress: Hashable, Sendable {
     /// On this node.
-    case here(port: UInt16)
+    case local(port: UInt16)
     /// On another one, whose exchange listens at this address.
-    case node(Wire.SocketAddress, app: String)
+    case peer(Wire.SocketAddress, app: String)
     /// At a web server that is no node of this cluster.
-    case outside(OutsideHost)
+    case external(ExternalHost)
 
     /// Whether what is written to it is encrypted on its way: then only bytes can be.
     var isEncrypted: Bool {
         switch self {
-        case .here: false
-        case .node: true
-        case .outside(let host): host.isSecure
+        case .local: false
+        case .peer: true
+        case .external(let host): host.isSecure
         }
     }
 
     /// Whether the other end can vanish without a word, as a computer does that loses its power.
-    var canVanish: Bool { if case .here = self { false } else { true } }
+    var isRemote: Bool { if case .local = self { false } else { true } }
 }
 
 /// One copy of an app, as requests get there. It is the same object for as long as its place is the same.
-final class ServedCopy: Sendable {
+final class Upstream: Sendable {
     /// Its node; nil if it is no node of this cluster.
     let node: NodeID?
-    let place: AppPlace
-    let meter: CopyMeter
+    let address: UpstreamAddress
+    let meter: UpstreamMeter
 
-    init(node: NodeID?, place: AppPlace, meter: CopyMeter = CopyMeter()) {
-        (self.node, self.place, self.meter) = (node, place, meter)
+    init(node: NodeID?, address: UpstreamAddress, meter: UpstreamMeter = UpstreamMeter()) {
+        (self.node, self.address, self.meter) = (node, address, meter)
     }
 }

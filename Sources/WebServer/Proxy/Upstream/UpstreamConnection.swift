@@ -3,60 +3,60 @@ internal import Exchange
 internal import NIOCore
 
 /// A connection to one copy of an app: for one request at a time, whoever asks.
-final class AppConnection: ChannelInboundHandler {
+final class UpstreamConnection: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = IOData
 
     private enum Phase {
         case idle
-        case head
+        case awaitingHead
         /// The head is here, and waits for so many bytes of its body: a visitor who has a part of an answer can't get another one.
-        case held(UInt64)
-        case body(BodyReader)
+        case buffering(UInt64)
+        case streamingBody(BodyDecoder)
         /// Another protocol: bytes go both ways until one side ends.
-        case open
+        case upgraded
         case closed
     }
 
     /// Which copy it leads to.
-    let copy: ServedCopy
+    let upstream: Upstream
     /// Whether what is written is encrypted on its way: then only bytes can be.
     private let isEncrypted: Bool
     private var context: ChannelHandlerContext?
     private var phase = Phase.idle
-    private var parser: AppAnswerParser
+    private var parser: UpstreamResponseParser
     private var input = ByteBuffer()
-    private var listener: (any AppListener)?
-    private var request: AppRequest?
-    private var answer: AppAnswerHead?
-    private var hasWholeRequest = false
+    private var delegate: (any UpstreamConnectionDelegate)?
+    private var request: UpstreamRequest?
+    private var responseHead: UpstreamResponseHead?
+    private var isRequestComplete = false
     private var isReading = false
-    private var isAdvancing = false
+    private var isProcessingInput = false
     /// Whether it has ended otherwise than it should.
-    private var isBroken = false
-    private var requests = 0
+    private var hasFailed = false
+    private var requestCount = 0
     /// Since when it has been waiting for a request.
     private(set) var idleSince = NIODeadline.now()
     /// How long it may wait: the app may end it at any moment after that.
-    private(set) var keptFor = AppConnection.usual
+    private(set) var idleTimeout = UpstreamConnection.defaultIdleTimeout
 
     /// Node.js keeps a connection for five seconds.
-    private static let usual = TimeAmount.seconds(4)
+    private static let defaultIdleTimeout = TimeAmount.seconds(4)
     /// A longer answer goes to the visitor piece by piece.
-    private static let mostHeld: UInt64 = 64 << 10
-    private static let lineEnd = ByteBuffer(string: "\r\n")
+    private static let maxBufferedBodySize: UInt64 = 64 << 10
+    private static let crlf = ByteBuffer(string: "\r\n")
 
     /// `keepsDate`: answers keep the time that the app has written into them.
-    init(to copy: ServedCopy, keepsDate: Bool = false) {
-        (self.copy, isEncrypted) = (copy, copy.place.isEncrypted)
-        parser = AppAnswerParser(keepsDate: keepsDate)
+    init(to upstream: Upstream, keepsDate: Bool = false) {
+        (self.upstream, isEncrypted) = (upstream, upstream.address.isEncrypted)
+        parser = UpstreamResponseParser(keepsDate: keepsDate)
     }
 
     /// Whether the next request can use it.
     var isIdle: Bool { if case .idle = phase { context != nil } else { false } }
 
     /// Whether the other end's system has yet to say that it has got what was sent.
-    var isOwed: Bool { context.map { ConnectionEnds.owes($0.channel) } ?? false }
+    var hasUnacknowledgedBytes: Bool { context.map { SocketQueues.hasUnacknowledgedOutput($0.channel) } ?? false }
 
     /// Whether the app can take more of the request's body.
     var isWritable: Bool { context?.channel.isWritable ?? false }
@@ -69,25 +69,27 @@ final class AppConnection: ChannelInboundHandler {
     // MARK: The request
 
     /// Sends the head of a request, whose answer goes to `listener`.
-    func begin(_ request: AppRequest, for listener: any AppListener, in batch: FlushBatch? = nil) {
-        (self.request, self.listener) = (request, listener)
-        (phase, hasWholeRequest) = (.head, request.body == .none)
-        requests += 1
-        if case .outside(let host) = copy.place { write(request.head(for: host)) } else { write(request.head) }
+    func startRequest(
+        _ request: UpstreamRequest, for delegate: any UpstreamConnectionDelegate, in batch: FlushBatch? = nil
+    ) {
+        (self.request, self.delegate) = (request, delegate)
+        (phase, isRequestComplete) = (.awaitingHead, request.body == .none)
+        requestCount += 1
+        if case .external(let host) = upstream.address { write(request.head(for: host)) } else { write(request.head) }
         // The beginning of its body may be here already.
-        if hasWholeRequest, let context {
+        if isRequestComplete, let context {
             if let batch { batch.flush(context) } else { context.flush() }
         }
         read()
     }
 
     /// A part of the request's body.
-    func send(_ content: ByteBuffer) {
+    func sendBody(_ content: ByteBuffer) {
         guard content.readableBytes > 0 else { return }
         guard case .length? = request?.body else {
             write(ByteBuffer(string: String(content.readableBytes, radix: 16) + "\r\n"))
             write(content)
-            return write(Self.lineEnd)
+            return write(Self.crlf)
         }
         write(content)
     }
@@ -97,8 +99,8 @@ final class AppConnection: ChannelInboundHandler {
 
     /// The request's body is whole.
     func endRequest() {
-        guard !hasWholeRequest else { return }
-        hasWholeRequest = true
+        guard !isRequestComplete else { return }
+        isRequestComplete = true
         if case .length? = request?.body {} else { write(ByteBuffer(string: "0\r\n\r\n")) }
         flush()
     }
@@ -112,25 +114,25 @@ final class AppConnection: ChannelInboundHandler {
 
     /// Nobody wants the answer any more.
     func close() {
-        (phase, listener) = (.closed, nil)
+        (phase, delegate) = (.closed, nil)
         context?.close(promise: nil)
     }
 
     // MARK: The answer
 
     /// The listener can take more again.
-    func goOn() {
+    func resumeReading() {
         guard !isReading else { return }
-        advance()
+        processInput()
         if case .closed = phase { return }
-        if listener?.canTakeMore ?? true { read() }
+        if delegate?.isDownstreamWritable ?? true { read() }
     }
 
     /// Passes on what is held back of an answer, if anything is.
-    func release() {
-        guard case .held = phase else { return }
-        phase = .held(0)
-        advance()
+    func stopBuffering() {
+        guard case .buffering = phase else { return }
+        phase = .buffering(0)
+        processInput()
     }
 
     private func read() {
@@ -146,129 +148,131 @@ final class AppConnection: ChannelInboundHandler {
 
     func channelReadComplete(context: ChannelHandlerContext) {
         isReading = false
-        advance()
+        processInput()
         // Many apps send the head first, and the rest when the system says that the head has come. It would wait with that.
-        if answer != nil, listener != nil { Acknowledgement.hurry(context.channel) }
+        if responseHead != nil, delegate != nil { QuickAck.enable(context.channel) }
         switch phase {
-        case .idle, .head, .held: read()
-        case .body, .open: if listener?.canTakeMore ?? false { read() }
+        case .idle, .awaitingHead, .buffering: read()
+        case .streamingBody, .upgraded: if delegate?.isDownstreamWritable ?? false { read() }
         case .closed: break
         }
     }
 
-    private func advance() {
-        guard let listener else {
+    private func processInput() {
+        guard let delegate else {
             if input.readableBytes > 0 { close() }
             return
         }
         // What is passed on may make room for more.
-        guard !isAdvancing else { return }
-        isAdvancing = true
-        defer { isAdvancing = false }
+        guard !isProcessingInput else { return }
+        isProcessingInput = true
+        defer { isProcessingInput = false }
         while true {
             // A copy of the reference: the bytes must not change while they are read.
             let bytes = input
             switch phase {
-            case .head:
-                switch parser.parse(bytes.readableBytesUInt8Span, isHead: request?.isHead ?? false) {
+            case .awaitingHead:
+                switch parser.parse(bytes.readableBytesUInt8Span, isHeadRequest: request?.isHeadRequest ?? false) {
                 case .incomplete: return
-                case .refused: return fail(.broken)
+                case .invalid: return fail(.connectionBroken)
                 case .head(let head, let length):
                     input.moveReaderIndex(forwardBy: length)
-                    guard take(head, for: listener) else { return fail(.broken) }
+                    guard handleHead(head, for: delegate) else { return fail(.connectionBroken) }
                 }
-            case .held(let length):
-                guard bytes.readableBytes >= length, let answer else { return }
-                phase = .body(BodyReader(answer.body))
-                listener.appAnswered(answer)
-            case .body(var reader):
-                let step = reader.read(bytes.readableBytesUInt8Span)
-                phase = .body(reader)
+            case .buffering(let length):
+                guard bytes.readableBytes >= length, let responseHead else { return }
+                phase = .streamingBody(BodyDecoder(responseHead.body))
+                delegate.didReceiveHead(responseHead)
+            case .streamingBody(var reader):
+                let step = reader.decode(bytes.readableBytesUInt8Span)
+                phase = .streamingBody(reader)
                 switch step {
                 case .incomplete:
                     input = ByteBuffer()
-                    return listener.appPauses()
+                    return delegate.didCompleteRead()
                 case .content(let range):
                     input.moveReaderIndex(forwardBy: range.lowerBound)
-                    if let content = input.readSlice(length: range.count) { listener.appSent(content) }
+                    if let content = input.readSlice(length: range.count) { delegate.didReceiveBody(content) }
                 case .ended(let count):
                     input.moveReaderIndex(forwardBy: count)
-                    return finish()
-                case .refused: return fail(.broken)
+                    return finishResponse()
+                case .malformed: return fail(.connectionBroken)
                 }
-            case .open:
+            case .upgraded:
                 input = ByteBuffer()
-                if bytes.readableBytes > 0 { listener.appSent(bytes) }
-                return listener.appPauses()
+                if bytes.readableBytes > 0 { delegate.didReceiveBody(bytes) }
+                return delegate.didCompleteRead()
             case .idle, .closed: return
             }
         }
     }
 
     /// False for what can't be an answer to the request.
-    private func take(_ head: AppAnswerHead, for listener: any AppListener) -> Bool {
+    private func handleHead(_ head: UpstreamResponseHead, for delegate: any UpstreamConnectionDelegate) -> Bool {
         // What comes before the answer is between the app and this server.
         guard head.isFinal else { return true }
         guard head.status == 101 else {
-            (answer, phase) = (head, .held(0))
-            if case .length(let length) = head.body, length <= Self.mostHeld, listener.isRepeatable {
-                phase = .held(length)
+            (responseHead, phase) = (head, .buffering(0))
+            if case .length(let length) = head.body, length <= Self.maxBufferedBodySize, delegate.isRetryable {
+                phase = .buffering(length)
             }
             return true
         }
         guard request?.upgrade != nil else { return false }
-        phase = .open
-        listener.appAnswered(head)
+        phase = .upgraded
+        delegate.didReceiveHead(head)
         return true
     }
 
     /// The answer is whole. Without all of the request, or with something left over, nobody knows where the next one would begin.
-    private func finish() {
-        let (listener, answer) = (listener, answer)
-        self.listener = nil
-        let time = answer?.keepAliveTime.map { TimeAmount.seconds(Int64(max(1, min($0, 3600)) - 1)) }
-        if answer?.keepAlive == true, hasWholeRequest, input.readableBytes == 0, time != .zero {
-            (phase, request, self.answer) = (.idle, nil, nil)
-            (idleSince, keptFor) = (.now(), time ?? Self.usual)
+    private func finishResponse() {
+        let (delegate, responseHead) = (delegate, responseHead)
+        self.delegate = nil
+        let announcedTimeout = responseHead?.keepAliveTimeout.map {
+            TimeAmount.seconds(Int64(max(1, min($0, 3600)) - 1))
+        }
+        if responseHead?.keepAlive == true, isRequestComplete, input.readableBytes == 0, announcedTimeout != .zero {
+            (phase, request, self.responseHead) = (.idle, nil, nil)
+            (idleSince, idleTimeout) = (.now(), announcedTimeout ?? Self.defaultIdleTimeout)
             input = ByteBuffer()
         } else {
             close()
         }
-        listener?.appEnded()
+        delegate?.didFinishResponse()
         // Apps say nothing unasked, but for good-bye: that must be heard.
         if isIdle { read() }
     }
 
-    private func fail(_ problem: CopyProblem) {
-        let listener = listener
+    private func fail(_ problem: UpstreamProblem) {
+        let delegate = delegate
         close()
-        listener?.appFailed(problem, wasReused: requests > 1 && answer == nil)
+        delegate?.didFail(problem, wasReused: requestCount > 1 && responseHead == nil)
     }
 
     func channelInactive(context: ChannelHandlerContext) {
         switch phase {
-        case .body where answer?.body == .untilEnd && !isBroken:
+        case .streamingBody where responseHead?.body == .untilEndOfStream && !hasFailed:
             self.context = nil
-            finish()
+            finishResponse()
         // Another protocol ends with its connection.
-        case .open:
+        case .upgraded:
             phase = .closed
-            let listener = listener
-            self.listener = nil
-            listener?.appEnded()
+            let delegate = delegate
+            self.delegate = nil
+            delegate?.didFinishResponse()
         case .idle, .closed: phase = .closed
-        case .head, .held, .body: fail(.broken)
+        case .awaitingHead, .buffering, .streamingBody: fail(.connectionBroken)
         }
         context.fireChannelInactive()
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        if context.channel.isWritable { listener?.appHasRoom() }
+        if context.channel.isWritable { delegate?.upstreamDidBecomeWritable() }
     }
 
     /// `channelInactive` follows.
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        isBroken = true
+        hasFailed = true
         context.close(promise: nil)
     }
 }

@@ -2,21 +2,21 @@ internal import Balancing
 internal import NIOCore
 
 /// Who waits for an app's answer.
-protocol AppListener: AnyObject {
+protocol UpstreamConnectionDelegate: AnyObject {
     /// The answer begins. For 101, all that comes then is the other protocol's.
-    func appAnswered(_ head: AppAnswerHead)
+    func didReceiveHead(_ head: UpstreamResponseHead)
     /// A part of the answer's body.
-    func appSent(_ content: ByteBuffer)
+    func didReceiveBody(_ content: ByteBuffer)
     /// What has come can be passed on now: nothing more is here.
-    func appPauses()
+    func didCompleteRead()
     /// The whole answer is here.
-    func appEnded()
+    func didFinishResponse()
     /// No answer comes, or no more of it. `wasReused`: the connection had served another request before, and no head has come.
-    func appFailed(_ problem: CopyProblem, wasReused: Bool)
+    func didFail(_ problem: UpstreamProblem, wasReused: Bool)
     /// The app can take more of the request's body.
-    func appHasRoom()
+    func upstreamDidBecomeWritable()
     /// Whether more of the answer can be passed on.
-    var canTakeMore: Bool { get }
+    var isDownstreamWritable: Bool { get }
     /// Whether another copy could still be asked. Then a short answer is held back until it is whole.
-    var isRepeatable: Bool { get }
+    var isRetryable: Bool { get }
 }

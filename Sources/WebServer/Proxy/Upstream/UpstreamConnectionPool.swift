@@ -5,39 +5,46 @@ internal import NIOCore
 internal import Wire
 
 /// The connections from one event loop to apps. Those that wait for a request are used again.
-final class AppConnections {
+final class UpstreamConnectionPool {
     let eventLoop: any EventLoop
-    let flushes = FlushBatch()
-    private let apps: Apps
-    /// Each list belongs to one ``ServedCopy``, which its connections keep alive.
+    let flushBatch = FlushBatch()
+    private let registry: AppRegistry
+    /// Each list belongs to one ``Upstream``, which its connections keep alive.
     private var idle: [ObjectIdentifier: IdleConnections] = [:]
     /// How many there are, and how many there may be: each takes a descriptor.
-    private var count = 0
-    private let limit: Int
+    private var connectionCount = 0
+    private let maxConnections: Int
     /// Whether the server knows the time, so that visitors need not hear what apps take it to be.
     private let knowsTime: () -> Bool
     /// Requests whose copy may vanish without a word. They are looked at again and again until it answers.
-    private var watched: [ObjectIdentifier: AppExchange] = [:]
-    private var watch: (end: NIODeadline, task: Scheduled<Void>)?
+    private var monitoredExchanges: [ObjectIdentifier: ProxyExchange] = [:]
+    private var pollTimer: (end: NIODeadline, task: Scheduled<Void>)?
 
     /// So many wait for requests to one copy.
-    private static let most = 64
+    private static let maxIdlePerUpstream = 64
     /// A request that must not come twice uses no connection that has waited longer: the app may be about to end it.
-    private static let certain = TimeAmount.milliseconds(500)
+    private static let maxIdleTimeWithoutRetry = TimeAmount.milliseconds(500)
     /// Between two looks at what may have vanished: somebody waits for an answer, or has a part of it.
-    private static let pause = (urgent: TimeAmount.milliseconds(50), usual: TimeAmount.seconds(1))
+    private static let pollInterval = (urgent: TimeAmount.milliseconds(50), usual: TimeAmount.seconds(1))
 
-    init(to apps: Apps, on eventLoop: any EventLoop, atMost limit: Int, knowsTime: @escaping () -> Bool) {
-        (self.apps, self.eventLoop, self.limit, self.knowsTime) = (apps, eventLoop, limit, knowsTime)
+    init(
+        to registry: AppRegistry, on eventLoop: any EventLoop, atMost maxConnections: Int,
+        knowsTime: @escaping () -> Bool
+    ) {
+        (self.registry, self.eventLoop, self.maxConnections, self.knowsTime) = (
+            registry, eventLoop, maxConnections, knowsTime
+        )
     }
 
-    /// One that is there already; nil if none is. `isRepeatable`: the request may be sent again if the app has just ended it.
-    func take(to copy: ServedCopy, isRepeatable: Bool) -> AppConnection? {
-        guard let waiting = idle[ObjectIdentifier(copy)], !waiting.connections.isEmpty else { return nil }
+    /// One that is there already; nil if none is. `isRetryable`: the request may be sent again if the app has just ended it.
+    func checkOut(to upstream: Upstream, isRetryable: Bool) -> UpstreamConnection? {
+        guard let list = idle[ObjectIdentifier(upstream)], !list.connections.isEmpty else { return nil }
         let now = NIODeadline.now()
-        while let connection = waiting.connections.popLast() {
-            let waited = now - connection.idleSince
-            if connection.isIdle, waited < connection.keptFor, isRepeatable || waited < Self.certain {
+        while let connection = list.connections.popLast() {
+            let idleTime = now - connection.idleSince
+            if connection.isIdle, idleTime < connection.idleTimeout,
+                isRetryable || idleTime < Self.maxIdleTimeWithoutRetry
+            {
                 return connection
             }
             connection.close()
@@ -46,140 +53,143 @@ final class AppConnections {
     }
 
     /// It waits for the next request.
-    func keep(_ connection: AppConnection) {
-        let key = ObjectIdentifier(connection.copy)
-        guard let waiting = idle[key] else { return idle[key] = IdleConnections(connection) }
-        guard waiting.connections.count < Self.most else { return connection.close() }
-        waiting.connections.append(connection)
+    func checkIn(_ connection: UpstreamConnection) {
+        let key = ObjectIdentifier(connection.upstream)
+        guard let list = idle[key] else { return idle[key] = IdleConnections(connection) }
+        guard list.connections.count < Self.maxIdlePerUpstream else { return connection.close() }
+        list.connections.append(connection)
     }
 
     /// Whether none waits for a request.
     var isEmpty: Bool { idle.isEmpty }
 
     /// Ends those that have waited for long, and those to a copy that rests: its node waits until none is left.
-    func sweep(_ now: NIODeadline) {
-        for (copy, waiting) in idle {
-            let isResting = waiting.connections.first.map { apps.table.isResting($0.copy) } ?? false
-            let kept = waiting.connections.filter { !isResting && $0.isIdle && now - $0.idleSince < $0.keptFor }
-            guard kept.count < waiting.connections.count || kept.isEmpty else { continue }
-            for connection in waiting.connections where !kept.contains(where: { $0 === connection }) {
+    func evictIdleConnections(_ now: NIODeadline) {
+        for (key, list) in idle {
+            let isDraining = list.connections.first.map { registry.table.isDraining($0.upstream) } ?? false
+            let kept = list.connections.filter { !isDraining && $0.isIdle && now - $0.idleSince < $0.idleTimeout }
+            guard kept.count < list.connections.count || kept.isEmpty else { continue }
+            for connection in list.connections where !kept.contains(where: { $0 === connection }) {
                 connection.close()
             }
-            if kept.isEmpty { idle[copy] = nil } else { waiting.connections = kept }
+            if kept.isEmpty { idle[key] = nil } else { list.connections = kept }
         }
     }
 
     /// Ends all that wait.
-    func close() {
+    func closeIdleConnections() {
         let all = idle.values.flatMap(\.connections)
         idle = [:]
         for connection in all { connection.close() }
     }
 
     /// Makes a new one.
-    func open(
-        to copy: ServedCopy, within limit: TimeAmount, _ done: @escaping (Result<AppConnection, NoConnection>) -> Void
+    func openConnection(
+        to upstream: Upstream, within timeout: TimeAmount,
+        _ completion: @escaping (Result<UpstreamConnection, UpstreamConnectError>) -> Void
     ) {
-        if count >= self.limit {
+        if connectionCount >= self.maxConnections {
             // They are gone a moment later.
             let freed = idle.values.reduce(0) { $0 + $1.connections.count(where: \.isIdle) }
-            close()
-            guard count - freed < self.limit else { return done(.failure(.busy)) }
+            closeIdleConnections()
+            guard connectionCount - freed < self.maxConnections else {
+                return completion(.failure(.resourcesExhausted))
+            }
         }
-        count += 1
-        let began = NIODeadline.now()
-        connect(to: copy.place, within: limit).assumeIsolated().whenComplete { result in
+        connectionCount += 1
+        let startTime = NIODeadline.now()
+        connect(to: upstream.address, within: timeout).assumeIsolated().whenComplete { result in
             switch result {
             case .success(let channel):
-                let connection = AppConnection(to: copy, keepsDate: !self.knowsTime())
-                channel.closeFuture.assumeIsolated().whenComplete { _ in self.count -= 1 }
+                let connection = UpstreamConnection(to: upstream, keepsDate: !self.knowsTime())
+                channel.closeFuture.assumeIsolated().whenComplete { _ in self.connectionCount -= 1 }
                 // It may have ended already, and would never say so.
                 guard channel.isActive, (try? channel.pipeline.syncOperations.addHandler(connection)) != nil else {
                     channel.close(promise: nil)
-                    return done(.failure(.copy(.broken)))
+                    return completion(.failure(.upstream(.connectionBroken)))
                 }
-                copy.meter.add(.connections)
-                copy.meter.add(.connectTime, .now() - began)
-                done(.success(connection))
+                upstream.meter.add(.connections)
+                upstream.meter.add(.connectTime, .now() - startTime)
+                completion(.success(connection))
             case .failure(let error):
-                self.count -= 1
-                copy.meter.add(.failedConnections)
-                done(.failure(NoConnection(error)))
+                self.connectionCount -= 1
+                upstream.meter.add(.failedConnections)
+                completion(.failure(UpstreamConnectError(error)))
             }
         }
     }
 
-    private func connect(to place: AppPlace, within limit: TimeAmount) -> EventLoopFuture<any Channel> {
-        switch place {
-        case .here(let port): LocalConnection.open(to: port, within: limit, on: eventLoop)
-        case .node(let peer, let app):
-            apps.exchange?.tunnel(to: peer, app: app, within: limit, on: eventLoop)
+    private func connect(to address: UpstreamAddress, within timeout: TimeAmount) -> EventLoopFuture<any Channel> {
+        switch address {
+        case .local(let port): LocalConnection.open(to: port, within: timeout, on: eventLoop)
+        case .peer(let peer, let app):
+            registry.exchange?.openTunnel(to: peer, app: app, within: timeout, on: eventLoop)
                 ?? eventLoop.makeFailedFuture(TunnelError.unreachable)
-        case .outside(let host): OutsideConnection.open(to: host, within: limit, on: eventLoop)
+        case .external(let host): ExternalConnector.open(to: host, within: timeout, on: eventLoop)
         }
     }
 }
 
 // Requests whose copy may vanish.
-extension AppConnections {
-    /// Looks at it again and again until ``unwatch(_:)``.
-    func watch(_ exchange: AppExchange) {
-        watched[ObjectIdentifier(exchange)] = exchange
-        scheduleWatch(within: Self.pause.urgent)
+extension UpstreamConnectionPool {
+    /// Looks at it again and again until ``stopMonitoring(_:)``.
+    func startMonitoring(_ exchange: ProxyExchange) {
+        monitoredExchanges[ObjectIdentifier(exchange)] = exchange
+        schedulePoll(within: Self.pollInterval.urgent)
     }
 
-    func unwatch(_ exchange: AppExchange) {
-        if !watched.isEmpty { watched[ObjectIdentifier(exchange)] = nil }
+    func stopMonitoring(_ exchange: ProxyExchange) {
+        if !monitoredExchanges.isEmpty { monitoredExchanges[ObjectIdentifier(exchange)] = nil }
     }
 
-    private func scheduleWatch(within pause: TimeAmount) {
-        let end = NIODeadline.now() + pause
-        if let watch, watch.end <= end { return }
-        watch?.task.cancel()
+    private func schedulePoll(within delay: TimeAmount) {
+        let end = NIODeadline.now() + delay
+        if let pollTimer, pollTimer.end <= end { return }
+        pollTimer?.task.cancel()
         let task = eventLoop.assumeIsolated().scheduleTask(deadline: end) {
-            self.watch = nil
+            self.pollTimer = nil
             let now = NIODeadline.now()
-            for exchange in Array(self.watched.values) { exchange.leaveIfGone(now) }
-            guard !self.watched.isEmpty else { return }
-            let isUrgent = self.watched.values.contains { !$0.hasAnswer }
-            self.scheduleWatch(within: isUrgent ? Self.pause.urgent : Self.pause.usual)
+            for exchange in Array(self.monitoredExchanges.values) { exchange.checkUpstreamLiveness(now) }
+            guard !self.monitoredExchanges.isEmpty else { return }
+            let isUrgent = self.monitoredExchanges.values.contains { !$0.hasResponseStarted }
+            self.schedulePoll(within: isUrgent ? Self.pollInterval.urgent : Self.pollInterval.usual)
         }
-        watch = (end, task)
+        pollTimer = (end, task)
     }
 }
 
 /// The connections to one copy that wait for a request; the last one has waited least.
 private final class IdleConnections {
-    var connections: [AppConnection]
+    var connections: [UpstreamConnection]
 
-    init(_ first: AppConnection) { connections = [first] }
+    init(_ first: UpstreamConnection) { connections = [first] }
 }
 
 /// Why there is no connection to a copy of an app.
-enum NoConnection: Error {
+enum UpstreamConnectError: Error {
     /// Something is wrong with the copy.
-    case copy(CopyProblem)
+    case upstream(UpstreamProblem)
     /// This node has too much to do.
-    case busy
+    case resourcesExhausted
 
     init(_ error: any Error) {
         let code = (error as? IOError)?.errnoCode
         if let code, [EMFILE, ENFILE, ENOMEM, ENOBUFS, EADDRNOTAVAIL, EAGAIN].contains(code) {
-            self = .busy
+            self = .resourcesExhausted
         } else {
-            self = .copy(CopyProblem(error))
+            self = .upstream(UpstreamProblem(error))
         }
     }
 }
 
-extension CopyProblem {
+extension UpstreamProblem {
     /// Why a copy could not be reached.
     init(_ error: any Error) {
         switch error {
-        case let problem as CopyProblem: self = problem
-        case TunnelError.silent, ChannelError.connectTimeout: self = .silent
-        case TunnelError.unreachable: self = .broken
-        default: self = .refused
+        case let problem as UpstreamProblem: self = problem
+        case TunnelError.timedOut, ChannelError.connectTimeout: self = .timedOut
+        case TunnelError.unreachable: self = .connectionBroken
+        default: self = .connectionRefused
         }
     }
 }

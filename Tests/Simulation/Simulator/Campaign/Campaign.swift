@@ -143,7 +143,7 @@ extension SimulatedNetwork where Host == NodeHost {
     /// One cluster of all, one holder, one newest key in use by all.
     private var isSettled: Bool {
         active.count == 1 && hosts.allSatisfy { clusterView(of: $0).count == hosts.count } && newestKeys.count == 1
-            && hosts.allSatisfy { snapshot(of: $0)?.keysAreSettled == true }
+            && hosts.allSatisfy { snapshot(of: $0)?.keysAreConverged == true }
             && hosts.allSatisfy { snapshot(of: $0)?.isDraining == false }
             && Set(hosts.map { site(of: $0) }).count == 1 && hosts.allSatisfy { site(of: $0).isAnswering }
     }

@@ -81,20 +81,20 @@ struct ConnectionsFindTheirOwner: Checker {
     private mutating func way(
         to slot: Int, of owner: HostID?, from holder: HostID, in world: some WorldView
     ) -> (end: HostID?, hops: Int) {
-        var packet = SharePlan.Packet(slot: slot, begins: owner == nil)
+        var packet = SharePlan.Packet(slot: slot, opensConnection: owner == nil)
         var place = holder
         var hops = 0
         // More than any packet lives.
         while hops < 256 {
             let isRunning = world.process(of: place) == .running
             // The kernel takes connections for a process that hangs.
-            let standing: SharePlan.Standing =
-                owner == place ? .knows : world.process(of: place) == .dead ? .absent : .listens
+            let standing: SharePlan.SocketState =
+                owner == place ? .established : world.process(of: place) == .dead ? .closed : .listening
             guard let plan = world.sharePlan(of: place),
-                let next = plan.next(&packet, owners: owners(by: plan, of: place), standing: standing)
+                let next = plan.nextHop(&packet, owners: owners(by: plan, of: place), socketState: standing)
             else { return (isRunning ? place : nil, hops) }
             hops += 1
-            guard let host = next.place.ipv4.flatMap(HostID.init(knownAt:)), world.process(of: host) != .off else {
+            guard let host = next.address.ipv4.flatMap(HostID.init(knownAt:)), world.process(of: host) != .off else {
                 return (nil, hops)
             }
             place = host
@@ -104,7 +104,7 @@ struct ConnectionsFindTheirOwner: Checker {
 
     private mutating func owners(by plan: SharePlan, of host: HostID) -> [Int] {
         if let known = owners[host], known.plan == plan { return known.owners }
-        let found = plan.owners()
+        let found = plan.slotOwners()
         owners[host] = (plan, found)
         return found
     }

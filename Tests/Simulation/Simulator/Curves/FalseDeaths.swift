@@ -96,8 +96,8 @@ package struct FalseDeaths: Sendable {
     private func configuration(_ rules: Rules) -> SWIM.Configuration {
         var configuration = SWIM.Configuration.lan
         guard rules == .plain else { return configuration }
-        configuration.worstHealth = 0
-        configuration.suspicionStretch = 1
+        configuration.maxLocalHealthScore = 0
+        configuration.maxSuspicionMultiplier = 1
         configuration.expectedConfirmations = 0
         configuration.suspectPingInterval = .seconds(3600)
         return configuration

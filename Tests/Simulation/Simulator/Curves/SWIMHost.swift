@@ -40,10 +40,10 @@ struct SWIMHost: SimulatedHost {
 
     init(_ boot: HostBoot, _ setup: Setup) {
         var random = boot.random
-        session = Session(node: Self.node(boot.id), boot: UInt64(boot.boots), salt: random.next())
+        session = Session(node: Self.node(boot.id), bootCounter: UInt64(boot.boots), salt: random.next())
         self.setup = setup
         swim = SWIM(
-            session: session, info: MemberInfo(name: boot.id.description, httpPort: 80, serving: true),
+            session: session, info: MemberInfo(name: boot.id.description, httpPort: 80, isServing: true),
             configuration: setup.configuration, known: [], seeds: [], random: random, at: boot.now)
     }
 
@@ -62,7 +62,7 @@ struct SWIMHost: SimulatedHost {
         case Content.challenge: return [send(Content.answer, [], to: source)]
         case Content.answer:
             proven.insert(sender)
-            return carryOut(swim.proven(sender, from: source, at: now), at: now)
+            return carryOut(swim.handleVerifiedPeer(sender, from: source, at: now), at: now)
         default:
             guard setup.isProven || proven.contains(sender) else { return [send(Content.challenge, [], to: source)] }
             return carryOut(swim.receive(payload, from: source, sender: sender, at: now), at: now)
@@ -71,7 +71,7 @@ struct SWIMHost: SimulatedHost {
 
     /// What this host asks a peer that has just proven itself, to be handed over by hand.
     mutating func meet(_ peer: Session, at address: SocketAddress, now: Instant) -> [[UInt8]] {
-        payloads(swim.proven(peer, from: address, at: now), at: now)
+        payloads(swim.handleVerifiedPeer(peer, from: address, at: now), at: now)
     }
 
     /// Hears payloads, and answers with what it has to say to them.
@@ -135,17 +135,17 @@ struct SWIMHost: SimulatedHost {
 
     private func seal(_ content: UInt8, _ payload: [UInt8]) -> [UInt8] {
         var writer = ByteWriter()
-        writer.integer(content)
-        writer.integer(session.node.high)
-        writer.integer(session.boot)
-        writer.integer(session.salt)
+        writer.writeInteger(content)
+        writer.writeInteger(session.node.high)
+        writer.writeInteger(session.bootCounter)
+        writer.writeInteger(session.salt)
         return writer.bytes + payload
     }
 
     private func open(_ bytes: [UInt8]) -> (content: UInt8, sender: Session, payload: [UInt8])? {
         guard bytes.count >= 25 else { return nil }
         func number(_ from: Int) -> UInt64 { bytes[from..<from + 8].reduce(0) { $0 << 8 | UInt64($1) } }
-        let sender = Session(node: NodeID(high: number(1), low: 7), boot: number(9), salt: number(17))
+        let sender = Session(node: NodeID(high: number(1), low: 7), bootCounter: number(9), salt: number(17))
         return (bytes[0], sender, Array(bytes[25...]))
     }
 }

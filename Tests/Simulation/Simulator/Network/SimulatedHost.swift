@@ -95,7 +95,7 @@ protocol SimulatedHost {
     /// The kernel of this host has given the sign of life.
     mutating func gaveSignOfLife(_ address: SocketAddress, at now: Instant) -> [HostAction]
     /// A knock there has been answered, or not in time.
-    mutating func knocked(_ address: SocketAddress, _ answer: Knock, at now: Instant) -> [HostAction]
+    mutating func knocked(_ address: SocketAddress, _ answer: TCPProbeResult, at now: Instant) -> [HostAction]
     /// What was to be fetched is there, or the connection broke.
     mutating func fetched(_ name: String, _ isThere: Bool, at now: Instant) -> [HostAction]
     /// The host has another address than before.
@@ -127,7 +127,7 @@ extension SimulatedHost {
     mutating func lifelineBroke(_ address: SocketAddress, at now: Instant) -> [HostAction] { [] }
     mutating func lifelineRefused(_ address: SocketAddress, at now: Instant) -> [HostAction] { [] }
     mutating func gaveSignOfLife(_ address: SocketAddress, at now: Instant) -> [HostAction] { [] }
-    mutating func knocked(_ address: SocketAddress, _ answer: Knock, at now: Instant) -> [HostAction] { [] }
+    mutating func knocked(_ address: SocketAddress, _ answer: TCPProbeResult, at now: Instant) -> [HostAction] { [] }
     mutating func moved(at now: Instant) -> [HostAction] { [] }
     mutating func meddle(_ meddling: Meddling, at now: Instant) -> [HostAction] { [] }
 }

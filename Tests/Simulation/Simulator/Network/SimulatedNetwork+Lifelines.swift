@@ -52,7 +52,7 @@ extension SimulatedNetwork {
     /// Kernels accept knocks, whatever their processes do, which answer only while they run; where nobody is, the own kernel
     /// gives up after three seconds.
     mutating func knock(at address: SocketAddress, of id: HostID) {
-        var (answer, time) = (Knock.unreachable, Duration.seconds(3))
+        var (answer, time) = (TCPProbeResult.unreachable, Duration.seconds(3))
         if let target = host(at: address), slots[target.index].state != .off, topology.isOpen(id, target),
             topology.isOpen(target, id)
         {

@@ -15,7 +15,7 @@ struct Frame {
         /// The way is free again.
         case unclogged
         /// What the receiver's own kernel tells of a knock there.
-        case knocked(SocketAddress, Knock)
+        case knocked(SocketAddress, TCPProbeResult)
         /// What was to be fetched from the sender has come, or the connection has broken.
         case fetched(String)
     }

@@ -29,7 +29,8 @@ extension NodeHost {
         case .rollBack: rollBack(at: now)
         case .fillDisk, .emptyDisk: setDisk(isFull: meddling == .fillDisk)
         case .rotateKey(let number):
-            changeKeys(at: now) { (node) throws(KeyRefusal) in try node.rotateKey(to: sampleKey(number), at: now) }
+            changeKeys(at: now) { (node) throws(KeyRotationError) in try node.rotateKey(to: sampleKey(number), at: now)
+            }
         }
     }
 }

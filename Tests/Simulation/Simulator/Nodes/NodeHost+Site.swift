@@ -16,15 +16,16 @@ extension NodeHost {
 
     /// The node tells what it serves by itself, as long as nobody has published.
     mutating func offerSite(at now: Instant) -> [HostAction] {
-        let own = OwnSite(
+        let own = LocalSite(
             PublishedRelease(Edition(number: 0, publisher: NodeID(high: 0, low: 0), release: store.active)),
             isPackaged: store.active == NodeSite.packaged)
         // It may have come again since.
         let lost = store.lost.flatMap { store.releases.contains($0) ? nil : $0 }
         let held = Array(store.releases)
         return carryOut(
-            node.changeSite(at: now) { site in
-                (lost.map { site.lost($0, at: now) } ?? []) + site.offer(own, at: now) + site.hold(held, at: now)
+            node.updateSite(at: now) { site in
+                (lost.map { site.releaseLost($0, at: now) } ?? []) + site.setLocalSite(own, at: now)
+                    + site.setStoredReleases(held, at: now)
             }, at: now)
     }
 
@@ -34,37 +35,37 @@ extension NodeHost {
         guard !store.isFull else { return [] }
         let added = store.add(release)
         let new = PublishedRelease(Edition(number: 0, publisher: node.session.node, release: release))
-        return added + carryOut(node.changeSite(at: now) { $0.publish(new, at: now).actions }, at: now)
+        return added + carryOut(node.updateSite(at: now) { $0.publish(new, at: now).actions }, at: now)
     }
 
     /// `bramble rollback`, to the release before the current one, if there is one and this node has it.
     mutating func rollBack(at now: Instant) -> [HostAction] {
         let current = node.site.served?.release
-        let earlier = node.site.list.releases.first { release in
+        let earlier = node.site.releaseList.releases.first { release in
             release.edition.release != current && store.releases.contains(release.edition.release)
         }
         guard let earlier else { return [] }
-        return carryOut(node.changeSite(at: now) { $0.publish(earlier, at: now).actions }, at: now)
+        return carryOut(node.updateSite(at: now) { $0.publish(earlier, at: now).actions }, at: now)
     }
 
     mutating func fetch(_ release: ReleaseID, from sources: [SitePeer], at now: Instant) -> [HostAction] {
         if spoiler.flaw == .boastsOfReleases {
-            return carryOut(node.changeSite(at: now) { $0.staged(release, at: now) }, at: now)
+            return carryOut(node.updateSite(at: now) { $0.fetchCompleted(release, at: now) }, at: now)
         }
         if store.isFull, !store.releases.contains(release) {
-            return carryOut(node.changeSite(at: now) { $0.failed(release, .noSpace, at: now) }, at: now)
+            return carryOut(node.updateSite(at: now) { $0.releaseFailed(release, .noSpace, at: now) }, at: now)
         }
         if let action = store.fetch(release, from: sources) { return [action] }
-        return carryOut(node.changeSite(at: now) { $0.staged(release, at: now) }, at: now)
+        return carryOut(node.updateSite(at: now) { $0.fetchCompleted(release, at: now) }, at: now)
     }
 
     /// Another release than that which is to be served next.
     mutating func collect(_ release: ReleaseID, from sources: [SitePeer], at now: Instant) -> [HostAction] {
         if store.isFull {
-            return carryOut(node.changeSite(at: now) { $0.notCollected(release, .noSpace, at: now) }, at: now)
+            return carryOut(node.updateSite(at: now) { $0.prefetchFailed(release, .noSpace, at: now) }, at: now)
         }
         if store.releases.contains(release) {
-            return carryOut(node.changeSite(at: now) { $0.collected(release, at: now) }, at: now)
+            return carryOut(node.updateSite(at: now) { $0.prefetchCompleted(release, at: now) }, at: now)
         }
         store.collecting = release
         return [.fetch(NodeSite.name(of: release), from: sources.map(\.address))]
@@ -74,15 +75,15 @@ extension NodeHost {
         if let release = store.collecting, name == NodeSite.name(of: release) {
             store.collecting = nil
             let written = isThere ? store.add(release) : []
-            let told = node.changeSite(at: now) {
-                isThere ? $0.collected(release, at: now) : $0.notCollected(release, .unreachable, at: now)
+            let told = node.updateSite(at: now) {
+                isThere ? $0.prefetchCompleted(release, at: now) : $0.prefetchFailed(release, .unreachable, at: now)
             }
             return written + carryOut(told, at: now)
         }
         guard let release = store.fetched(name, isThere) else { return [] }
         return carryOut(
-            node.changeSite(at: now) {
-                isThere ? $0.staged(release, at: now) : $0.failed(release, .unreachable, at: now)
+            node.updateSite(at: now) {
+                isThere ? $0.fetchCompleted(release, at: now) : $0.releaseFailed(release, .unreachable, at: now)
             }, at: now)
     }
 

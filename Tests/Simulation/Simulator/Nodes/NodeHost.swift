@@ -57,7 +57,7 @@ struct NodeHost: SimulatedHost {
         peers = boot.text("peers").split(separator: "\n").compactMap { KnownPeer(line: $0) }
         let session = Session(
             node: NodeID(boot.text("identity")) ?? NodeID(using: &random),
-            boot: (UInt64(boot.text("boots")) ?? 0) + 1, salt: random.next())
+            bootCounter: (UInt64(boot.text("boots")) ?? 0) + 1, salt: random.next())
         if cluster.isKeyless { paired = PairedDisk(boot.disk["pairing"] ?? []) ?? PairedDisk(using: &random) }
         versions = cluster.versions(boot)
         store = NodeSite(boot)
@@ -75,11 +75,11 @@ struct NodeHost: SimulatedHost {
     ) -> Node {
         let sealingKeys = paired.map { SealingKeys($0.record.key) } ?? cluster.sealingKeys
         var configuration = Node.Configuration(
-            name: id.description, httpPort: 80, sealingKeys: sealingKeys, floating: cluster.floating,
+            name: id.description, httpPort: 80, sealingKeys: sealingKeys, floatingAddresses: cluster.floating,
             priority: cluster.priority, interval: cluster.interval)
         configuration.membership.versions = versions
-        (configuration.keptSite, configuration.activeRelease) = (site, active)
-        configuration.keyRing = keys?.with(file: paired == nil ? sealingKeys : nil).ring
+        (configuration.storedSiteState, configuration.activeRelease) = (site, active)
+        configuration.keyRing = keys?.applying(file: paired == nil ? sealingKeys : nil).ring
         configuration.pairing = paired?.setup(nonces: SeededGenerator(seed: random.next()))
         return Node(
             configuration, session: session,
@@ -93,15 +93,15 @@ struct NodeHost: SimulatedHost {
         let identity =
             [
                 HostAction.store("identity", Array(node.session.node.description.utf8)),
-                HostAction.store("boots", Array("\(node.session.boot)".utf8)),
+                HostAction.store("boots", Array("\(node.session.bootCounter)".utf8)),
             ] + (paired.map { [HostAction.store("pairing", $0.bytes)] } ?? [])
         return identity + carryOut(node.restoreDraining(wasDraining, at: now), at: now)
             + carryOut(node.update(health: health, release: 1, at: now), at: now) + offerSite(at: now)
-            + carryOut(node.setSharePart(SharePart(place: place, weight: 1), at: now), at: now)
+            + carryOut(node.setShareCapability(ShareCapability(address: place, weight: 1), at: now), at: now)
     }
 
     /// Where other hosts pass packets on to; here it leads to the host wherever it moves.
-    private var place: SharePlace { SharePlace(ipv4: id.address.ip, ipv6: nil) }
+    private var place: ShareAddress { ShareAddress(ipv4: id.address.ip, ipv6: nil) }
 
     mutating func receive(_ bytes: [UInt8], from source: SocketAddress, at now: Instant) -> [HostAction] {
         if spoiler.flaw == .deafenedByJunk {
@@ -120,14 +120,14 @@ struct NodeHost: SimulatedHost {
         }
         while let (written, tell) = store.advance(at: now) {
             let isKept = spoiler.flaw != .forgetsReleases
-            done += (isKept ? written : []) + carryOut(node.changeSite(at: now, tell), at: now)
+            done += (isKept ? written : []) + carryOut(node.updateSite(at: now, tell), at: now)
         }
         return done + carryOut(node.deadlineReached(at: now), at: now)
     }
 
     mutating func lifelineBroke(_ address: SocketAddress, at now: Instant) -> [HostAction] {
         guard let peer = lifelines.first(where: { $0.address == address }) else { return [] }
-        return carryOut(node.lifelineBroke(peer.node, at: now), at: now)
+        return carryOut(node.lifelineClosed(peer.node, at: now), at: now)
     }
 
     mutating func lifelineRefused(_ address: SocketAddress, at now: Instant) -> [HostAction] {
@@ -137,12 +137,12 @@ struct NodeHost: SimulatedHost {
 
     mutating func gaveSignOfLife(_ address: SocketAddress, at now: Instant) -> [HostAction] {
         guard let peer = lifelines.first(where: { $0.address == address }) else { return [] }
-        return carryOut(node.gaveSignOfLife(peer.node, at: now), at: now)
+        return carryOut(node.livenessProbeSucceeded(peer.node, at: now), at: now)
     }
 
-    mutating func knocked(_ address: SocketAddress, _ answer: Knock, at now: Instant) -> [HostAction] {
+    mutating func knocked(_ address: SocketAddress, _ answer: TCPProbeResult, at now: Instant) -> [HostAction] {
         guard let peer = doors.removeValue(forKey: address) else { return [] }
-        return carryOut(node.knocked(.member(peer), answer, at: now), at: now)
+        return carryOut(node.tcpProbeCompleted(.member(peer), answer, at: now), at: now)
     }
 
     mutating func moved(at now: Instant) -> [HostAction] { carryOut(node.addressesChanged(at: now), at: now) }
@@ -180,9 +180,9 @@ struct NodeHost: SimulatedHost {
 
     /// What a person does about pairing; the refusal is a line in the trace.
     mutating func pair(
-        at now: Instant, _ change: (inout Node) throws(PairingRefusal) -> [Action]
+        at now: Instant, _ change: (inout Node) throws(PairingError) -> [Action]
     ) -> [HostAction] {
-        do throws(PairingRefusal) {
+        do throws(PairingError) {
             return carryOut(try change(&node), at: now)
         } catch {
             return [.note("refused: \(error)")]
@@ -191,9 +191,9 @@ struct NodeHost: SimulatedHost {
 
     /// What a person does about keys; the refusal is a line in the trace.
     mutating func changeKeys(
-        at now: Instant, _ change: (inout Node) throws(KeyRefusal) -> [Action]
+        at now: Instant, _ change: (inout Node) throws(KeyRotationError) -> [Action]
     ) -> [HostAction] {
-        do throws(KeyRefusal) {
+        do throws(KeyRotationError) {
             return carryOut(try change(&node), at: now)
         } catch {
             return [.note("refused: \(error)")]
@@ -215,7 +215,7 @@ struct NodeHost: SimulatedHost {
         let members = now.members.map {
             "\($0.session) \($0.state) \($0.incarnation) \(String(describing: $0.address))"
         }
-        let floating = now.floating.map {
+        let floating = now.floatingAddresses.map {
             "\($0.address.ip) \($0.state) \($0.priority) \(String(describing: $0.holder))"
         }
         return (members + floating + ["\(now.signal)", "\(now.isDraining)"]).joined(separator: "\n")
@@ -231,27 +231,27 @@ struct NodeHost: SimulatedHost {
         switch action {
         case .send(let bytes, .address(let address)): return [.send(bytes, to: address)]
         case .advertise: return []  // the simulated nodes are in sealed mode
-        case .send(let bytes, .group), .send(let bytes, .everyone): return [.broadcast(bytes)]
+        case .send(let bytes, .multicast), .send(let bytes, .broadcast): return [.broadcast(bytes)]
         case .claim(let address): return [.claim(address.ip)]
         case .release(let address): return [.release(address.ip)]
         case .relinquish(let address):
-            return [.release(address.ip)] + carryOut(node.relinquished(address.ip), at: now)
-        case .adopt(let address, _): return carryOut(node.adopted(address.ip, at: now), at: now)
-        case .lifelines(let peers):
+            return [.release(address.ip)] + carryOut(node.didRelinquish(address.ip), at: now)
+        case .prepareTakeover(let address, _): return carryOut(node.didPrepareTakeover(address.ip, at: now), at: now)
+        case .setLifelines(let peers):
             lifelines = peers
             return [.lifelines(peers.map(\.address))]
-        case .askForSignOfLife(let id):
+        case .probeLiveness(let id):
             guard let peer = lifelines.first(where: { $0.node == id }) else {
-                return carryOut(node.cannotAskForSignOfLife(id, at: now), at: now)
+                return carryOut(node.livenessProbeUnavailable(id, at: now), at: now)
             }
             return [.askForSignOfLife(peer.address)]
-        case .knock(.member(let peer)):
+        case .probeTCP(.member(let peer)):
             doors[peer.address] = peer
             return [.knock(peer.address)]
         // No network of the simulation has a gateway.
-        case .knock(.gateway): return carryOut(node.knocked(.gateway, nil, at: now), at: now)
+        case .probeTCP(.gateway): return carryOut(node.tcpProbeCompleted(.gateway, nil, at: now), at: now)
         case .announce(let address): return [.announce(address.ip)]
-        case .store(let peers):
+        case .storePeers(let peers):
             self.peers = peers
             return [.store("peers", Array(peers.map(\.line).joined(separator: "\n").utf8))]
         // No network of the simulation has a DHCP server.
@@ -262,43 +262,43 @@ struct NodeHost: SimulatedHost {
             paired?.record = record
             let written = paired.map { [HostAction.store("pairing", $0.bytes)] } ?? []
             return written + carryOut(node.pairingStored(record), at: now)
-        case .setKeysAside: return [.store("keys", [])]
+        case .archiveKeys: return [.store("keys", [])]
         case .fetch(let release, let sources, _): return fetch(release.edition.release, from: sources, at: now)
         case .serve where spoiler.flaw == .clingsToItsRelease: return []
-        case .collect(let release, let sources, _): return collect(release.edition.release, from: sources, at: now)
-        case .stopCollecting:
+        case .prefetch(let release, let sources, _): return collect(release.edition.release, from: sources, at: now)
+        case .stopPrefetching:
             store.collecting = nil
             return []
         case .serve(let release):
             store.serve(release, in: diskTime, at: now)
             return []
-        case .share(let plan):
+        case .applySharePlan(let plan):
             sharePlan = plan
-            return carryOut(node.shared(plan, at: now), at: now)
+            return carryOut(node.didApplySharePlan(plan, at: now), at: now)
         case .sendFrom where spoiler.flaw == .isCutOffFromSharing: return []
         case .sendFrom(_, let bytes, let destination):
             let host = HostID(knownAt: destination.ip)
             let address = node.snapshot.members.compactMap(\.address).first { HostID(knownAt: $0.ip) == host }
             return address.map { [.send(bytes, to: $0)] } ?? []
         // Disks are large in a simulation.
-        case .clear, .showDrafts, .serveHosts: return []
+        case .removeReleases, .serveDrafts, .serveHosts: return []
         // Nobody has apps there.
-        case .useApps, .forgetApps, .noteTraffic, .notePrograms, .setAppDraining: return []
+        case .setUpstreams, .removeUpstreams, .recordTraffic, .recordPrograms, .setAppDraining: return []
         case .setSiteAccess(let access):
             store.isWithheld = access != .open
             return []
         case .storeSite(let bytes, let number):
             store.keep(bytes, number: number, in: diskTime, at: now)
             return []
-        case .useAddresses: return carryOut(node.update(health: health, release: 1, at: now), at: now)
-        case .show(let signal):
+        case .setFloatingAddresses: return carryOut(node.update(health: health, release: 1, at: now), at: now)
+        case .showSignal(let signal):
             if spoiler.flaw != .frozenLights || lights != "member" { lights = "\(signal)" }
             return [.note("shows \(signal)")]
-        case .tell(let event):
-            if case .member = event { lookAround() }
+        case .log(let event):
+            if case .memberChanged = event { lookAround() }
             guard case .draining = event, spoiler.flaw != .forgetsItsService else { return [.note(event.text)] }
             return store.keep(isDraining: node.isDraining) + [.note(event.text)]
-        case .takeNewIdentity: return takeNewIdentity(at: now)
+        case .restartWithNewID: return takeNewIdentity(at: now)
         }
     }
 
@@ -309,8 +309,9 @@ struct NodeHost: SimulatedHost {
     private mutating func keep(_ ring: KeyRing, at now: Instant) -> [HostAction] {
         // Says that it has the keys, and forgets them when the power fails.
         let written = spoiler.flaw == .forgetsKeys ? [] : [HostAction.store("keys", Array(ring.text.utf8))]
-        if spoiler.flaw == .sealsTooSoon, ring.entries.count > 1, let newest = KeyRing([ring.newest], floor: 0) {
-            return written + carryOut(node.useKeys(newest, at: now), at: now)
+        if spoiler.flaw == .sealsTooSoon, ring.entries.count > 1, let newest = KeyRing([ring.newest], dropGeneration: 0)
+        {
+            return written + carryOut(node.setKeyRing(newest, at: now), at: now)
         }
         guard cluster.keyDelay > .zero else { return written + carryOut(node.keysStored(ring, at: now), at: now) }
         keptKeys = (ring, now.advanced(by: cluster.keyDelay))
@@ -318,12 +319,13 @@ struct NodeHost: SimulatedHost {
     }
 
     private mutating func takeNewIdentity(at now: Instant) -> [HostAction] {
-        let session = Session(node: NodeID(using: &random), boot: node.session.boot, salt: random.next())
+        let session = Session(node: NodeID(using: &random), bootCounter: node.session.bootCounter, salt: random.next())
         let keys = node.keyRing.isRotated ? node.keyRing : nil
         paired?.renewSecret(using: &random)
         wasDraining = node.isDraining
         node = Self.node(
-            id, cluster, session, versions: versions, known: peers, keys: keys, paired: paired, site: node.keptSite,
+            id, cluster, session, versions: versions, known: peers, keys: keys, paired: paired,
+            site: node.storedSiteState,
             active: store.active, random: &random, at: now)
         return [.note("takes a new identity: \(session)")] + start(at: now)
     }

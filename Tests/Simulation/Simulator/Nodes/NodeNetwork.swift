@@ -69,7 +69,7 @@ extension SimulatedNetwork where Host == NodeHost {
 
     /// The running hosts that are Active for the first floating address.
     var active: [HostID] {
-        hosts.filter { process(of: $0) == .running && snapshot(of: $0)?.floating.first?.state == .active }
+        hosts.filter { process(of: $0) == .running && snapshot(of: $0)?.floatingAddresses.first?.state == .active }
     }
 
     /// In what state `id` holds the host of that name.

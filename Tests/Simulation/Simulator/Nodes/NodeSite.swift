@@ -6,7 +6,7 @@ import Wire
 /// The releases that simulated people publish: any number makes one.
 func sampleRelease(_ number: UInt64) -> ReleaseID {
     var writer = ByteWriter()
-    for _ in 0..<4 { writer.integer(number) }
+    for _ in 0..<4 { writer.writeInteger(number) }
     return ReleaseID(bytes: writer.bytes) ?? sampleRelease(0)
 }
 
@@ -95,16 +95,16 @@ struct NodeSite: Sendable {
     /// The disk has finished something: what to write, and what to tell the node.
     mutating func advance(
         at now: Instant
-    ) -> (written: [HostAction], tell: (inout SiteAgreement) -> [SiteAgreement.Action])? {
+    ) -> (written: [HostAction], tell: (inout SiteReplication) -> [SiteReplication.Action])? {
         guard let index = waiting.firstIndex(where: { $0.at <= now }) else { return nil }
         switch waiting.remove(at: index).step {
-        case .keep(_, let number) where isFull: return ([], { $0.notStored(number, at: now) })
+        case .keep(_, let number) where isFull: return ([], { $0.persistFailed(number, at: now) })
         case .keep(let bytes, let number):
             defer { service = [] }
-            return (service + [.store("site", bytes)], { $0.stored(number, at: now) })
+            return (service + [.store("site", bytes)], { $0.persistCompleted(number, at: now) })
         case .serve(let release):
             active = release.edition.release
-            return ([.store("active", Array("\(active)".utf8))], { $0.activated(release.edition, at: now) })
+            return ([.store("active", Array("\(active)".utf8))], { $0.activationCompleted(release.edition, at: now) })
         }
     }
 }

@@ -23,17 +23,17 @@ struct PairedDisk: Sendable {
     init?(_ bytes: [UInt8]) {
         let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
         guard lines.count == 6, let group = UInt64(lines[1]), let key = try? ClusterKey(String(lines[2])),
-            let standing = PairingRecord.Standing(rawValue: String(lines[3]))
+            let standing = PairingRecord.State(rawValue: String(lines[3]))
         else { return nil }
         secret = lines[0].split(separator: " ").compactMap { UInt8($0) }
-        record = PairingRecord(group: group, key: key, standing: standing, isEstablished: lines[4] == "true")
+        record = PairingRecord(group: group, key: key, state: standing, isEstablished: lines[4] == "true")
         record.hasMetOthers = lines[5] == "true"
     }
 
     var bytes: [UInt8] {
         let lines = [
             secret.map(String.init).joined(separator: " "), "\(record.group)", record.key.text,
-            record.standing.rawValue, "\(record.isEstablished)", "\(record.hasMetOthers)",
+            record.state.rawValue, "\(record.isEstablished)", "\(record.hasMetOthers)",
         ]
         return Array(lines.joined(separator: "\n").utf8)
     }
@@ -41,7 +41,7 @@ struct PairedDisk: Sendable {
     func setup(nonces: SeededGenerator) -> PairingSetup? {
         let source = NonceSource(nonces)
         guard let identity = PairingIdentity(bytes: secret) else { return nil }
-        var setup = PairingSetup(identity: identity, record: record, nonces: { source.next() })
+        var setup = PairingSetup(identity: identity, record: record, makeNonce: { source.next() })
         setup.configuration.window = Self.window
         return setup
     }
