@@ -1,20 +1,20 @@
 public import Wire
 
 extension DHCPClient {
-    /// Why a message changed nothing.
+    /// Why a message was ignored.
     public enum IgnoreReason: String, Hashable, Sendable, CustomStringConvertible {
-        /// No message of the protocol, or a damaged one.
+        /// Not a valid DHCP message.
         case malformed = "malformed DHCP message"
-        /// An answer to another question or another client.
+        /// A reply to another transaction or another client.
         case notForUs = "DHCP answer to another client"
-        /// Nothing of the kind is waited for.
+        /// A message that the current state does not expect.
         case unexpected = "unexpected DHCP answer"
 
-        /// The reason in a few words.
+        /// A short, human-readable explanation.
         public var description: String { rawValue }
     }
 
-    /// A message came in to UDP port 68, in a frame from this Ethernet address.
+    /// Handles a message received on UDP port 68, in an Ethernet frame from `sourceMAC`.
     public mutating func receive(_ bytes: [UInt8], from sourceMAC: [UInt8], at now: Instant) -> [Action] {
         let message: DHCPMessage
         do { message = try DHCPMessage(decoding: bytes) } catch { return [.ignored(.malformed)] }
@@ -31,7 +31,7 @@ extension DHCPClient {
     private func isForUs(_ message: DHCPMessage) -> Bool {
         message.operation == .reply && message.transactionID == transactionID && isAwaitingReply
             && message.hardwareAddress == identity.hardwareAddress
-            // Servers that return the identifier (RFC 6842) must return this one.
+            // A server that echoes the client identifier (RFC 6842) must echo ours.
             && message.options.clientIdentifier.map { $0 == identity.clientIdentifier } ?? true
     }
 
@@ -44,13 +44,13 @@ extension DHCPClient {
         return enter(.requesting, at: now)
     }
 
-    /// Whether it gives the address that was asked for. Another one would be a surprise, and no answer.
+    /// Whether an ACK grants the requested address and comes from an acceptable server.
     private func isExpected(_ message: DHCPMessage) -> Bool {
         let requested = state == .requesting ? offer?.address : state == .rebooting ? preferredAddress : lease?.address
         return message.yourAddress == requested && isFromOurServer(message)
     }
 
-    /// While one server is asked, no other has a say; a question to all of them any may answer.
+    /// Whether the server is acceptable: only the chosen one while requesting or renewing, otherwise any.
     private func isFromOurServer(_ message: DHCPMessage) -> Bool {
         switch state {
         case .requesting: message.options.serverIdentifier == offer?.server
@@ -70,7 +70,8 @@ extension DHCPClient {
             enterBound(until: lease.renewAt)
             return [.bound(lease)]
         } catch {
-            // A remembered address that makes no sense here any more; the lease that is renewed stays until its end.
+            // A newly requested address is unusable, so back off. A lease that is being renewed stays valid until it
+            // expires.
             guard state == .rebooting || state == .requesting else { return [.unusable(error)] }
             preferredAddress = nil
             rejectionCount += 1
@@ -85,23 +86,24 @@ extension DHCPClient {
         rejectionCount += 1
         let actions = lease == nil ? reportNak(serverMessage) : [dropLease(.revoked(serverMessage))]
         preferredAddress = nil
-        // The first time at once: a server that knows the client no more has another address for it.
+        // Retry at once after the first NAK: a server that has forgotten the client will offer another address.
         if isRebooting || rejectionCount == 1 { return actions + discover(at: now) }
         backOff(for: nakBackoff, at: now)
         return actions
     }
 
-    /// What is told of a refusal that takes nothing away. One offer that another client was quicker to take is no news.
+    /// The actions that report a NAK while there is no lease. One offer lost to a faster client is not worth reporting.
     private func reportNak(_ serverMessage: String) -> [Action] {
         if state == .rebooting { return preferredAddress.map { [.rebootRejected($0, serverMessage)] } ?? [] }
         guard rejectionCount > 1, let offer else { return [] }
         return [.unusable(.withdrawn(offer.address))]
     }
 
-    /// A server that offers and then refuses must not be asked in a circle.
+    /// Exponential backoff from 4 to 64 s, so that a server that offers and then sends a NAK does not cause a tight
+    /// loop.
     private var nakBackoff: Duration { .seconds(4 << min(max(0, rejectionCount - 1), 4)) }
 
-    /// A server's words, fit for a log: printable ASCII, and not many.
+    /// Sanitizes a server's message for logging: printable ASCII only, at most 100 bytes.
     private static func printable(_ bytes: [UInt8]) -> String {
         String(decoding: bytes.prefix(100).filter { (0x20...0x7E).contains($0) }, as: UTF8.self)
     }

@@ -1,7 +1,7 @@
 public import Wire
 
 extension DHCPClient {
-    /// Sends what the state asks, and says when it is to be repeated.
+    /// Builds the message for the current state and schedules its retransmission.
     mutating func transmit(at now: Instant) -> Action {
         let outgoing: DHCPMessage
         var destination = Destination.broadcast
@@ -13,7 +13,7 @@ extension DHCPClient {
             outgoing = message
         case .requesting:
             var message = makeRequest(.request, at: now)
-            // Relays pass it on to the servers that had the DISCOVER (RFC 2131 §3.1, step 3).
+            // Repeat the DISCOVER's `secs`, so that relays forward this to the same servers (RFC 2131 §3.1, step 3).
             message.seconds = discoverSeconds
             message.options.requestedAddress = offer?.address
             message.options.serverIdentifier = offer?.server
@@ -25,7 +25,7 @@ extension DHCPClient {
         case .renewing, .rebinding, .idle, .bound, .pausing:
             var message = makeRequest(.request, at: now)
             message.clientAddress = lease?.address ?? 0
-            // The client's kernel answers for the address, so what comes back needs no broadcast.
+            // The address is configured on the client, so the reply can be unicast.
             message.wantsBroadcast = false
             outgoing = message
             if state == .renewing, let lease {
@@ -38,7 +38,8 @@ extension DHCPClient {
         return .send(outgoing.encoded, to: destination)
     }
 
-    /// A message that says whose it is, and nothing that one without an answer must not say (RFC 2131 §4.4.1, table 5).
+    /// Creates a message with only the client's identity, as allowed in those that get no reply (RFC 2131 §4.4.1, table
+    /// 5).
     func makeMessage(_ messageType: DHCPMessage.MessageType) -> DHCPMessage {
         var message = DHCPMessage(
             .request, messageType, transactionID: transactionID, hardwareAddress: identity.hardwareAddress)
@@ -46,7 +47,7 @@ extension DHCPClient {
         return message
     }
 
-    /// A message that is to be answered.
+    /// Creates a message that expects a reply: a DHCPDISCOVER or DHCPREQUEST.
     private func makeRequest(_ messageType: DHCPMessage.MessageType, at now: Instant) -> DHCPMessage {
         var message = makeMessage(messageType)
         message.seconds = UInt16(clamping: transactionStartedAt.duration(to: now).components.seconds)
@@ -61,9 +62,11 @@ extension DHCPClient {
         return message
     }
 
-    /// When the message is to be sent again. A search: after 4 s, 8 s, … 64 s, each a second more or less (RFC 2131
-    /// §4.1). A renewal: when half of the time to the next state is over, but not below a minute (§4.4.5), or a tenth
-    /// of a lease that is not long enough for that.
+    /// When to retransmit.
+    ///
+    /// While acquiring an address: after 4 s, 8 s, … 64 s, each ±1 s (RFC 2131 §4.1). While renewing or rebinding:
+    /// after half the time to the next state, but at least a minute (§4.4.5), or a tenth of the lease if that is
+    /// shorter.
     private mutating func retransmissionDeadline(at now: Instant) -> Instant {
         switch state {
         case .renewing, .rebinding:
@@ -77,7 +80,7 @@ extension DHCPClient {
         }
     }
 
-    /// Time has come to, or passed, `nextDeadline`.
+    /// Runs the timer that is due. Call at or after `nextDeadline`.
     public mutating func deadlineReached(at now: Instant) -> [Action] {
         if let lease, lease.expiresAt <= now {
             let loss = dropLease(.expired)

@@ -1,30 +1,30 @@
 public import Wire
 
-/// A DHCP client for one address: the state machine of RFC 2131 §4.4, without socket or clock.
+/// A DHCP client for one address: the state machine of RFC 2131 §4.4. It performs no I/O.
 ///
-/// | state | leaves it by |
+/// | state | transitions |
 /// |---|---|
 /// | idle | `start`: DISCOVER → selecting, or REQUEST for a remembered address → rebooting; `resume` → bound |
-/// | selecting | the first usable OFFER: REQUEST → requesting; silence: again, later each time, for ever |
-/// | requesting | ACK → bound; NAK → selecting, from the second on by way of pausing; silence, three times: → selecting |
-/// | rebooting | ACK → bound; NAK or silence, twice: → selecting |
-/// | bound | T1: REQUEST to the server → renewing |
-/// | renewing | ACK → bound; NAK: lost → pausing; T2: REQUEST to everyone → rebinding |
-/// | rebinding | ACK → bound; NAK: lost → pausing; the lease's end: lost → selecting |
-/// | pausing | its end → selecting |
+/// | selecting | first usable OFFER: REQUEST → requesting; timeout: retransmit with backoff, indefinitely |
+/// | requesting | ACK → bound; NAK → selecting, through pausing from the second on; third timeout → selecting |
+/// | rebooting | ACK → bound; NAK or second timeout → selecting |
+/// | bound | T1: unicast REQUEST → renewing |
+/// | renewing | ACK → bound; NAK: lease lost, then as in requesting; T2: broadcast REQUEST → rebinding |
+/// | rebinding | ACK → bound; NAK: lease lost, then as in requesting; expiry: lease lost → selecting |
+/// | pausing | end of the backoff → selecting |
 public struct DHCPClient: Sendable {
-    /// Who asks.
+    /// How the client identifies itself to servers.
     public struct Identity: Hashable, Sendable {
-        /// What servers know the client by (option 61).
+        /// The client identifier (option 61).
         public var clientIdentifier: [UInt8]
-        /// The Ethernet address that the messages name: six bytes.
+        /// The six-byte MAC address for `chaddr`.
         public var hardwareAddress: [UInt8]
-        /// Whether answers must come by broadcast.
+        /// Whether to ask for broadcast replies.
         public var wantsBroadcast: Bool
-        /// The name that servers show to people (option 12).
+        /// The host name that servers display (option 12).
         public var hostName: String
 
-        /// An identity.
+        /// Creates an identity.
         public init(clientIdentifier: [UInt8], hardwareAddress: [UInt8], wantsBroadcast: Bool, hostName: String) {
             self.clientIdentifier = clientIdentifier
             self.hardwareAddress = hardwareAddress
@@ -33,14 +33,14 @@ public struct DHCPClient: Sendable {
         }
     }
 
-    /// An IPv4 network of the link.
+    /// An IPv4 subnet of the link.
     public struct Network: Hashable, Sendable {
-        /// An address in it.
+        /// Any address in the subnet.
         public var address: UInt32
-        /// How many bits name it.
+        /// The prefix length in bits.
         public var prefix: UInt8
 
-        /// The network of this address.
+        /// Creates the subnet that contains `address`. `prefix` is capped at 32.
         public init(address: UInt32, prefix: UInt8) {
             self.address = address
             self.prefix = min(prefix, 32)
@@ -48,7 +48,7 @@ public struct DHCPClient: Sendable {
 
         func contains(_ other: UInt32) -> Bool { prefix == 0 || (address ^ other) >> (32 - UInt32(prefix)) == 0 }
 
-        /// The network's own address and the one of everyone in it.
+        /// Whether `other` is the subnet's network or broadcast address.
         func isReserved(_ other: UInt32) -> Bool {
             guard prefix < 31 else { return false }
             let mask = UInt32.max >> UInt32(prefix)
@@ -56,57 +56,56 @@ public struct DHCPClient: Sendable {
         }
     }
 
-    /// What addresses make sense where the client asks.
+    /// The conditions that an offered address must meet.
     public struct AddressConstraints: Hashable, Sendable {
-        /// The networks of the link; an address outside all of them is not taken.
+        /// The subnets of the link. An address outside all of them is rejected.
         public var networks: [Network]
-        /// The addresses that the cluster's machines have for themselves; none of them is taken.
+        /// The cluster nodes' own addresses, which are rejected.
         public var nodeAddresses: Set<UInt32>
 
-        /// A place with these networks.
+        /// Creates address constraints.
         public init(networks: [Network], nodeAddresses: Set<UInt32>) {
             self.networks = networks
             self.nodeAddresses = nodeAddresses
         }
     }
 
-    /// Where a message goes.
+    /// The destination of an outgoing message.
     public enum Destination: Hashable, Sendable {
-        /// To every server of the link, from no address.
+        /// Broadcast to all servers on the link, from 0.0.0.0.
         case broadcast
-        /// To the server with this address, from the address that is renewed; the frame to this Ethernet address.
+        /// Unicast to the server with this IP and MAC address, from the address that is being renewed.
         case server(UInt32, hardwareAddress: [UInt8], from: UInt32)
     }
 
-    /// What the client wants.
+    /// An effect for the caller to perform, or an event to report.
     public enum Action: Hashable, Sendable {
         /// Send this from UDP port 68 to port 67.
         case send([UInt8], to: Destination)
-        /// The address is the client's from now on, or for longer than before.
+        /// A lease was acquired or extended.
         case bound(DHCPLease)
-        /// The address is the client's no more. It asks anew by itself.
+        /// The lease was lost. The client starts over by itself.
         case lost(LossReason)
-        /// So many questions of one search were not answered.
+        /// This many requests of the current acquisition attempt have timed out.
         case unanswered(Int)
-        /// An offer came that cannot be taken, or that the server takes back again and again.
+        /// An offer or ACK is unusable, or the server repeatedly withdraws its offer.
         case unusable(DHCPLease.OfferError)
-        /// The server does not give the address that the client had before; in these words if it gave any. It asks for
-        /// another by itself.
+        /// The server rejected the remembered address, with this message (possibly empty). The client asks for another.
         case rebootRejected(UInt32, String)
-        /// A message changed nothing.
+        /// A message was ignored.
         case ignored(IgnoreReason)
     }
 
     /// Why an address was lost.
     public enum LossReason: Hashable, Sendable, CustomStringConvertible {
-        /// The server said so, in these words if it gave any.
+        /// The server sent a DHCPNAK with this message, which may be empty.
         case revoked(String)
-        /// No server renewed the lease before its end.
+        /// No server renewed the lease before it expired.
         case expired
-        /// Somebody else answers for it.
+        /// Another host uses the address, so the client sent a DHCPDECLINE.
         case declined
 
-        /// The reason in words for people.
+        /// A human-readable explanation.
         public var description: String {
             switch self {
             case .revoked(let text): "the DHCP server took it back\(text.isEmpty ? "" : " (\(text))")"
@@ -116,40 +115,40 @@ public struct DHCPClient: Sendable {
         }
     }
 
-    /// Where the client stands.
+    /// The client states of RFC 2131 §4.4, plus `pausing`: the backoff before the next DHCPDISCOVER.
     public enum State: String, Hashable, Sendable {
         case idle, selecting, requesting, rebooting, bound, renewing, rebinding, pausing
     }
 
-    /// Who asks.
+    /// How the client identifies itself to servers.
     public let identity: Identity
-    /// What addresses make sense.
+    /// The conditions that an offered address must meet.
     public var constraints: AddressConstraints
-    /// Where the client stands.
+    /// The current state.
     public internal(set) var state = State.idle
-    /// What the client has.
+    /// The current lease, if any.
     public internal(set) var lease: DHCPLease?
-    /// How many questions of the search that goes on were not answered.
+    /// How many requests of the current acquisition attempt have timed out.
     public internal(set) var unansweredCount = 0
-    /// When the state's next step is due, unless something is heard.
+    /// When the current state's timer expires: a retransmission, T1 or the end of a backoff.
     var timerDeadline: Instant?
     var transactionID: UInt32 = 0
-    /// When the exchange that goes on began, and when its last message was sent.
+    /// When the current transaction started.
     var transactionStartedAt = Instant.zero
     var lastSentAt = Instant.zero
-    /// What the last DISCOVER said of the time since `transactionStartedAt`.
+    /// The `secs` field of the last DHCPDISCOVER.
     var discoverSeconds: UInt16 = 0
-    /// How many messages of this state have been sent.
+    /// How many messages have been sent in the current state.
     var transmissionCount = 0
-    /// How many refusals came one after the other.
+    /// The number of consecutive NAKs and unusable ACKs.
     var rejectionCount = 0
-    /// The address that the client had before, or would like.
+    /// The address to ask for: the current or the previous one.
     var preferredAddress: UInt32?
-    /// What a server has offered and the client has asked for.
+    /// The offer that the client is requesting.
     public internal(set) var offer: DHCPLease?
     var random: SeededGenerator
 
-    /// A client that does nothing yet; `random` drives its transaction numbers and the spread of its repetitions.
+    /// Creates an idle client. `random` supplies the transaction IDs and the retransmission jitter.
     public init(_ identity: Identity, constraints: AddressConstraints, random: SeededGenerator) {
         self.identity = identity
         self.constraints = constraints
@@ -162,7 +161,7 @@ public struct DHCPClient: Sendable {
         return min(timerDeadline ?? lease.expiresAt, lease.expiresAt)
     }
 
-    /// Whether an answer may come.
+    /// Whether the client is waiting for a server's reply.
     public var isAwaitingReply: Bool {
         switch state {
         case .idle, .bound, .pausing: false
@@ -170,9 +169,9 @@ public struct DHCPClient: Sendable {
         }
     }
 
-    // MARK: Beginning
+    // MARK: Commands
 
-    /// Asks for an address: for `remembered`, if there is one, as a client does that was away (RFC 2131 §3.2).
+    /// Starts acquiring an address. With a `remembered` address, requests that one first (INIT-REBOOT, RFC 2131 §3.2).
     public mutating func start(remembered: UInt32?, at now: Instant) -> [Action] {
         preferredAddress = remembered
         unansweredCount = 0
@@ -180,14 +179,14 @@ public struct DHCPClient: Sendable {
         return startTransaction(.rebooting, at: now)
     }
 
-    /// Goes on with a lease that another machine obtained under the same identity.
+    /// Continues a lease that another node obtained with the same identity.
     public mutating func resume(_ lease: DHCPLease, at now: Instant) {
         self.lease = lease
         preferredAddress = lease.address
         enterBound(until: lease.renewAt)
     }
 
-    /// Tells the server that somebody else uses the address, and asks for another after ten seconds (RFC 2131 §3.1).
+    /// Sends a DHCPDECLINE because another host uses the address, and starts over after ten seconds (RFC 2131 §3.1).
     public mutating func decline(at now: Instant) -> [Action] {
         guard let lease else { return [] }
         transactionID = random.next()
@@ -200,9 +199,9 @@ public struct DHCPClient: Sendable {
         return [.send(message.encoded, to: .broadcast), loss]
     }
 
-    // MARK: Steps
+    // MARK: Transitions
 
-    /// Starts an exchange in this state.
+    /// Starts a transaction with a new ID in `state`.
     mutating func startTransaction(_ state: State, at now: Instant) -> [Action] {
         transactionID = random.next()
         transactionStartedAt = now
@@ -220,7 +219,7 @@ public struct DHCPClient: Sendable {
         return startTransaction(.selecting, at: now)
     }
 
-    /// Bound, with nothing to do until then.
+    /// Enters the bound state, with no timer before `instant`.
     mutating func enterBound(until instant: Instant) {
         state = .bound
         timerDeadline = instant
@@ -233,7 +232,7 @@ public struct DHCPClient: Sendable {
         timerDeadline = now.advanced(by: duration)
     }
 
-    /// Lets go of the lease.
+    /// Drops the lease. Only an expired address remains the preferred one.
     mutating func dropLease(_ reason: LossReason) -> Action {
         lease = nil
         if reason != .expired { preferredAddress = nil }

@@ -1,27 +1,27 @@
 public import Wire
 
-/// An address that a server has given for a time (RFC 2131 §2.2).
+/// An address that a server has allocated for a limited time (RFC 2131 §2.2).
 public struct DHCPLease: Hashable, Sendable {
-    /// The address, a big-endian number.
+    /// The leased address, as a big-endian number.
     public var address: UInt32
-    /// How many of its first bits name the network; nil if the server did not say.
+    /// The prefix length of the subnet; nil if the server sent no valid mask.
     public var prefix: UInt8?
-    /// The first router that the server names.
+    /// The first router that the server lists.
     public var router: UInt32?
-    /// The server that gave it (option 54).
+    /// The server identifier (option 54).
     public var server: UInt32
-    /// The Ethernet address that the server's answers come from: where a message to it goes.
+    /// The source MAC address of the server's replies, to which unicast messages are sent.
     public var serverHardwareAddress: [UInt8]
-    /// How long it is given for.
+    /// The lease time.
     public var duration: Duration
-    /// T1: when it is to be renewed, from when it was obtained.
+    /// T1: the time from `obtainedAt` until the client renews with its server.
     public var renewalTime: Duration
-    /// T2: when any server is to be asked, from when it was obtained.
+    /// T2: the time from `obtainedAt` until the client asks any server.
     public var rebindingTime: Duration
-    /// When the request was sent that it answers (RFC 2131 §4.4.1).
+    /// When the request for this lease was sent (RFC 2131 §4.4.1).
     public var obtainedAt: Instant
 
-    /// A lease with all that is known of it.
+    /// Creates a lease.
     public init(
         address: UInt32, prefix: UInt8?, router: UInt32?, server: UInt32, serverHardwareAddress: [UInt8],
         duration: Duration,
@@ -38,32 +38,32 @@ public struct DHCPLease: Hashable, Sendable {
         self.obtainedAt = obtainedAt
     }
 
-    /// When it ends. Who has no other word by then must let the address go.
+    /// When the lease expires. Unless it has been extended by then, the client must stop using the address.
     public var expiresAt: Instant { obtainedAt.advanced(by: duration) }
-    /// When T1 comes.
+    /// When T1 expires.
     public var renewAt: Instant { obtainedAt.advanced(by: renewalTime) }
-    /// When T2 comes.
+    /// When T2 expires.
     public var rebindAt: Instant { obtainedAt.advanced(by: rebindingTime) }
-    /// Whether it is given for ever (RFC 2131 §3.3).
+    /// Whether the lease time is infinite (RFC 2131 §3.3).
     public var isInfinite: Bool { duration >= Self.infiniteDuration }
 
-    /// The time that stands for ever: all 32 bits set.
+    /// The lease time that means infinity: all 32 bits set.
     static let infiniteDuration = Duration.seconds(UInt32.max)
 }
 
 extension DHCPLease {
-    /// Why an offer or an acknowledgement is not taken.
+    /// Why an offer or an ACK is unusable.
     public enum OfferError: Error, Hashable, Sendable, CustomStringConvertible {
-        /// It names no server, no time or no address that a machine can have.
+        /// The message lacks a server identifier, a lease time or a valid host address.
         case incomplete
-        /// The address lies in no network of the link.
+        /// The address is not a host address in any subnet of the link.
         case outsideSubnet(UInt32)
-        /// The address is a node's own: the server does not tell clients apart by their identifiers.
+        /// The address is a node's own: the server does not distinguish clients by their identifiers.
         case usedByNode(UInt32)
-        /// The server refuses the address when it is asked for, and has done so before.
+        /// The server offered the address and then sent a NAK for it, and not for the first time.
         case withdrawn(UInt32)
 
-        /// The flaw in words for people.
+        /// A human-readable explanation.
         public var description: String {
             switch self {
             case .incomplete:
@@ -79,9 +79,10 @@ extension DHCPLease {
         }
     }
 
-    /// Reads what an offer or an acknowledgement gives.
+    /// Validates an offer or an ACK and reads the lease from it.
     ///
-    /// T1 and T2 are those of the server if they make sense, else half and seven eighths (RFC 2131 §4.4.5).
+    /// T1 and T2 come from the server if they are consistent, and otherwise are a half and seven eighths of the lease
+    /// time (RFC 2131 §4.4.5).
     init(
         _ message: DHCPMessage, from sourceMAC: [UInt8], in constraints: DHCPClient.AddressConstraints, at now: Instant
     ) throws(OfferError) {
@@ -105,13 +106,13 @@ extension DHCPLease {
             rebindingTime: isOrdered ? .seconds(t2) : leaseTime * 7 / 8, obtainedAt: now)
     }
 
-    /// Neither 0.x, nor loopback, nor link-local, nor multicast, nor reserved (RFC 6890).
+    /// Whether the address is outside the 0.x, loopback, link-local, multicast and reserved ranges (RFC 6890).
     private static func isValidHostAddress(_ address: UInt32) -> Bool {
         let firstOctet = address >> 24
         return firstOctet > 0 && firstOctet != 127 && firstOctet < 224 && address >> 16 != 0xA9FE
     }
 
-    /// The length of a mask whose ones are all in front.
+    /// The prefix length of a subnet mask; nil if its bits are not contiguous.
     private static func prefixLength(_ mask: UInt32) -> UInt8? {
         let length = (~mask).leadingZeroBitCount
         return mask << UInt32(length) == 0 ? UInt8(length) : nil

@@ -1,12 +1,11 @@
 public import Wire
 
 extension DHCPMessage {
-    /// Reads a message as UDP carries it.
+    /// Decodes a UDP payload.
     ///
-    /// Throws `truncated` where fields or options end too soon, and `badValue` for another hardware than Ethernet, a
-    /// missing cookie or kind, or an option whose length its definition rules out. Options in the fields for names are
-    /// read where the message says that there are some (RFC 2132 §9.3), the parts of one that occurs several times are
-    /// put together (RFC 3396), and a missing end mark is forgiven.
+    /// Throws `truncated` if a field or option ends early. Throws `badValue` for a hardware type other than Ethernet, a
+    /// missing magic cookie or message type, or an invalid option length. Supports option overload (RFC 2132 §9.3),
+    /// concatenates split options (RFC 3396) and tolerates a missing end option.
     public init(decoding bytes: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(bytes)
         guard let operation = Operation(rawValue: try reader.readInteger()), try reader.readInteger(UInt8.self) == 1,
@@ -40,11 +39,11 @@ extension DHCPMessage {
     }
 }
 
-/// Options by their numbers, not yet understood.
+/// Unparsed option values by option code.
 private struct RawOptions {
     private(set) var values: [UInt8: [UInt8]] = [:]
 
-    /// Reads one field of options, up to its end mark.
+    /// Reads the options in one field, up to the end option.
     mutating func read(_ field: ArraySlice<UInt8>) throws(DecodeError) {
         var reader = ByteReader(field)
         while reader.readableBytes > 0 {
@@ -56,7 +55,7 @@ private struct RawOptions {
         }
     }
 
-    /// An option of a fixed length; nil if it is not there.
+    /// The value of a fixed-size integer option; nil if the option is absent.
     func integer<Number: FixedWidthInteger & UnsignedInteger>(
         _ code: UInt8, _ type: Number.Type = Number.self
     ) throws(DecodeError) -> Number? {
@@ -67,7 +66,7 @@ private struct RawOptions {
         return number
     }
 
-    /// The first address of a list; nil if the list is not there.
+    /// The first address in a list option; nil if the option is absent.
     private func firstAddress(_ code: UInt8) throws(DecodeError) -> UInt32? {
         guard let value = values[code] else { return nil }
         guard value.count.isMultiple(of: 4) else { throw .badValue }

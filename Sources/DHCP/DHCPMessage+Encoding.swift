@@ -1,9 +1,9 @@
 internal import Wire
 
 extension DHCPMessage {
-    /// The message as UDP carries it; filled up to the 300 bytes below which old relays drop it (RFC 1542 §2.1).
+    /// The UDP payload, padded to the 300 bytes that old relays require (RFC 1542 §2.1).
     ///
-    /// An option of more than 255 bytes is cut: none that is made here has as many.
+    /// Options are truncated to 255 bytes; the client never creates longer ones.
     public var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 300)
         writer.writeInteger(operation.rawValue)
@@ -17,7 +17,7 @@ extension DHCPMessage {
         writer.writeInteger(yourAddress)
         writer.writeInteger(UInt64(0))  // next server and relay
         writer.writeBytes((hardwareAddress + [UInt8](repeating: 0, count: 16)).prefix(16))
-        writer.writeBytes([UInt8](repeating: 0, count: 64 + 128))  // names of servers and files to boot from
+        writer.writeBytes([UInt8](repeating: 0, count: 64 + 128))  // sname and file
         writer.writeInteger(Self.magicCookie)
         write(options, with: &writer)
         writer.writeInteger(OptionCode.end)

@@ -1,55 +1,55 @@
-/// One message of the Dynamic Host Configuration Protocol (RFC 2131 §2), as far as an address is concerned.
+/// A DHCP message (RFC 2131 §2), limited to the fields needed to lease an address.
 ///
-/// IPv4 addresses are big-endian numbers; 0 is 0.0.0.0, which stands for none.
+/// IPv4 addresses are big-endian numbers; 0 is 0.0.0.0 and means none.
 public struct DHCPMessage: Hashable, Sendable {
-    /// Who speaks: the first byte of a message.
+    /// The `op` field: the direction of a message.
     public enum Operation: UInt8, Sendable {
-        /// A client.
+        /// BOOTREQUEST, from a client.
         case request = 1
-        /// A server.
+        /// BOOTREPLY, from a server.
         case reply = 2
     }
 
-    /// What the message is for (RFC 2132 §9.6).
+    /// The DHCP message type (option 53, RFC 2132 §9.6).
     public enum MessageType: UInt8, Sendable {
-        /// Who has an address for me?
+        /// DHCPDISCOVER: the client looks for servers.
         case discover = 1
-        /// This one may be yours.
+        /// DHCPOFFER: a server proposes an address.
         case offer
-        /// I take it; I still want it.
+        /// DHCPREQUEST: the client requests an offered address, or confirms or extends its lease.
         case request
-        /// Somebody else uses it.
+        /// DHCPDECLINE: the client reports that the address is already in use.
         case decline
-        /// It is yours.
+        /// DHCPACK: the server grants the lease.
         case ack
-        /// It is not yours.
+        /// DHCPNAK: the server rejects the request.
         case nak
-        /// I do not need it any more.
+        /// DHCPRELEASE: the client gives up its lease.
         case release
-        /// I have an address; tell me the rest.
+        /// DHCPINFORM: a client that has an address asks for the other parameters.
         case inform
     }
 
-    /// Who speaks.
+    /// Whether a client or a server sent the message (`op`).
     public var operation: Operation
-    /// What for.
+    /// The message type (option 53).
     public var messageType: MessageType
-    /// The number that ties answers to a question (`xid`).
+    /// The ID that matches replies to a request (`xid`).
     public var transactionID: UInt32
-    /// Seconds since the client began to ask (`secs`).
+    /// The seconds since the client started the transaction (`secs`).
     public var seconds: UInt16 = 0
-    /// Whether answers must come by broadcast, because the client cannot hear others yet.
+    /// The BROADCAST flag: the client cannot receive unicast replies yet.
     public var wantsBroadcast = false
-    /// The address that the client has and answers for (`ciaddr`).
+    /// The client's current address, if it has one configured (`ciaddr`).
     public var clientAddress: UInt32 = 0
-    /// The address that the server gives (`yiaddr`).
+    /// The address that the server offers or assigns (`yiaddr`).
     public var yourAddress: UInt32 = 0
     /// The client's Ethernet address (`chaddr`): six bytes.
     public var hardwareAddress: [UInt8]
-    /// What else is said.
+    /// The options, apart from the message type.
     public var options = Options()
 
-    /// A message with these fields and no options.
+    /// Creates a message without options.
     public init(_ operation: Operation, _ messageType: MessageType, transactionID: UInt32, hardwareAddress: [UInt8]) {
         self.operation = operation
         self.messageType = messageType
@@ -57,34 +57,34 @@ public struct DHCPMessage: Hashable, Sendable {
         self.hardwareAddress = hardwareAddress
     }
 
-    /// The options (RFC 2132) that matter for an address. Others are passed over.
+    /// The options (RFC 2132) needed to lease an address. All others are skipped.
     public struct Options: Hashable, Sendable {
-        /// 1: which bits of the address name the network.
+        /// Option 1: the subnet mask.
         public var subnetMask: UInt32?
-        /// 3: the first router.
+        /// Option 3: the first router.
         public var router: UInt32?
-        /// 12: the client's name.
+        /// Option 12: the client's host name.
         public var hostName: [UInt8]?
-        /// 50: the address that the client asks for.
+        /// Option 50: the address that the client requests.
         public var requestedAddress: UInt32?
-        /// 51: how long the address is given for, in seconds.
+        /// Option 51: the lease time in seconds.
         public var leaseSeconds: UInt32?
-        /// 54: which server speaks, or is spoken to.
+        /// Option 54: the server that sends the message or is addressed by it.
         public var serverIdentifier: UInt32?
-        /// 55: what the client wants to be told.
+        /// Option 55: the codes of the options that the client requests.
         public var parameterRequestList: [UInt8]?
-        /// 56: why not, in the server's words.
+        /// Option 56: the explanation in a DHCPNAK or DHCPDECLINE.
         public var errorMessage: [UInt8]?
-        /// 57: the longest message that the sender takes, in bytes with the IP header.
+        /// Option 57: the largest message that the sender accepts, in bytes including the IP header.
         public var maxMessageSize: UInt16?
-        /// 58: T1, in seconds from now.
+        /// Option 58: T1, in seconds from now.
         public var renewalSeconds: UInt32?
-        /// 59: T2, in seconds from now.
+        /// Option 59: T2, in seconds from now.
         public var rebindingSeconds: UInt32?
-        /// 61: who the client is.
+        /// Option 61: the client identifier.
         public var clientIdentifier: [UInt8]?
 
-        /// None.
+        /// Creates an empty set of options.
         public init() {}
     }
 
@@ -92,11 +92,11 @@ public struct DHCPMessage: Hashable, Sendable {
     public static let serverPort: UInt16 = 67
     /// The UDP port of clients.
     public static let clientPort: UInt16 = 68
-    /// What stands between the fixed fields and the options (RFC 2132 §2).
+    /// The marker between the fixed fields and the options (RFC 2132 §2).
     static let magicCookie: UInt32 = 0x6382_5363
 }
 
-/// The numbers of the options that are used here (RFC 2132).
+/// The codes of the supported options (RFC 2132).
 enum OptionCode {
     static let pad: UInt8 = 0
     static let subnetMask: UInt8 = 1

@@ -1,88 +1,95 @@
 extension SWIM {
-    /// Every number that the protocol is tuned by.
+    /// The tuning parameters of the protocol.
     public struct Configuration: Sendable, Equatable {
-        /// The versions of the protocol that are spoken, 1 to 15. Raised only when older nodes could no longer make sense of
-        /// the bytes: an addition needs no new version. The lowest goes when nobody is left who speaks no other.
+        /// The supported protocol versions, within 1 to 15.
+        ///
+        /// Only a change that older nodes cannot decode needs a new version; additions do not. The lowest version can
+        /// be dropped once no node depends on it.
         public var versions: ClosedRange<UInt8>
-        /// The time between two rounds of probes, and by which a probe has failed.
+        /// The protocol period: the time between two probe rounds, and the time after which a probe fails.
         public var probeInterval: Duration
-        /// How long the direct answer to a probe may take before other members are asked to help.
+        /// How long to wait for a direct ack before sending ping requests to other members.
         public var probeTimeout: Duration
         /// How many members are probed in each round.
         public var probesPerInterval: Int
-        /// How many members are asked to probe for us (k in the SWIM paper).
+        /// How many members are asked to probe indirectly (k in the SWIM paper).
         public var indirectProbes: Int
-        /// How long a suspect has to refute when nobody else is left to confirm the suspicion, or all have.
+        /// How long a suspect has to refute once all expected confirmations have arrived, or if no member can confirm.
         public var minSuspicionTimeout: Duration
-        /// How many times the shortest suspicion the longest one lasts, while confirmations are awaited.
+        /// The suspicion timeout without confirmations, as a multiple of the minimum (β in the Lifeguard paper).
         public var maxSuspicionMultiplier: Int
-        /// How many independent confirmations bring a suspicion down to its shortest; at most 7.
+        /// How many independent confirmations reduce the suspicion timeout to its minimum; at most 7.
         public var expectedConfirmations: Int
-        /// How often a member that our own probe missed is told that we suspect it.
+        /// The interval at which a member that failed our own probe is told that we suspect it.
         public var suspectPingInterval: Duration
-        /// The worst local health; timeouts are stretched by one more than the health.
+        /// The upper bound of the local health score. Probe timeouts are multiplied by the score plus one.
         public var maxLocalHealthScore: Int
-        /// The least time between two rounds of gossip.
+        /// The minimum time between two gossip rounds.
         public var gossipInterval: Duration
         /// How many members each round of gossip goes to.
         public var gossipFanout: Int
-        /// How often news is sent: this many times the binary logarithm of the cluster's size (λ in the SWIM paper).
+        /// Each update is sent this many times log₂ of the cluster size (λ in the SWIM paper).
         public var retransmitMultiplier: Int
-        /// The time between two exchanges of everything with a member drawn at random.
+        /// The interval between full state syncs (push-pull anti-entropy) with a random member.
         public var syncInterval: Duration
-        /// The least time between two such exchanges with one peer that we begin because we met it.
+        /// The minimum time between two syncs with one peer that we start on first contact.
         public var minSyncInterval: Duration
-        /// How many records such exchanges may carry in each round of probes, beside those of the first.
+        /// How many records first-contact syncs may carry per probe interval. The first sync of an interval is always
+        /// allowed.
         public var syncRecordsPerInterval: Int
-        /// The time between two looks whether a datagram of full length reaches a member drawn at random.
+        /// The interval between MTU probes, which check that a full-size datagram reaches a random member.
         public var mtuProbeInterval: Duration
-        /// How long such a datagram's acknowledgement may take, and the time to the next attempt if it stays away.
+        /// How long to wait for the ack of an MTU probe before retrying.
         public var mtuProbeTimeout: Duration
-        /// The first pause between two calls to a peer that does not answer; each is twice as long as the one before.
+        /// The initial interval between hellos to a target that does not respond. It doubles after each hello.
         public var initialHelloInterval: Duration
-        /// The longest pause between calls to strangers: the broadcast and the configured addresses.
+        /// The maximum interval between discovery hellos, which go to the broadcast and seed addresses.
         public var maxDiscoveryHelloInterval: Duration
-        /// The pause that calls to dead and lost peers end up with.
+        /// The maximum interval between hellos to dead peers and to peers known only from earlier runs.
         public var maxDeadPeerHelloInterval: Duration
-        /// The pause between calls to peers that left on their own account.
+        /// The interval between hellos to peers that left gracefully.
         public var leftPeerHelloInterval: Duration
-        /// How long changes are gathered before the known peers are stored.
+        /// How long changes are batched before the known peers are written to disk.
         public var storeDelay: Duration
-        /// The least time between two stores.
+        /// The minimum time between two writes of the known peers.
         public var minStoreInterval: Duration
-        /// How long a live member's address must have been silent before another address of its own replaces it.
+        /// How long a live member's address must be silent before another address that the member sends from replaces
+        /// it.
         public var addressHoldTime: Duration
-        /// How long an address that we heard a member from outweighs what others say about it, and what it broadcasts.
+        /// How long a directly observed address takes precedence over gossip and over the source of the member's
+        /// hellos.
         public var addressTrustTime: Duration
-        /// How long after a member's end was only told to us a node may be met that was there before.
+        /// For a death known only from gossip: how much later a node of the same name must first appear to count as the
+        /// replacement.
         public var replacementGracePeriod: Duration
-        /// The most bytes of one payload, the kind included.
+        /// The maximum payload size in bytes, including the kind byte.
         public var maxPayloadSize: Int
-        /// The most members and known peers that are kept, ourselves included.
+        /// The maximum number of members and of known peers, including the local node.
         public var maxMembers: Int
 
-        /// Two to fifty nodes on one local network.
+        /// The tuning for two to fifty nodes on one local network.
         ///
-        /// A crash is confirmed at most 1.5 s later with two to four nodes, also when all but one crash at once:
-        /// at most 600 ms until somebody's probe comes round, 200 ms until it has failed, 600 ms of suspicion.
+        /// With two to four nodes a crash is confirmed within 1.5 s, even if all but one crash at once: up to 600 ms
+        /// until the next probe, 200 ms until it fails, and 600 ms of suspicion.
         public static let lan = Configuration(
             versions: 1...1,
-            // A local round trip takes 1 ms, over poor wireless 50 ms: an answer in 100 ms is normal, none is not.
+            // A LAN round trip takes 1 ms, or 50 ms over poor Wi-Fi, so an ack normally arrives within 100 ms.
             probeInterval: .milliseconds(200),
             probeTimeout: .milliseconds(100),
-            // Two a round: with three nodes everyone is probed in each round. 20 small datagrams a second.
+            // With three nodes, every member is probed in each round. That is 20 small datagrams a second.
             probesPerInterval: 2,
-            // The SWIM paper's choice; a false alarm then needs four lost paths.
+            // The SWIM paper's choice; a false positive then needs four failed paths.
             indirectProbes: 3,
-            // At 20 % loss a suspect and its accuser exchange a dozen datagrams in this time: one in 10⁷ is not heard.
+            // A suspect and its suspecter exchange a dozen datagrams in this time. At 20 % loss, one refutation in 10⁷
+            // is missed.
             minSuspicionTimeout: .milliseconds(600),
-            // 1.8 s while others, who may well see the suspect, have not confirmed.
+            // 1.8 s while other members, which may still reach the suspect, have not confirmed.
             maxSuspicionMultiplier: 3,
             expectedConfirmations: 3,
             suspectPingInterval: .milliseconds(100),
             // Lifeguard's choice (S = 8): timeouts grow up to eightfold.
             maxLocalHealthScore: 7,
-            // Three rounds reach 50 members; there is no gossip when there is no news.
+            // Three rounds reach 50 members. No gossip is sent while there are no updates.
             gossipInterval: .milliseconds(75),
             gossipFanout: 3,
             // 8 transmissions with 2 or 3 members, 24 with 50.
@@ -90,27 +97,27 @@ extension SWIM {
             // Only repairs what gossip lost, which is rare.
             syncInterval: .seconds(10),
             minSyncInterval: .milliseconds(100),
-            // Ten nodes may all meet at once; each of a hundred meets one at a time.
+            // Ten nodes can all sync with each other at once; with a hundred, each syncs with one at a time.
             syncRecordsPerInterval: 100,
-            // 1,200 bytes a node and half a minute: nothing. Eight attempts in doubt, so it is told within a minute
-            // of the first.
+            // About 1,200 bytes per node every 30 s is negligible. A loss triggers up to eight attempts, so a fault is
+            // reported within a minute of the first.
             mtuProbeInterval: .seconds(30),
             mtuProbeTimeout: .seconds(1),
-            // Cards that are plugged in together meet in the first second; one small broadcast every 10 s for ever.
+            // Nodes that power up together meet within a second; then one small broadcast every 10 s, indefinitely.
             initialHelloInterval: .milliseconds(100),
             maxDiscoveryHelloInterval: .seconds(10),
             maxDeadPeerHelloInterval: .seconds(30),
-            // It will call us when it is back; this is only in case that call is lost for ever.
+            // A peer that returns sends its own hello; this only covers the case that those never arrive.
             leftPeerHelloInterval: .seconds(300),
-            // A cluster that forms is one write; after that one a minute at most spares the card.
+            // Forming a cluster costs one write; after that, at most one a minute limits SD card wear.
             storeDelay: .seconds(1),
             minStoreInterval: .seconds(60),
-            // Longer than a probe round, so that a node with two addresses does not seem to move to and fro.
+            // Longer than a probe round, so a node with two addresses does not flap between them.
             addressHoldTime: .seconds(1),
             addressTrustTime: .seconds(30),
-            // Beyond a few exchanges of everything: one that has just started meets all others within it.
+            // Longer than a few sync intervals, in which a node that has just started learns of all others.
             replacementGracePeriod: .seconds(60),
-            // 1,200 bytes of datagram less the seal.
+            // Fits into a 1,200-byte datagram with the sealing overhead.
             maxPayloadSize: 1100,
             maxMembers: 1024)
     }

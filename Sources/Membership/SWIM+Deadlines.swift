@@ -1,12 +1,13 @@
 public import Wire
 
 extension SWIM {
-    /// When `deadlineReached` has to be called next; it may lie in the past.
+    /// When `deadlineReached` must be called next. May be in the past.
     public var nextDeadline: Instant {
-        // A node that leaves only goes on saying so.
+        // A leaving node only keeps gossiping its departure.
         guard !isLeaving else { return gossipQueue.isEmpty ? .distantFuture : nextGossip }
         var earliest = min(nextSync, mtuProbeDeadline)
-        // With nobody to ask, and no doubt about ourselves, there is no round; the first one met begins one at once.
+        // With no targets and a health score of 0, no probe round is scheduled; the first new member starts one at
+        // once.
         if probeList.count > 0 || healthMultiplier.score > 0 { earliest = min(earliest, nextProbe) }
         if !gossipQueue.isEmpty { earliest = min(earliest, nextGossip) }
         for probe in probes { earliest = min(earliest, probe.nextDeadline) }
@@ -17,7 +18,7 @@ extension SWIM {
         return earliest
     }
 
-    /// Time has come to `nextDeadline`, or somewhat later.
+    /// Runs the timers that are due. Call at `nextDeadline` or shortly after.
     public mutating func deadlineReached(at now: Instant) -> [Action] {
         var actions: [Action] = []
         compensateForStall(at: now, into: &actions)
@@ -35,10 +36,11 @@ extension SWIM {
         return actions
     }
 
-    /// Finds out that it was ourselves who stood still (hung, stopped, starved of CPU): then nobody else is to blame
-    /// for what was not heard, so every probe begins anew and every suspect gets back the time that we missed.
+    /// Detects that the local process was stalled (hung, stopped or starved of CPU) and avoids blaming peers for it.
+    ///
+    /// Outstanding probes restart, and every suspicion is extended by the time missed.
     mutating func compensateForStall(at now: Instant, into actions: inout [Action]) {
-        // What was due but not done since the last input does not count: then we were awake.
+        // Time before the last input is not a stall, even if a deadline was overdue: the process was running then.
         let expected = max(nextDeadline, lastInputAt)
         lastInputAt = max(lastInputAt, now)
         let late = expected.duration(to: now)
@@ -49,7 +51,7 @@ extension SWIM {
             peer.suspicion?.start = start.advanced(by: late)
             peerTable.set(peer)
         }
-        // Its acknowledgement may have waited as we did.
+        // The MTU probe's ack may have been delayed by the stall too.
         mtuProbe = nil
         let targets = probes.map(\.target)
         probes = []

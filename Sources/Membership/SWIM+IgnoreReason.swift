@@ -1,33 +1,33 @@
 extension SWIM {
-    /// Why something that was received, or a part of it, had no effect.
+    /// Why a received message, or a record in it, was ignored.
     public enum IgnoreReason: String, Sendable, Hashable, CaseIterable {
-        /// The kind is none of ours.
+        /// The payload's kind is not a membership message.
         case unknownKind
         /// The bytes cannot be decoded.
         case malformed
-        /// The sender speaks another version of the protocol.
+        /// The sender uses an unsupported protocol version.
         case protocolVersion
-        /// Our own message came back, as broadcasts do.
+        /// Our own message was looped back, as broadcasts are.
         case ownMessage
-        /// Somebody else runs with this node's or another node's ID in the same run: a card was cloned.
+        /// Two machines use the same node ID, ours or a peer's: an SD card was cloned.
         case duplicateIdentity
-        /// It comes from a run of the sender that has ended.
+        /// The message is from an earlier session of the sender.
         case olderSession
-        /// It was meant for a node that had this address before.
+        /// The ping is for another node, which had this address before.
         case notForUs
-        /// It answers a question that is no longer open.
+        /// The ack or nack matches no outstanding probe.
         case lateAnswer
-        /// It asks for help, but the sender is no member here.
+        /// The ping request is from a node that is not a live member.
         case notAMember
-        /// It is about a node that is not known here.
+        /// The ping request names an unknown node.
         case unknownTarget
-        /// It is older than what is known here.
+        /// The record is older than the one already held.
         case outdated
-        /// It tells of a node without saying where that node is.
+        /// The record introduces a node without an address.
         case noAddress
-        /// There is no room for more.
+        /// The peer table, or the list of relayed probes, is full.
         case full
-        /// It asks for something that a node that is leaving no longer does.
+        /// The ping request arrived while this node is leaving.
         case leaving
     }
 }

@@ -1,13 +1,13 @@
 public import Wire
 
 extension SWIM {
-    /// A payload whose sender is proven arrived.
+    /// Handles a payload from a verified sender.
     ///
     /// - Parameters:
-    ///   - payload: the plaintext, whose first byte is the kind (0x10…0x1F).
-    ///   - source: where it came from, and where answers go.
-    ///   - sender: whose it is, by the seal.
-    ///   - now: the time.
+    /// - payload: the plaintext, whose first byte is the kind (0x10…0x1F).
+    /// - source: the source address, to which responses are sent.
+    /// - sender: the session that sealed the datagram.
+    /// - now: the current time.
     public mutating func receive(
         _ payload: [UInt8], from source: SocketAddress, sender: Session, at now: Instant
     ) -> [Action] {
@@ -29,9 +29,9 @@ extension SWIM {
         return actions
     }
 
-    /// A peer has just answered our challenge, so its datagrams count from now on.
+    /// Handles a peer that has just answered our challenge, so that its datagrams are delivered from now on.
     ///
-    /// Its first ones, a hello most likely, were lost for us: everything is exchanged at once instead.
+    /// Its earlier datagrams, most likely a hello, were dropped. A full state sync makes up for them.
     public mutating func handleVerifiedPeer(_ sender: Session, from source: SocketAddress, at now: Instant) -> [Action]
     {
         var actions: [Action] = []
@@ -45,21 +45,21 @@ extension SWIM {
         return actions
     }
 
-    /// Whose message it is and where it came from.
+    /// The sender and source address of a message.
     struct Origin {
         let sender: Session
         let source: SocketAddress
     }
 
-    /// Why nothing that this sender says counts; nil if it does.
+    /// Why all messages from `sender` must be ignored; nil if they are accepted.
     private func ignoreReason(forSender sender: Session) -> IgnoreReason? {
         guard sender.node != session.node else { return sender == session ? .ownMessage : .duplicateIdentity }
         guard let existing = peerTable[sender.node]?.record.session, sender < existing else { return nil }
         return sender.bootCounter == existing.bootCounter ? .duplicateIdentity : .olderSession
     }
 
-    /// Lets a sender know that a newer run with its ID has been seen: it may have been cloned, or its boot counter may
-    /// have gone back, and only it can put that right.
+    /// Tells a sender, by a one-way sync, that a newer session with its node ID is known. It may be a clone or its boot
+    /// counter may have gone back, and only the sender can fix that.
     private mutating func notifyStaleSender(
         _ sender: Session, at address: SocketAddress, now: Instant, into actions: inout [Action]
     ) {
@@ -67,7 +67,7 @@ extension SWIM {
         syncIfAllowed(with: sender.node, at: address, wantsReply: false, now: now, into: &actions)
     }
 
-    /// Whether this very run of the node is alive or suspect here.
+    /// Whether exactly this session of the node is alive or suspect.
     func isPresent(_ sender: Session) -> Bool {
         guard let record = peerTable[sender.node]?.record else { return false }
         return record.session == sender && record.state.isPresent
@@ -110,19 +110,20 @@ extension SWIM {
         }
     }
 
-    /// Exchanges everything with a sender that was no living member until now, unless that has just happened.
+    /// Starts a full state sync with a sender that was not a present member before this message, unless one is under
+    /// way.
     private mutating func syncOnFirstContact(
         _ origin: Origin, wasPresent: Bool, body: Message.Body, at now: Instant, into actions: inout [Action]
     ) {
         guard !isLeaving, !wasPresent, body != .sync(wantsReply: true) else { return }
         if body.isSync && isPresent(origin.sender) { return }
         let peer = peerTable[origin.sender.node]
-        // One that said good-bye may go on talking; one that was only forgotten does not know, and is to hear of it.
+        // A member that left may keep sending. A forgotten one does not know that it was removed, and must be told.
         if let peer, peer.state == .left, !peer.isForgotten, peer.record.session == origin.sender { return }
         syncIfAllowed(with: origin.sender.node, at: origin.source, now: now, into: &actions)
     }
 
-    /// Exchanges everything with a node, unless that has just happened, or with too many others.
+    /// Starts a full state sync with a node, if the rate limiter allows it.
     private mutating func syncIfAllowed(
         with node: NodeID, at address: SocketAddress, wantsReply: Bool = true, now: Instant,
         into actions: inout [Action]
@@ -130,7 +131,8 @@ extension SWIM {
         let records = peerTable.peers.count + 1
         guard syncRateLimiter.allowsSync(with: node, records: records, at: now, configuration) else { return }
         syncRateLimiter.recordSync(with: node, at: now, configuration)
-        // What is known of it here may be of an earlier run, of a later version.
+        // Use the lowest protocol version: our record of the node may be from an earlier session that ran newer
+        // software.
         sync(
             with: node, at: address, wantsReply: wantsReply, version: configuration.versions.lowerBound, into: &actions)
     }

@@ -1,23 +1,23 @@
 public import Wire
 
 extension SWIM {
-    /// A member, by its key, that cannot be understood.
+    /// A message from a node that holds the cluster key but uses an unsupported protocol version.
     public struct VersionMismatch: Sendable, Hashable {
-        /// Whose message it was.
+        /// The session that sent the message.
         public let sender: Session
-        /// Where it came from.
+        /// The message's source address.
         public let source: SocketAddress
-        /// The version of the message.
+        /// The message's protocol version.
         public let version: UInt8
-        /// When it came.
+        /// When the message arrived.
         public let receivedAt: Instant
 
-        /// Whether the sender's version is later than ours, so that it is this node which is to be updated.
+        /// Whether the sender's version is newer than ours, in which case this node needs the update.
         public let isNewer: Bool
     }
 
-    /// The version to speak to this node: the highest that both sides know. Whoever is no member here, and everybody at
-    /// once, is spoken to in the lowest: a call is of use only if it is understood.
+    /// The protocol version for messages to `node`: the highest that both sides support. Non-members and broadcasts
+    /// (nil) get the lowest, so that any node can decode a hello.
     func version(for node: NodeID?) -> UInt8 {
         let supported = configuration.versions
         guard let peer = node.flatMap({ peerTable[$0] }), peer.state.isPresent,
@@ -26,7 +26,7 @@ extension SWIM {
         return min(supported.upperBound, peer.record.info.versions.upperBound)
     }
 
-    /// Notes whose message could not be read.
+    /// Records the sender of a message with an unsupported version.
     mutating func recordVersionMismatch(_ version: UInt8, of origin: Origin, at now: Instant) {
         versionMismatches.removeAll { $0.sender.node == origin.sender.node }
         versionMismatches.append(

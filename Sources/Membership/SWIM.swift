@@ -1,39 +1,40 @@
 public import Wire
 
-/// One node's part in SWIM with Lifeguard: who is a member of the cluster, and in what state.
+/// One node's state machine for the SWIM membership protocol with the Lifeguard extensions.
 ///
-/// Pure: it is handed what happened and the time, and answers with what to do. The same inputs with the same seed give
-/// the same answers. Payloads are plaintext: sealing, and proving who a sender is, happen below.
+/// It performs no I/O: it takes events and the time, and returns actions. The same inputs and seed give the same
+/// actions. Payloads are plaintext; `SealedLink` handles encryption and sender verification.
 public struct SWIM: Sendable {
-    /// What the caller has to do, in this order.
+    /// An effect for the caller to perform. Actions must be performed in the order returned.
     public enum Action: Sendable, Equatable {
         /// Seal the payload and send it to this address.
         case send([UInt8], to: SocketAddress)
-        /// Seal the payload and send it to everybody on each interface.
+        /// Seal the payload and broadcast it on every interface.
         case broadcast([UInt8])
-        /// Something about a member changed; `before` is its state until now, nil if it is new here.
+        /// A member changed. `before` is its previous state, or nil if the member is new.
         case changed(Member, before: Member.State?)
-        /// Write the known peers to disk, all of them, in place of the list before.
+        /// Replace the list of known peers on disk.
         case store([KnownPeer])
-        /// Something was ignored: count it.
+        /// A message or record was ignored; count it.
         case ignored(IgnoreReason)
     }
 
-    /// Which run of which node this is.
+    /// The local session.
     public let session: Session
-    /// What the protocol is tuned by.
+    /// The tuning parameters.
     public let configuration: Configuration
 
-    /// A later run of this node's ID that a member knows of: this run will be listened to by nobody who does.
+    /// A newer session with this node's ID that a member has reported. Members that know of it ignore the local
+    /// session.
     public internal(set) var newerSession: Session?
 
-    /// The proven senders whose messages are of a version of the protocol that is not spoken here: each node once, at most
-    /// eight, the one heard last at the end.
+    /// The verified senders that use an unsupported protocol version: one entry per node, at most eight, most recent
+    /// last.
     public internal(set) var versionMismatches: [VersionMismatch] = []
 
     var localRecord: MemberRecord
     var localStateSince: Instant
-    /// Where others see us; `own.address` stays nil.
+    /// The local address as peers see it; `localRecord.address` stays nil.
     var observedAddress: SocketAddress?
     var peerTable = PeerTable()
     var random: SeededGenerator
@@ -57,16 +58,16 @@ public struct SWIM: Sendable {
 
     var lastInputAt: Instant
 
-    /// A node that has just started.
+    /// Creates the state of a node that has just started.
     ///
     /// - Parameters:
-    ///   - session: this run; its boot counter has been synced to disk.
-    ///   - info: what the node tells about itself.
-    ///   - configuration: the tuning, `.lan` for nearly everybody.
-    ///   - known: the peers that the last `Action.store` listed, in this run or an earlier one.
-    ///   - seeds: configured addresses of peers that a broadcast may not reach.
-    ///   - random: the source of every draw.
-    ///   - now: the time.
+    /// - session: the local session; its boot counter must already be synced to disk.
+    /// - info: the metadata that the node publishes.
+    /// - configuration: the tuning parameters, usually `.lan`.
+    /// - known: the peers from the last `Action.store`, of this run or an earlier one.
+    /// - seeds: configured addresses of peers that a broadcast may not reach.
+    /// - random: the source of all randomness.
+    /// - now: the current time.
     public init(
         session: Session, info: MemberInfo, configuration: Configuration, known: [KnownPeer], seeds: [SocketAddress],
         random: SeededGenerator, at now: Instant
@@ -90,22 +91,22 @@ public struct SWIM: Sendable {
         startDiscovery(seeds: seeds, at: now)
     }
 
-    /// Everybody who is or was a member, ourselves included, but for those who are forgotten; ordered by node ID.
+    /// All current and former members that are not forgotten, including the local node, sorted by node ID.
     public var members: [Member] {
         var members = peerTable.peers.compactMap { $0.isForgotten ? nil : $0.member }
         members.insert(localMember, at: members.firstIndex { session.node < $0.id } ?? members.count)
         return members
     }
 
-    /// The peers of earlier runs that have not been heard of in this one, ordered by node ID.
+    /// The peers from earlier runs that have not been seen in this run, sorted by node ID.
     public var unseenPeers: [KnownPeer] {
         knownPeerCache.known.filter { peerTable[$0.id] == nil && $0.forgottenIncarnation == nil }
     }
 
-    /// How far the node has to doubt itself: 0 is healthy, `Configuration.maxLocalHealthScore` the worst.
+    /// Lifeguard's local health score: from 0 (healthy) to `Configuration.maxLocalHealthScore`.
     public var localHealthScore: Int { healthMultiplier.score }
 
-    /// Changes what the node tells about itself, and spreads it.
+    /// Replaces the local node's metadata and gossips the change.
     public mutating func update(_ info: MemberInfo, at now: Instant) -> [Action] {
         var actions: [Action] = []
         compensateForStall(at: now, into: &actions)
@@ -117,9 +118,11 @@ public struct SWIM: Sendable {
         return actions
     }
 
-    /// Says goodbye: tells everybody at once, so that nobody takes the silence that follows for a crash.
+    /// Leaves the cluster gracefully and notifies all members at once, so that they do not mistake the silence for a
+    /// crash.
     ///
-    /// The node may stop after this; while it runs it repeats the goodbye, answers probes and asks nothing any more.
+    /// The node may stop afterwards. While it runs, it gossips its departure and answers probes, but sends no probes
+    /// itself.
     public mutating func leave(at now: Instant) -> [Action] {
         guard !isLeaving else { return [] }
         var actions: [Action] = []
@@ -144,7 +147,7 @@ public struct SWIM: Sendable {
             since: localStateSince)
     }
 
-    /// Makes a new statement about ourselves and lets it be known.
+    /// Increments the local incarnation, past `counter` if given, and gossips the new record.
     mutating func incrementIncarnation(above counter: UInt32? = nil, at now: Instant, into actions: inout [Action]) {
         localRecord.counter = max(localRecord.counter, counter ?? 0)
         if localRecord.counter < .max { localRecord.counter += 1 }

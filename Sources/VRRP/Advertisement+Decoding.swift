@@ -1,23 +1,21 @@
 public import Wire
 
 extension Advertisement {
-    /// What came in an IP packet of its own, and how the sender makes checksums.
+    /// An advertisement decoded from a plain IP packet, with the checksum variant that its sender uses.
     public struct Received: Hashable, Sendable {
         /// The message.
         public let advertisement: Advertisement
-        /// What the checksum covered: a sender that differs from us would discard ours.
+        /// What the checksum covered. A sender that uses another variant than we do would discard our packets.
         public let coverage: IPv4ChecksumCoverage
     }
 
-    /// Decodes the payload of an IP packet with protocol 112, and checks all that RFC 9568 §7.1 demands of it.
+    /// Decodes the payload of an IP packet with protocol 112 and runs the checks of RFC 9568 §7.1.
     ///
-    /// Whether the virtual router is known here is for the caller, who has the list. Bytes after the last address are
-    /// not looked at.
+    /// The caller checks whether the virtual router ID is configured. Bytes after the last address are ignored.
     ///
-    /// What a sender must keep to and §7.1 has no receiver check is accepted otherwise, for to discard it makes two
-    /// nodes Active: an IPv6 source that is not link-local (§5.1.2.1; keepalived between unicast peers), and a list of
-    /// IPv6 addresses that does not begin with a link-local one (§5.2.9; keepalived warns and goes on, FRR does not
-    /// care).
+    /// Violations of sender rules that §7.1 does not check are accepted, because discarding them would make two nodes
+    /// Active: an IPv6 source that is not link-local (§5.1.2.1; keepalived between unicast peers), and an IPv6 address
+    /// list that does not start with a link-local address (§5.2.9; keepalived only warns, FRR does not check).
     /// - Throws: the first reason to discard the packet.
     public static func decode(
         _ payload: [UInt8], source: IPAddress, destination: IPAddress, hopLimit: UInt8
@@ -33,9 +31,9 @@ extension Advertisement {
         return Received(advertisement: try header.advertisement(isIPv4: source.isIPv4), coverage: coverage)
     }
 
-    /// Decodes a message that came inside a sealed datagram: its authentication stands for hop limit and checksum.
+    /// Decodes a message from a sealed datagram, whose authentication replaces the hop limit and checksum checks.
     ///
-    /// The family follows from count and length.
+    /// The address family is inferred from the address count and the length.
     /// - Throws: the first reason to discard the message.
     public static func decode(sealed payload: ArraySlice<UInt8>) throws(DiscardReason) -> Advertisement {
         let header = try Header(payload)
@@ -47,7 +45,7 @@ extension Advertisement {
         return try header.advertisement(isIPv4: addressByteCount == header.addressCount * 4)
     }
 
-    /// Whether one machine on a link can have this address: not the unspecified, a loopback, a group or everyone.
+    /// Whether a host on a link can have this address: not unspecified, loopback, multicast or broadcast.
     private static func isUnicastHost(_ address: IPAddress) -> Bool {
         switch address {
         case .v4(let number): number >> 24 != 0 && number >> 24 != 127 && number >> 28 < 0xE
@@ -66,7 +64,7 @@ extension Advertisement {
     }
 }
 
-/// The first eight bytes, and what follows them.
+/// The fixed eight-byte header of an advertisement, and a reader for the addresses after it.
 private struct Header {
     let virtualRouterID: UInt8
     let priority: UInt8
@@ -74,7 +72,7 @@ private struct Header {
     let interval: UInt16
     private var addressReader: ByteReader
 
-    /// Reads the fixed fields; checks version and type, which say whether the others mean what we think.
+    /// Reads the fixed fields. Version and type are checked first, because they define the layout of the rest.
     init(_ payload: ArraySlice<UInt8>) throws(DiscardReason) {
         var reader = ByteReader(payload)
         do {
@@ -84,7 +82,7 @@ private struct Header {
             virtualRouterID = try reader.readInteger()
             priority = try reader.readInteger()
             addressCount = Int(try reader.readInteger(UInt8.self))
-            interval = try reader.readInteger(UInt16.self) & 0xFFF  // the four bits before it are reserved: ignored
+            interval = try reader.readInteger(UInt16.self) & 0xFFF  // the upper four bits are reserved and ignored
             _ = try reader.readInteger(UInt16.self)
         } catch let reason as DiscardReason {
             throw reason
@@ -94,7 +92,7 @@ private struct Header {
         addressReader = reader
     }
 
-    /// The whole message, with the addresses that follow.
+    /// Reads the addresses and returns the complete advertisement.
     func advertisement(isIPv4: Bool) throws(DiscardReason) -> Advertisement {
         guard addressCount > 0 else { throw .noAddresses }
         guard interval > 0 else { throw .noInterval }

@@ -16,36 +16,37 @@ public import Wire
 public struct Advertisement: Hashable, Sendable {
     /// The IP protocol number of VRRP.
     public static let protocolNumber: UInt8 = 112
-    /// The TTL or hop limit of every VRRP packet: a router would have lowered it, so it came from this link.
+    /// The TTL or hop limit of every VRRP packet. A router would decrement it, so 255 proves that the sender is on this
+    /// link.
     public static let hopLimit: UInt8 = 255
-    /// Where advertisements of IPv4 routers go: 224.0.0.18.
+    /// The IPv4 multicast group for advertisements: 224.0.0.18.
     public static let multicastIPv4 = IPAddress.v4(0xE000_0012)
-    /// Where advertisements of IPv6 routers go: ff02::12.
+    /// The IPv6 multicast group for advertisements: ff02::12.
     public static let multicastIPv6 = IPAddress.v6(0xFF02_0000_0000_0000, 0x12)
     /// The intervals that the 12-bit field can hold, in centiseconds.
     public static let intervalRange: ClosedRange<UInt16> = 1...4095
-    /// The priority by which an Active node says that it stops.
+    /// The priority with which an Active node announces that it is stepping down.
     public static let resignationPriority: UInt8 = 0
-    /// The priority by which an Active node that was late asks whether another leads: the lowest that a node can have.
+    /// The priority with which an Active node asks, after a stall, whether another node is Active: the lowest valid
+    /// one.
     static let queryPriority: UInt8 = 1
 
     static let version: UInt8 = 3
     static let type: UInt8 = 1
     static let headerLength = 8
 
-    /// Which virtual router it speaks of: 1...255.
+    /// The virtual router identifier (VRID): 1...255.
     public let virtualRouterID: UInt8
-    /// The sender's priority: 1...254, 255 if the addresses are its own, 0 if it stops being Active.
+    /// The sender's priority: 1...254, 255 for the address owner, or 0 when it resigns.
     public let priority: UInt8
     /// The time between two advertisements in centiseconds, 1...4095.
     public let interval: UInt16
     /// The virtual router's addresses: 1 to 255 of one family.
     public let addresses: [IPAddress]
 
-    /// An advertisement of these values.
+    /// Creates an advertisement.
     ///
-    /// An interval outside 1...4095 becomes the nearer end. A virtual router is of one family: addresses of another
-    /// family than the first's, and those after the 255th, are left out.
+    /// The interval is clamped to 1...4095. Only the first 255 addresses of the first address's family are kept.
     public init(virtualRouterID: UInt8, priority: UInt8, interval: UInt16, addresses: [IPAddress]) {
         self.virtualRouterID = virtualRouterID
         self.priority = priority
@@ -53,7 +54,7 @@ public struct Advertisement: Hashable, Sendable {
         self.addresses = Array(addresses.filter { $0.isIPv4 == addresses.first?.isIPv4 }.prefix(255))
     }
 
-    /// The bytes of the message, without any IP header.
+    /// Encodes the message, without an IP header.
     public func encoded(checksum form: ChecksumMode) -> [UInt8] {
         let blank = encoded(checksum: 0)
         guard case .packet(let source, let destination, let coverage) = form else { return blank }

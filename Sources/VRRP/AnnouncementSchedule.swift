@@ -1,31 +1,31 @@
 internal import Wire
 
-/// When an Active node tells the LAN whose MAC address now answers for the floating address.
+/// When an Active node announces to the LAN that the floating address is now at its MAC address.
 ///
-/// Announcing is gratuitous ARP or an unsolicited neighbour advertisement. It is not answered, so one that got lost
-/// is not missed by anyone: it is repeated, soon and then for ever.
+/// An announcement is a gratuitous ARP or an unsolicited neighbour advertisement. It is not acknowledged, so a loss
+/// goes unnoticed. It is therefore repeated: quickly at first, then periodically.
 public struct AnnouncementSchedule: Hashable, Sendable {
-    /// The times of the repetitions after the first one, which goes out at once. Ascending.
+    /// The times of the repeats, ascending, measured from the first announcement, which is sent at once.
     public var repeatOffsets: [Duration]
-    /// The time between two announcements when the repetitions are through.
+    /// The interval between announcements after the last repeat.
     public var refreshInterval: Duration
-    /// The mean time between announcements that others' claims call for, if they claim without end.
+    /// The rate limit for announcements triggered by competing advertisements: their average spacing.
     public var rateLimitInterval: Duration
-    /// How many such announcements may come at once after a calm.
+    /// How many such announcements may be sent back to back after a quiet period.
     public var maxBurst: Int
 
-    /// The defaults, each with its reason:
-    /// - 50 ms: one lost frame, or a switch that still relearns, costs no more than this.
-    /// - 200 ms and 1 s: a port that has just come up, or a Wi-Fi access point that holds back group frames, drops
-    ///   all that is sent close together.
-    /// - 2 s: a hung predecessor's kernel answers for the address until its lease of 1 s (1.25 s as measured) runs
-    ///   out; this is the first announcement that no such answer can follow.
-    /// - refresh 2 s: a host that has missed all of these sends to the wrong node until the next one. Beside fifty
-    ///   advertisements a second, this frame costs nothing.
-    /// - gap 100 ms: a node that never hears us claims at every interval; answering each of its claims (the RFC wants
-    ///   the advertisement, not the announcement) at 100 a second would fill the LAN with broadcasts.
-    /// - burst 8: when a split heals, the loser announces once more before it hears of the winner; only the winner's
-    ///   answer to its last word mends that, and must not wait. Each side may repeat itself a few times.
+    /// Creates a schedule. The reasons for the defaults:
+    /// - 50 ms: bounds the cost of one lost frame, or of a switch that is still relearning.
+    /// - 200 ms and 1 s: a port that has just come up, or a Wi-Fi access point that buffers multicast, drops
+    /// everything sent close together.
+    /// - 2 s: a hung predecessor's kernel answers for the address until its 1 s lease expires (1.25 s as
+    /// measured). This is the first announcement that no such answer can override.
+    /// - `refreshInterval` 2 s: a host that missed all repeats sends to the wrong node until the next refresh. Next
+    /// to fifty advertisements a second, the cost is negligible.
+    /// - `rateLimitInterval` 100 ms: a node that cannot hear us advertises at every interval. Announcing each time,
+    /// up to 100 a second, would flood the LAN with broadcasts (the RFC requires only the advertisement).
+    /// - `maxBurst` 8: when a partition heals, the loser announces once more before it hears the winner. Only the
+    /// winner's response to its final advertisement repairs that, so it must not wait. Each side may repeat itself.
     public init(
         repeatOffsets: [Duration] = [.milliseconds(50), .milliseconds(200), .seconds(1), .seconds(2)],
         refreshInterval: Duration = .seconds(2), rateLimitInterval: Duration = .milliseconds(100), maxBurst: Int = 8
@@ -37,16 +37,16 @@ public struct AnnouncementSchedule: Hashable, Sendable {
     }
 }
 
-/// Where one Active node is in its schedule. Exists in Active only.
+/// An Active node's progress through its `AnnouncementSchedule`.
 struct AnnouncementTimer: Hashable, Sendable {
     private let schedule: AnnouncementSchedule
     private var start: Instant
     private var completedRepeats = 0
-    /// By when the announcements so far would be through if they kept the gap: a leaky bucket's level (GCRA, ITU-T I.371).
+    /// The state of the rate limiter: when the announcements so far would end at the allowed rate (GCRA, ITU-T I.371).
     private var theoreticalArrivalTime: Instant
     private(set) var deadline: Instant
 
-    /// The first announcement is due at `begin`.
+    /// The first announcement is due at `start`.
     init(_ schedule: AnnouncementSchedule, from start: Instant) {
         self.schedule = schedule
         self.start = start
@@ -54,7 +54,7 @@ struct AnnouncementTimer: Hashable, Sendable {
         deadline = start
     }
 
-    /// Someone else has claimed the addresses: the schedule begins again, at once unless we have announced too often.
+    /// Restarts the schedule after another node claimed the addresses: at once, unless the rate limit delays it.
     mutating func restart(at now: Instant) {
         start = now
         completedRepeats = 0
@@ -63,11 +63,11 @@ struct AnnouncementTimer: Hashable, Sendable {
         )
     }
 
-    /// Whether an announcement is due, which then counts as made.
+    /// Returns whether an announcement is due, and if so counts it as sent and schedules the next.
     mutating func fireIfDue(at now: Instant) -> Bool {
         guard now >= deadline else { return false }
         theoreticalArrivalTime = max(theoreticalArrivalTime, now).advanced(by: schedule.rateLimitInterval)
-        // What the clock has passed already is made good by this one.
+        // This announcement also covers any repeats that are overdue.
         while completedRepeats < schedule.repeatOffsets.count,
             start.advanced(by: schedule.repeatOffsets[completedRepeats]) <= now
         { completedRepeats += 1 }

@@ -1,10 +1,10 @@
 public import Wire
 
-/// What the checksum of an advertisement is made over.
+/// How the checksum of an outgoing advertisement is computed.
 public enum ChecksumMode: Hashable, Sendable {
-    /// No checksum, the field is zero: inside a sealed datagram, whose authentication covers every bit.
+    /// The checksum field is zero. Used inside sealed datagrams, which are already authenticated.
     case none
-    /// A packet of its own between these two addresses, as on the wire.
+    /// The checksum of a plain IP packet between these two addresses.
     case packet(source: IPAddress, destination: IPAddress, coverage: IPv4ChecksumCoverage)
 }
 
@@ -18,7 +18,7 @@ public enum IPv4ChecksumCoverage: Hashable, Sendable {
 
 /// The Internet checksum (RFC 1071) as VRRP uses it.
 enum Checksum {
-    /// The checksum of `message`, whose own checksum field is taken for zero.
+    /// The checksum of `message`, with its checksum field treated as zero.
     static func compute(_ message: some Collection<UInt8>, pseudoHeader: [UInt8]) -> UInt16 {
         let total = sum(pseudoHeader) + sum(message) - storedValue(message)
         return ~fold(total)

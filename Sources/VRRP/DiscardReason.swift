@@ -1,9 +1,9 @@
 public import Wire
 
-/// Why a received message is not an advertisement to act on. Nothing has changed when one is given.
+/// Why a received packet is discarded. A discarded packet changes no state.
 ///
-/// Another interval or another list of addresses is never among the reasons: discarding for those makes two nodes
-/// Active at once. `VirtualRouter` reports them and goes on.
+/// A different interval or address list is never a reason, because discarding those would make two nodes Active.
+/// `VirtualRouter` reports the mismatch and processes the advertisement.
 public enum DiscardReason: Error, Hashable, Sendable, CustomStringConvertible {
     /// TTL or hop limit was not 255: the packet did not come from this link (RFC 9568 §7.1).
     case hopLimit(UInt8)
@@ -15,7 +15,7 @@ public enum DiscardReason: Error, Hashable, Sendable, CustomStringConvertible {
     case truncated
     /// The length of a sealed message fits neither IPv4 nor IPv6 addresses.
     case length(Int)
-    /// The checksum is right neither with the pseudo-header nor, over IPv4, without it.
+    /// The checksum is wrong, both with the pseudo-header and, over IPv4, without it.
     case checksum
     /// The address count is 0.
     case noAddresses
@@ -23,10 +23,10 @@ public enum DiscardReason: Error, Hashable, Sendable, CustomStringConvertible {
     case noInterval
     /// Source and destination are of different families.
     case mixedFamilies
-    /// The source is no address that one machine on a link can have.
+    /// The source is not a unicast host address.
     case source(IPAddress)
 
-    /// The reason in a few words.
+    /// A short, human-readable explanation.
     public var description: String {
         switch self {
         case .hopLimit(let value): "hop limit \(value), not 255"
@@ -42,7 +42,7 @@ public enum DiscardReason: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// A word for metrics and the API: one for each reason, whatever the packet held.
+    /// A stable label for metrics and the API, without the associated value.
     public var name: String {
         switch self {
         case .hopLimit: "hop_limit"

@@ -1,19 +1,21 @@
-/// How late the Active node's advertisements were in the last while: the greatest lateness, which fades.
+/// Tracks how late the Active node's advertisements have recently been, as a decaying peak.
 struct JitterEstimator: Sendable {
-    /// After so many advertisements in time, a third of it is left.
+    /// After this many punctual advertisements, the peak has decayed to about a third.
     private static let decaySamples = 1024
-    /// No more is remembered than so many times what is allowed for anyhow.
+    /// The peak is capped at this multiple of the base grace period.
     private static let maxGraceMultiplier = 5
 
     private(set) var peak = Duration.zero
 
-    /// An advertisement came so much later than expected; in time if negative.
+    /// Records an advertisement that arrived `delay` later than expected; a negative delay is on time.
     mutating func record(_ delay: Duration, base baseGracePeriod: Duration) {
         peak = min(max(peak - peak / Self.decaySamples, delay), baseGracePeriod * Self.maxGraceMultiplier)
     }
 
-    /// What to allow for: what was seen, and this at least. The rest of Active_Down is the margin. In steps of a half of
-    /// it, so that Backups that saw nearly the same go on taking their turns by rank.
+    /// The grace period: the peak delay, but at least `minimum`. The rest of Active_Down_Interval is the safety margin.
+    ///
+    /// It is rounded up in steps of half of `minimum`, so Backups with similar measurements still take over in rank
+    /// order.
     func gracePeriod(atLeast minimum: Duration) -> Duration {
         var period = minimum
         while period < peak { period += minimum / 2 }

@@ -1,14 +1,14 @@
 public import Wire
 
-/// Who wins between two Active nodes of equal priority: the higher one (RFC 9568 §6.4.3).
+/// The value that decides between two Active nodes of equal priority: the higher one wins (RFC 9568 §6.4.3).
 ///
-/// On the wire it is the sender's primary address. Inside sealed datagrams it is the node ID, which does not change
-/// when an address does.
+/// In plain VRRP it is the sender's primary address. In sealed datagrams it is the node ID, which survives address
+/// changes.
 public struct TieBreaker: Hashable, Comparable, Sendable {
     private let high: UInt64
     private let low: UInt64
 
-    /// The tie-breaker of the RFC: the address that the advertisement was sent from.
+    /// Creates the RFC's tie-breaker from an advertisement's source address.
     public init(_ address: IPAddress) {
         switch address {
         case .v4(let value): (high, low) = (0, UInt64(value))
@@ -16,7 +16,7 @@ public struct TieBreaker: Hashable, Comparable, Sendable {
         }
     }
 
-    /// The tie-breaker of sealed advertisements.
+    /// Creates the tie-breaker for sealed advertisements.
     public init(_ node: NodeID) { (high, low) = (node.high, node.low) }
 
     /// Whether `right` wins against `left`.

@@ -1,21 +1,22 @@
-/// The three durations of RFC 9568 §6.1, which follow from an interval and a priority.
+/// The durations of RFC 9568 §6.1, computed from an advertisement interval and a priority.
 public struct Timers: Hashable, Sendable {
     /// The time between two advertisements.
     public let interval: Duration
-    /// What a Backup waits longer, the lower its priority: (256 − priority) · interval / 256. An eighth of an interval
-    /// is added for each rank, so that Backups of one priority don't race (§8.3.2 has them at odds by priority alone):
-    /// 2.5 ms at the default interval, in which an advertisement crosses any LAN.
+    /// Skew_Time, the extra wait of a lower-priority Backup: (256 − priority) · interval / 256.
+    ///
+    /// Each rank adds an eighth of an interval, so that Backups of equal priority don't race (§8.3.2 separates them by
+    /// priority alone). That is 2.5 ms at the default interval, enough for an advertisement to cross any LAN.
     public let skewTime: Duration
-    /// The silence after which a Backup takes over: 3 · interval + skew.
+    /// Active_Down_Interval, the silence after which a Backup takes over: 3 · interval + skew.
     public let activeDownInterval: Duration
-    /// The same for one who was asked for a sign of life an interval before, and gave none: 2 · interval + skew. The question
-    /// stands for the third advertisement.
+    /// The shorter timeout that applies when liveness probes went unanswered for an interval: 2 · interval + skew. The
+    /// probes replace the third missed advertisement.
     public let probedDownInterval: Duration
 
-    /// Beyond this rank all are alike: with more, the last would wait for intervals.
+    /// Higher ranks are clamped to this one, so that the last Backup does not wait for several intervals.
     public static let maxRank = 8
 
-    /// So many centiseconds.
+    /// Converts centiseconds to a duration.
     static func duration(of centiseconds: UInt16) -> Duration { .nanoseconds(Int64(centiseconds) * 10_000_000) }
 
     /// The timers of a node with this priority, for advertisements every `interval` centiseconds.

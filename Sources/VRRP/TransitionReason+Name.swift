@@ -1,5 +1,5 @@
 extension TransitionReason {
-    /// A word for metrics and the API.
+    /// A stable label for metrics and the API.
     public var name: String {
         switch self {
         case .started: "started"

@@ -1,10 +1,10 @@
 public import Wire
 
-/// The VRRP states (RFC 9568 §6.3). "Leader", for people, is the node that is `active`.
+/// The VRRP states (RFC 9568 §6.3). User-facing text calls the `active` node the leader.
 public enum RouterState: String, Hashable, Sendable {
-    /// Takes no part.
+    /// Does not take part in the election.
     case initialize
-    /// Watches whether the Active node lives.
+    /// Monitors the Active node, ready to take over.
     case backup
     /// Holds the addresses.
     case active
@@ -12,29 +12,29 @@ public enum RouterState: String, Hashable, Sendable {
 
 /// Why a virtual router went from one state to another.
 public enum TransitionReason: Hashable, Sendable, CustomStringConvertible {
-    /// It was started.
+    /// The router was started.
     case started
-    /// It was started because a person has put its node back into service.
+    /// The router was started because an operator put the node back into service.
     case resumed
-    /// It was started with priority 255: the addresses are its own.
+    /// The router was started as the address owner (priority 255).
     case ownsAddresses
-    /// No advertisement came for the time that a Backup waits, nor a sign of life where one was asked for.
+    /// The Active_Down timer expired, and no liveness probe was answered.
     case activeSilent
-    /// The same, although the Active node's machine gave signs of life.
+    /// The Active_Down timer expired, although the Active node's kernel answered a liveness probe.
     case activeHung
-    /// The Active node said that it stops, and no one with a shorter skew was there.
+    /// The Active node resigned, and no Backup with a shorter skew took over first.
     case activeResigned
-    /// The Active node's process has ended.
+    /// The Active node's process has exited.
     case activeEnded
-    /// The Active node handed over to this one.
+    /// The Active node handed over to this node.
     case tookOver
-    /// It handed over to another.
+    /// This node handed over to another.
     case handedOver
     /// An advertisement with a higher priority was heard while Active.
     case higherPriority(UInt8)
     /// An advertisement with the same priority and a higher tie-breaker was heard while Active.
     case higherTieBreaker
-    /// It was Active and did nothing for this long, so that its peers must have taken it for dead.
+    /// This node stalled for this long while Active, so its peers have probably replaced it.
     case stalled(Duration)
     /// The node is stopping.
     case stopping
@@ -44,14 +44,14 @@ public enum TransitionReason: Hashable, Sendable, CustomStringConvertible {
     case cannotServe
     /// The node's link is down.
     case linkDown
-    /// A stranger has the address.
+    /// A host outside the cluster uses the address.
     case addressConflict
-    /// Another running node has this node's identity, which is given up.
+    /// Another running node has the same node ID, so this node gives up its identity.
     case duplicateIdentity
-    /// The DHCP server's lease of the address ended.
+    /// The DHCP lease of the address ended.
     case leaseEnded
 
-    /// The reason in words for people.
+    /// A human-readable explanation.
     public var description: String {
         switch self {
         case .started: "started"
@@ -78,26 +78,26 @@ public enum TransitionReason: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Why an advertisement changed nothing.
+/// Why an advertisement was ignored.
 public enum IgnoreReason: Hashable, Sendable, CustomStringConvertible {
     /// This virtual router is not running.
     case notRunning
-    /// It speaks of another virtual router.
+    /// The advertisement is for another virtual router ID.
     case otherRouter(UInt8)
-    /// It speaks of the virtual router with the same number, but of the other IP version.
+    /// The advertisement has our virtual router ID but the other address family.
     case otherFamily
-    /// It bears our own tie-breaker: an echo of our own, or a second machine with our identity.
+    /// The advertisement has our own tie-breaker: an echo, or a second machine with our identity.
     case ownEcho
-    /// The addresses are our own (priority 255), so no one else can be right (RFC 9568 §7.1).
+    /// This node is the address owner (priority 255), which ignores all advertisements (RFC 9568 §7.1).
     case addressOwner
-    /// It is the node that handed over to this one, and has not let go yet.
+    /// The sender has just handed over to this node and has not released the addresses yet.
     case predecessor
-    /// It resigns, but another is Active: one that woke up and found itself replaced.
+    /// A resignation from a node that is not the Active one, such as a node that was replaced during a stall.
     case notActive
-    /// Its priority is lower than ours, and preemption is asked for: we let it run out.
+    /// The sender's priority is lower and preemption is on, so the Active_Down timer keeps running.
     case lowerPriority
 
-    /// The reason in a few words.
+    /// A short, human-readable explanation.
     public var description: String {
         switch self {
         case .notRunning: "not running"
@@ -112,15 +112,15 @@ public enum IgnoreReason: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// What an advertisement says otherwise than our configuration. It is acted upon all the same: discarding it would
-/// make two nodes Active.
+/// A difference between an advertisement and the local configuration. The advertisement is processed anyway, because
+/// discarding it would make two nodes Active.
 public enum AdvertisementMismatch: Hashable, Sendable, CustomStringConvertible {
-    /// The Active node advertises at this interval, in centiseconds. We wait by its interval, not by ours.
+    /// The Active node advertises at this interval, in centiseconds. Our timers use its interval, not ours.
     case interval(UInt16)
     /// The Active node holds these addresses.
     case addresses([IPAddress])
 
-    /// The disagreement in words for people.
+    /// A human-readable explanation.
     public var description: String {
         switch self {
         case .interval(let centiseconds): "the leader advertises every \(Int(centiseconds) * 10) ms, unlike this node"

@@ -1,6 +1,6 @@
 internal import Wire
 
-/// The states, and what exists in them alone.
+/// The VRRP states, each with the data that exists only in that state.
 extension VirtualRouter {
     enum Phase: Sendable {
         case initialize
@@ -9,27 +9,27 @@ extension VirtualRouter {
     }
 
     struct Backup: Sendable {
-        /// How the Active node went, if it did not just fall silent.
+        /// How the Active node stepped down; `none` unless it resigned or its process exited.
         enum Departure: Sendable { case none, resigned, exited }
-        /// Whether the kernel of the Active node's machine has been asked for a sign of life, and when last; whether it has
-        /// given one, or can't be asked.
+        /// The state of the liveness probe to the Active node's kernel. `sent` holds the time of the latest probe.
         enum ProbeState: Sendable, Equatable { case none, sent(Instant), answered, unavailable }
 
-        /// When the Active node counts as gone.
+        /// When the Active_Down timer expires.
         private(set) var activeDownDeadline: Instant
-        /// Who is Active and was heard last, and when; nil if that is not known.
+        /// The Active node and the time of its latest advertisement; nil if unknown.
         private(set) var lastHeard: (node: TieBreaker, at: Instant)?
         private var probeState = ProbeState.none
-        /// By how much it waits less than Active_Down, because it can ask: an interval, or nothing.
+        /// How much Active_Down_Interval is shortened because probing is possible: one interval, or zero.
         private var timeoutReduction = Duration.zero
         /// The Active node's interval in centiseconds.
         let interval: UInt16
         private var departure: Departure
         private var lateTimerCount = 0
 
-        /// Less than this apart, Backups that see the end each by a lifeline of its own might claim at once.
+        /// The minimum takeover delay per rank. With less, Backups that each detect the exit on their own lifeline
+        /// might claim at the same time.
         private static let minDelayPerRank = Duration.milliseconds(5)
-        /// Beyond this number of late looks a Backup that can hardly run takes over all the same.
+        /// After this many late timers, even a Backup that is starved of CPU takes over.
         private static let maxLateTimers = 2
 
         init(
@@ -47,13 +47,15 @@ extension VirtualRouter {
             lastHeard = node.map { ($0, now) }
         }
 
-        /// When to ask for a sign of life: an interval before the Active node counts as gone, and four times in it, for
-        /// questions get lost as advertisements do. Nil if that is done, or of no use.
+        /// When the next liveness probe is due; nil if probing is finished or pointless.
+        ///
+        /// Probing starts one interval before the deadline and repeats four times per interval, because probes get lost
+        /// too.
         var nextProbeAt: Instant? {
             guard departure == .none, let lastHeard else { return nil }
             let interval = Timers.duration(of: interval)
             switch probeState {
-            // A high priority makes for a short skew, in which an advertisement may well be late.
+            // A high priority gives a short skew, so also wait 1.5 intervals: an advertisement may just be late.
             case .none:
                 return max(
                     activeDownDeadline.advanced(by: .zero - interval), lastHeard.at.advanced(by: interval * 3 / 2))
@@ -64,10 +66,9 @@ extension VirtualRouter {
             }
         }
 
-        /// Whether it is time for that.
         func isProbeDue(at now: Instant) -> Bool { nextProbeAt.map { $0 <= now } ?? false }
 
-        /// From now on an answer counts. To the first question it has half an interval at least.
+        /// Records a probe, so that an answer counts from now on. The first probe gets at least half an interval.
         mutating func recordProbeSent(at now: Instant) {
             if probeState == .none {
                 activeDownDeadline = max(activeDownDeadline, now.advanced(by: Timers.duration(of: interval) / 2))
@@ -75,13 +76,14 @@ extension VirtualRouter {
             probeState = .sent(now)
         }
 
-        /// Another than the one it waits for is Active, whose advertisements mean nothing.
+        /// Stops tracking the Active node, because the advertisements now come from a node that is being preempted.
         mutating func forgetActive() {
             lastHeard = nil
             disableProbing()
         }
 
-        /// There is no way to ask: then only the third advertisement that stays away says that the Active node is gone.
+        /// Restores the full Active_Down_Interval, because without probes only a third missed advertisement shows a
+        /// failure.
         mutating func disableProbing() {
             guard departure == .none, probeState != .answered else { return }
             probeState = .unavailable
@@ -89,21 +91,21 @@ extension VirtualRouter {
             timeoutReduction = .zero
         }
 
-        /// How much later than it should a node's advertisement has come; nil if nothing follows from that: another was
-        /// heard before, or it may have been here that nothing was heard.
+        /// How late an advertisement from `node` is. Nil if the previous one came from another node, or if a local
+        /// stall may be the cause.
         func advertisementDelay(of node: TieBreaker, at now: Instant) -> Duration? {
             guard let lastHeard, lastHeard.node == node, lateTimerCount == 0 else { return nil }
             return lastHeard.at.duration(to: now) - Timers.duration(of: interval)
         }
 
-        /// The machine answers: what is silent is the process, which may be held up.
+        /// Extends the deadline after an answered probe: the machine is up, and its process may only be delayed.
         mutating func recordProbeAnswer(extendingBy gracePeriod: Duration) {
             guard case .sent = probeState, departure == .none else { return }
             probeState = .answered
             activeDownDeadline = activeDownDeadline.advanced(by: gracePeriod)
         }
 
-        /// Why it takes over when the time has come.
+        /// The reason to report if the Active_Down timer expires now.
         var takeoverReason: TransitionReason {
             switch departure {
             case .none: probeState == .answered ? .activeHung : .activeSilent
@@ -116,13 +118,15 @@ extension VirtualRouter {
             activeDownDeadline = activeDownDeadline.advanced(by: after.skewTime - before.skewTime)
         }
 
+        /// Shortens the wait to a delay that depends only on `rank`.
         mutating func handleActiveExit(at now: Instant, rank: Int) {
             departure = .exited
             let step = max(Timers.duration(of: interval) / 4, Self.minDelayPerRank)
             activeDownDeadline = min(activeDownDeadline, now.advanced(by: step * min(rank, Timers.maxRank)))
         }
 
-        /// If the deadline is seen so late that what was not heard may just not have been listened to, it waits anew.
+        /// Waits one more interval if the timer fired an interval late or more, because a local stall may explain the
+        /// silence.
         mutating func extendIfTimerWasLate(at now: Instant) {
             let interval = Timers.duration(of: interval)
             guard departure == .none, lateTimerCount < Self.maxLateTimers,
@@ -136,14 +140,14 @@ extension VirtualRouter {
     }
 
     struct Active: Sendable {
-        /// When the last advertisement went out.
+        /// When the last advertisement was sent.
         var lastAdvertisedAt: Instant
         var announcements: AnnouncementTimer
-        /// When it asked, after having been late, whether another leads.
+        /// When this node asked, after a stall, whether another node is Active; nil if no query is outstanding.
         var queriedAt: Instant?
-        /// To whom it hands over.
+        /// The target of a handover in progress.
         var successor: TieBreaker?
-        /// From whom it took over, and until when that one's advertisements mean nothing.
+        /// The node that handed over to this one, and until when its advertisements are ignored.
         var predecessor: (node: TieBreaker, until: Instant)?
 
         init(at now: Instant, _ announcements: AnnouncementTimer) {
@@ -151,7 +155,7 @@ extension VirtualRouter {
             self.announcements = announcements
         }
 
-        /// Nobody has answered within an interval: it leads.
+        /// Ends the query once an interval has passed without a response: this node is still the only Active one.
         mutating func expireQuery(at now: Instant, interval: Duration) {
             if let sentAt = queriedAt, sentAt.advanced(by: interval) <= now { queriedAt = nil }
         }

@@ -1,6 +1,6 @@
 internal import Wire
 
-/// What happens in the states.
+/// Advertisement handling and state transitions.
 extension VirtualRouter {
     var ownTimers: Timers { Timers(interval: configuration.interval, priority: priority) }
 
@@ -25,6 +25,7 @@ extension VirtualRouter {
         return isFromPredecessor && advertisement.priority != Advertisement.resignationPriority ? .predecessor : nil
     }
 
+    /// Compares an advertisement with the configuration, and reports the mismatches that are new.
     mutating func detectMismatches(_ advertisement: Advertisement) -> [Action] {
         var current: [AdvertisementMismatch] = []
         if advertisement.interval != configuration.interval { current.append(.interval(advertisement.interval)) }
@@ -97,7 +98,7 @@ extension VirtualRouter {
             + [.announce, .transition(from: before, to: .active, reason: reason)]
     }
 
-    /// Sends an advertisement in Active, and begins to wait for the next.
+    /// Sends an advertisement as the Active node and restarts the advertisement timer.
     mutating func advertise(_ active: Active, at now: Instant) -> [Action] {
         var active = active
         active.lastAdvertisedAt = now
@@ -105,14 +106,15 @@ extension VirtualRouter {
         return [.advertise(advertisement(priority: active.queriedAt == nil ? priority : Advertisement.queryPriority))]
     }
 
-    /// Before any event: an Active router that overslept asks, or goes to Backup first (rows 20, 31, 32).
+    /// Runs before every event. An Active router that has stalled queries its peers or steps down (rows 20, 31 and 32
+    /// of the state table).
     mutating func recoverFromStall(at now: Instant, receiving rival: Advertisement? = nil) -> [Action] {
         guard case .active(var active) = phase else { return [] }
         let hearsRival = rival.map { $0.priority != Advertisement.resignationPriority } ?? false
         let stallDuration = active.lastAdvertisedAt.duration(to: now)
-        // For as long as its peers wait before they replace one that can't even answer.
+        // A stall is as long as peers wait before they replace a node that does not even answer probes.
         guard stallDuration >= (isProbingEnabled ? ownTimers.probedDownInterval : ownTimers.activeDownInterval) else {
-            // It asked, and this is the answer.
+            // A rival's advertisement is the response to our query.
             return hearsRival && active.queriedAt != nil
                 ? stepDown(after: stallDuration, resigning: false, at: now) : []
         }

@@ -1,9 +1,9 @@
 public import Wire
 
 extension VirtualRouter {
-    /// What all members of one virtual router should agree on.
+    /// The settings of a virtual router, which should be the same on all of its nodes.
     public struct Configuration: Hashable, Sendable {
-        /// The number of the virtual router, 1...255.
+        /// The virtual router identifier (VRID), 1...255.
         public var virtualRouterID: UInt8
         /// The floating addresses, of one family.
         public var addresses: [IPAddress]
@@ -11,18 +11,18 @@ extension VirtualRouter {
         public var interval: UInt16
         /// Whether a Backup takes over from an Active node of lower priority.
         public var preempt: Bool
-        /// How long after its start preemption begins.
+        /// How long after startup preemption is held off.
         public var preemptDelay: Duration
-        /// How long an Active node may oversleep and still ask first whether another leads. Shorter than the lease of
-        /// its addresses; zero by the letter of the RFC.
+        /// The longest stall after which an Active node queries its peers instead of resigning at once. Must be shorter
+        /// than the lease of its addresses. Zero gives strict RFC behaviour.
         public var stallTolerance: Duration
-        /// How much longer an Active node may be silent whose machine gives signs of life. Up to five times
-        /// that where its advertisements were as late before. Zero: nobody is asked for such signs, as by the RFC.
+        /// How much longer an Active node may stay silent if its kernel answers liveness probes. Grows up to fivefold
+        /// if its advertisements have been that late before. Zero disables probing, as in the RFC.
         public var gracePeriod: Duration
-        /// When to announce.
+        /// The schedule of gratuitous ARP and unsolicited neighbour advertisements.
         public var announcements: AnnouncementSchedule
 
-        /// The configuration with these values; an interval outside 1...4095 becomes the nearer end.
+        /// Creates a configuration. The interval is clamped to 1...4095.
         public init(
             virtualRouterID: UInt8, addresses: [IPAddress], interval: UInt16, preempt: Bool = false,
             preemptDelay: Duration = .zero, stallTolerance: Duration = .zero,
@@ -40,26 +40,26 @@ extension VirtualRouter {
         }
     }
 
-    /// What the outside world has to do, in this order.
+    /// An effect for the caller to perform. Actions must be performed in the order returned.
     public enum Action: Hashable, Sendable {
-        /// Send this to the other members.
+        /// Send this advertisement to the other nodes.
         case advertise(Advertisement)
-        /// Put the addresses on the interface.
+        /// Add the addresses to the interface.
         case claim
-        /// Take the addresses off the interface, if they are there.
+        /// Remove the addresses from the interface, if present.
         case release
-        /// As `release`, but another answers for the addresses already: what is under way here may be finished.
+        /// Like `release`, but after a handover: the successor already answers, and open connections here may finish.
         case releaseGracefully
-        /// Tell the LAN whose the addresses are.
+        /// Send a gratuitous ARP or an unsolicited neighbour advertisement for the addresses.
         case announce
-        /// Ask the kernel of the Active node's machine for a sign of life; `handleProbeAnswer` is to be called if it gives one, and
-        /// `handleProbeUnavailable` at once if there is no way to ask.
+        /// Send a liveness probe to the Active node's kernel. Call `handleProbeAnswer` if it answers, or
+        /// `handleProbeUnavailable` at once if probing is impossible.
         case sendLivenessProbe
         /// The state has changed.
         case transition(from: RouterState, to: RouterState, reason: TransitionReason)
-        /// The Active node is configured otherwise; told once for each change.
+        /// The Active node's configuration differs from ours. Reported once per change.
         case mismatchDetected(AdvertisementMismatch)
-        /// An advertisement changed nothing.
+        /// An advertisement was ignored.
         case ignored(IgnoreReason)
     }
 }

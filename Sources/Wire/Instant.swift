@@ -1,6 +1,6 @@
-/// A point on the monotonic clock, in nanoseconds since an origin that only the clock knows.
+/// A point on the monotonic clock, in nanoseconds since an arbitrary origin.
 ///
-/// Pure code is handed instants and never reads a clock. Wall-clock time has no place in the protocols: a Pi has no
+/// Pure code receives instants and never reads a clock. The protocols never use wall-clock time, because a Pi has no
 /// battery-backed clock.
 public struct Instant: InstantProtocol, Hashable, Sendable, CustomStringConvertible {
     /// Nanoseconds since the clock's origin.
@@ -12,24 +12,23 @@ public struct Instant: InstantProtocol, Hashable, Sendable, CustomStringConverti
     /// The clock's origin.
     public static let zero = Instant(nanoseconds: 0)
 
-    /// The instant this much later, or earlier for a negative duration; at the far ends of the clock it stays there, so
-    /// that a deadline of "never" is never in the past.
+    /// Returns this instant plus `duration`. Saturates on overflow, so a deadline of "never" cannot wrap into the past.
     public func advanced(by duration: Duration) -> Instant {
         let (sum, overflow) = nanoseconds.addingReportingOverflow(duration.wholeNanoseconds)
         return Instant(nanoseconds: overflow ? (nanoseconds < 0 ? .min : .max) : sum)
     }
 
-    /// How much later `other` is.
+    /// The time from this instant to `other`; negative if `other` is earlier.
     public func duration(to other: Instant) -> Duration {
         .nanoseconds(other.nanoseconds) - .nanoseconds(nanoseconds)
     }
 
-    /// Whole seconds from here to `now`; none if it has not come yet.
+    /// The whole seconds from this instant to `now`; 0 if this instant is in the future.
     public func elapsedSeconds(to now: Instant) -> UInt64 {
         UInt64(max(0, duration(to: now).wholeNanoseconds / 1_000_000_000))
     }
 
-    /// Whether `left` is the earlier one.
+    /// Whether `left` is earlier than `right`.
     public static func < (left: Instant, right: Instant) -> Bool { left.nanoseconds < right.nanoseconds }
 
     /// Seconds since the clock's origin, to the millisecond, such as `12.345s`.

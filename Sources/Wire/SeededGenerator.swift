@@ -4,7 +4,7 @@
 public struct SeededGenerator: RandomNumberGenerator, Sendable {
     private var state: (UInt64, UInt64, UInt64, UInt64)
 
-    /// A generator whose whole sequence follows from `seed`.
+    /// Creates a generator whose whole sequence is determined by `seed`.
     public init(seed: UInt64) {
         var mixer = seed
         func splitMix64(_ mixer: inout UInt64) -> UInt64 {

@@ -1,13 +1,13 @@
 import Wire
 
-/// Whom we call without knowing whether anybody listens, and when: quickly at first, then ever more slowly, for ever.
+/// Schedules the hellos for discovery and reconnection. Each target is retried indefinitely, with exponential backoff.
 struct HelloSchedule: Sendable {
     enum Target: Hashable, Sendable {
-        /// Everybody on each interface.
+        /// A broadcast on every interface.
         case broadcast
-        /// A configured address.
+        /// A configured seed address.
         case address(SocketAddress)
-        /// A peer that was a member once.
+        /// A former member.
         case peer(NodeID)
     }
 
@@ -22,13 +22,13 @@ struct HelloSchedule: Sendable {
 
     var nextDeadline: Instant? { entries.lazy.map(\.next).min() }
 
-    /// Calls `target` from `first` on. Whoever is called already is called by the new rule.
+    /// Schedules hellos to `target`, starting at `first`. Replaces any existing schedule for that target.
     mutating func schedule(_ target: Target, first: Instant, interval: Duration, maxInterval: Duration) {
         cancel(target)
         entries.append(Entry(target: target, next: first, interval: interval, maxInterval: maxInterval))
     }
 
-    /// Calls everybody again as from the beginning, who is called at all.
+    /// Resets the backoff of all targets to `interval`, and makes each due within half of that.
     mutating func resetBackoff(at now: Instant, interval: Duration, using random: inout SeededGenerator) {
         for index in entries.indices {
             let offset = Int64.random(in: 0...(interval / 2).wholeNanoseconds, using: &random)
@@ -39,8 +39,8 @@ struct HelloSchedule: Sendable {
 
     mutating func cancel(_ target: Target) { entries.removeAll { $0.target == target } }
 
-    /// Those whose time has come; each is due again after its pause, give or take a quarter, so that nodes that
-    /// started together do not go on calling together.
+    /// Returns the targets that are due and reschedules them. A jitter of ±25 % keeps nodes that started together from
+    /// sending in lockstep.
     mutating func takeDue(at now: Instant, using random: inout SeededGenerator) -> [Target] {
         var due: [Target] = []
         for index in entries.indices where entries[index].next <= now {

@@ -1,18 +1,18 @@
 public import Wire
 
-/// A peer that was a member once: what is kept on disk so that a cluster finds together again after any outage.
+/// A current or former member as stored on disk, so that the cluster can re-form after any outage.
 public struct KnownPeer: Sendable, Hashable, Identifiable {
     /// The node ID.
     public var id: NodeID
-    /// Where it was reached last.
+    /// The peer's last known address.
     public var lastAddress: SocketAddress
-    /// The name that it had, for people.
+    /// The peer's last known display name.
     public var name: String
-    /// The statement about it that made the others forget it; nil for one that is not forgotten. It is kept so that nobody
-    /// who was away meanwhile brings the node back into the lists.
+    /// The incarnation at which the peer was forgotten; nil if it is not forgotten. This tombstone stops a node that
+    /// was offline at the time from reintroducing the peer.
     public var forgottenIncarnation: Incarnation?
 
-    /// The peer `id`, last reached at `lastAddress`.
+    /// Creates a known peer.
     public init(id: NodeID, lastAddress: SocketAddress, name: String, forgottenIncarnation: Incarnation? = nil) {
         self.id = id
         self.lastAddress = lastAddress
@@ -20,10 +20,10 @@ public struct KnownPeer: Sendable, Hashable, Identifiable {
         self.forgottenIncarnation = forgottenIncarnation
     }
 
-    /// An earlier version skips a line that begins like this, because it is no node ID.
+    /// Starts the line of a forgotten peer. Older versions skip such lines, because this is not a node ID.
     private static let forgottenMarker = "forgotten"
 
-    /// Reads a line as `line` writes it; nil for anything else, so that a damaged line costs one peer only.
+    /// Parses the format of `line`; nil for anything else, so a corrupt line loses only one peer.
     public init?(line: some StringProtocol) {
         var fields = line.split(separator: " ", maxSplits: 2, omittingEmptySubsequences: true)
         var forgotten: Incarnation?
@@ -40,8 +40,10 @@ public struct KnownPeer: Sendable, Hashable, Identifiable {
             forgottenIncarnation: forgotten)
     }
 
-    /// The peer in one line: node ID, address and port, name; before them, for one that is forgotten, that word and by which
-    /// statement. Control characters in the name become spaces, and so does whatever else may end a line.
+    /// The peer as one line of text: node ID, address and port, name.
+    ///
+    /// A forgotten peer's line starts with `forgotten` and the incarnation. Control characters and line separators in
+    /// the name become spaces.
     public var line: String {
         let unprintable: Set<Unicode.GeneralCategory> = [.control, .lineSeparator, .paragraphSeparator]
         let scalars = name.unicodeScalars.map { unprintable.contains($0.properties.generalCategory) ? " " : $0 }
@@ -52,7 +54,7 @@ public struct KnownPeer: Sendable, Hashable, Identifiable {
 }
 
 extension Incarnation {
-    /// All three numbers: `7.13.2`.
+    /// Boot counter, salt and counter, such as `7.13.2`.
     fileprivate var serialized: String { "\(bootCounter).\(salt).\(counter)" }
 
     fileprivate init?(serialized: some StringProtocol) {

@@ -1,15 +1,15 @@
 import Wire
 
-/// The peers as they are on disk, and when they have to be written again.
+/// An in-memory copy of the known peers on disk, and the deadline for writing them back.
 struct KnownPeerCache: Sendable {
-    /// Read at start; those that have become members since are found in the roster.
+    /// The peers loaded at startup or last stored. `PeerTable` has newer data for those seen in this run.
     private(set) var known: [KnownPeer]
     private var stored: [KnownPeer]
     private var lastStoredAt: Instant?
-    /// When to store; nil while nothing has changed.
+    /// When the next write is due; nil while nothing has changed.
     private(set) var deadline: Instant?
 
-    /// Takes the first `limit` different peers, ordered by ID.
+    /// Keeps the first `limit` distinct peers, sorted by ID.
     init(_ peers: [KnownPeer], except localNode: NodeID, limit: Int) {
         var unique: [NodeID: KnownPeer] = [:]
         for peer in peers where peer.id != localNode && unique[peer.id] == nil && unique.count < limit {
@@ -21,14 +21,14 @@ struct KnownPeerCache: Sendable {
 
     subscript(node: NodeID) -> KnownPeer? { known.first { $0.id == node } }
 
-    /// Something that is kept may have changed: stores soon, but not sooner after the last time than `spacing`.
+    /// Schedules a write after `delay`, but no earlier than `minInterval` after the previous write.
     mutating func scheduleStore(at now: Instant, delay: Duration, minInterval: Duration) {
         guard deadline == nil else { return }
         let soon = now.advanced(by: delay)
         deadline = max(soon, lastStoredAt?.advanced(by: minInterval) ?? soon)
     }
 
-    /// What to write, if it differs from what was written last.
+    /// Clears the deadline and returns the list to write; nil if it equals the list last written.
     mutating func takeListToStore(_ peerTable: PeerTable, limit: Int, at now: Instant) -> [KnownPeer]? {
         deadline = nil
         let list = merged(with: peerTable, limit: limit)
@@ -39,7 +39,7 @@ struct KnownPeerCache: Sendable {
         return list
     }
 
-    /// Members first: if there are too many, peers that have not been seen in this run are forgotten.
+    /// Lists the table's peers, then fills up to `limit` with known peers that have not been seen in this run.
     private func merged(with peerTable: PeerTable, limit: Int) -> [KnownPeer] {
         var list = peerTable.peers.compactMap { peer in
             peer.record.address.map { address in

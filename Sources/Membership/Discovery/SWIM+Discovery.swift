@@ -1,7 +1,7 @@
 public import Wire
 
 extension SWIM {
-    /// Calls everybody on the network, the configured addresses and the peers of earlier runs.
+    /// Schedules hellos to the broadcast address, the seeds and the peers from earlier runs.
     mutating func startDiscovery(seeds: [SocketAddress], at now: Instant) {
         scheduleHellos(.broadcast, maxInterval: configuration.maxDiscoveryHelloInterval, at: now)
         for seed in seeds {
@@ -12,13 +12,12 @@ extension SWIM {
         }
     }
 
-    /// Calls everybody as at the start, on the network, at configured addresses and where lost peers were: those who
-    /// could not understand this node, or not reach it, may now.
+    /// Resets the backoff of all hellos. Call this when nodes that could not reach or understand this node now may.
     public mutating func restartDiscovery(at now: Instant) {
         helloSchedule.resetBackoff(at: now, interval: configuration.initialHelloInterval, using: &random)
     }
 
-    /// Calls somebody who is no living member any more, for ever: a split cluster heals some day.
+    /// Schedules hellos to a dead or departed peer, indefinitely, so that a partitioned cluster eventually heals.
     mutating func scheduleReconnect(_ peer: Peer, at now: Instant) {
         if peer.state == .left {
             let later = now.advanced(by: configuration.leftPeerHelloInterval)
@@ -30,7 +29,8 @@ extension SWIM {
         }
     }
 
-    /// The first call goes out at once, give or take half a pause, so that nodes that start together do not collide.
+    /// Schedules hellos to `target`. The first is delayed by up to half an interval, so nodes that start together do
+    /// not collide.
     private mutating func scheduleHellos(_ target: HelloSchedule.Target, maxInterval: Duration, at now: Instant) {
         let interval = configuration.initialHelloInterval
         let offset = Int64.random(in: 0...(interval / 2).wholeNanoseconds, using: &random)
@@ -38,7 +38,7 @@ extension SWIM {
             target, first: now.advanced(by: .nanoseconds(offset)), interval: interval, maxInterval: maxInterval)
     }
 
-    /// Sends the calls whose time has come.
+    /// Sends the hellos that are due.
     mutating func sendDueHellos(at now: Instant, into actions: inout [Action]) {
         guard let due = helloSchedule.nextDeadline, due <= now else { return }
         for target in helloSchedule.takeDue(at: now, using: &random) {
@@ -57,13 +57,13 @@ extension SWIM {
         }
     }
 
-    /// The set of peers, or a name or address among them, has changed.
+    /// Schedules a write of the known peers, after the set of peers or a name or address has changed.
     mutating func schedulePeerStore(at now: Instant) {
         knownPeerCache.scheduleStore(
             at: now, delay: configuration.storeDelay, minInterval: configuration.minStoreInterval)
     }
 
-    /// Hands the known peers out to be stored, if they differ from what is stored.
+    /// Emits a `store` action if the known peers differ from the list on disk.
     mutating func storePeers(at now: Instant, into actions: inout [Action]) {
         guard let list = knownPeerCache.takeListToStore(peerTable, limit: configuration.maxMembers, at: now) else {
             return

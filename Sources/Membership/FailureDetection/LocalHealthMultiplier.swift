@@ -1,16 +1,17 @@
-/// The local health multiplier (Lifeguard §IV-A): how far we have to doubt ourselves rather than others. 0 is healthy.
+/// The local health multiplier (Lifeguard §IV-A): slows probing while failures may be the local node's fault.
 struct LocalHealthMultiplier: Sendable, Equatable {
+    /// 0 when healthy, up to `maxScore`.
     private(set) var score = 0
     let maxScore: Int
 
     init(maxScore: Int) { self.maxScore = max(0, maxScore) }
 
-    /// Something went wrong that may be our own fault.
+    /// Raises the score after a failure that may be the local node's fault.
     mutating func increment(by amount: Int = 1) { score = min(maxScore, score + max(0, amount)) }
 
-    /// Something worked.
+    /// Lowers the score after a success.
     mutating func decrement() { score = max(0, score - 1) }
 
-    /// A timeout, stretched while we doubt ourselves.
+    /// Returns `timeout` multiplied by the score plus one.
     func scale(_ timeout: Duration) -> Duration { timeout * (score + 1) }
 }

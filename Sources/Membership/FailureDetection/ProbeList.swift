@@ -1,16 +1,16 @@
 import Wire
 
-/// Whom to probe next: round-robin over a list that is shuffled anew each round (SWIM §4.3).
+/// Selects probe targets round-robin, reshuffling the list after each pass (SWIM §4.3).
 ///
-/// So the time until a member is probed again has a bound, and nobody can be overlooked by bad luck.
+/// Unlike random selection, this bounds the time until a member is probed again.
 struct ProbeList: Sendable {
     private var order: [NodeID] = []
     private var position = 0
 
-    /// How many there are to probe.
+    /// The number of probe targets.
     var count: Int { order.count }
 
-    /// Adds a member at a place drawn at random, so that newcomers are not all probed last.
+    /// Inserts a member at a random position, so new members are not all probed last.
     mutating func insert(_ node: NodeID, using random: inout SeededGenerator) {
         guard !order.contains(node) else { return }
         let index = Int.random(in: 0...order.count, using: &random)
@@ -24,7 +24,7 @@ struct ProbeList: Sendable {
         if index < position { position -= 1 }
     }
 
-    /// The next one; nil when there is none.
+    /// Returns the next probe target; nil if the list is empty.
     mutating func next(using random: inout SeededGenerator) -> NodeID? {
         guard !order.isEmpty else { return nil }
         if position >= order.count {

@@ -1,27 +1,28 @@
 import Wire
 
-/// One question to a member whether it is there.
+/// An outstanding SWIM probe of one member.
 struct Probe: Sendable, Equatable {
     let target: NodeID
     let sequence: UInt32
-    /// When help is asked for; nil once that has been done.
+    /// When to send the ping requests; nil once they have been sent.
     var indirectProbeAt: Instant?
     let failsAt: Instant
-    /// Whether it has no more time than a healthy node gives.
+    /// Whether the probe uses the base timeouts, not scaled by the local health multiplier.
     let usesBaseTimeout: Bool
+    /// The members that were sent a ping request.
     var helpers: [NodeID] = []
-    /// Helpers that have said that they are there, but got no answer either.
+    /// The helpers that sent a nack: they are reachable, but got no ack from the target either.
     var nackedBy: [NodeID] = []
 
     var nextDeadline: Instant { indirectProbeAt ?? failsAt }
 }
 
 extension SWIM {
-    /// Begins a round if it is time.
+    /// Starts a probe round if one is due.
     mutating func startProbeRoundIfDue(at now: Instant, into actions: inout [Action]) {
         guard nextProbe <= now else { return }
         if probeList.count == 0 {
-            // With nobody to ask, nothing says that we are unwell.
+            // With no member to probe, nothing suggests that the local node is unhealthy.
             healthMultiplier.decrement()
         }
         for _ in 0..<min(configuration.probesPerInterval, probeList.count) {
@@ -31,7 +32,7 @@ extension SWIM {
         nextProbe = now.advanced(by: healthMultiplier.scale(configuration.probeInterval))
     }
 
-    /// Probes a member, unless that is going on already. `usesBaseTimeout`: in no more time than a healthy node takes.
+    /// Probes a member unless a probe of it is outstanding. `usesBaseTimeout` bypasses the local health multiplier.
     mutating func probe(_ target: NodeID, usesBaseTimeout: Bool = false, at now: Instant, into actions: inout [Action])
     {
         guard !isLeaving, let peer = peerTable[target], peer.state.isPresent else { return }
@@ -45,7 +46,7 @@ extension SWIM {
         send(.ping(sequence: probe.sequence, target: target), to: peer, into: &actions)
     }
 
-    /// Asks for help, and gives up, where it is time.
+    /// Sends the ping requests that are due, and fails the probes that have timed out.
     mutating func advanceProbes(at now: Instant, into actions: inout [Action]) {
         for index in probes.indices where probes[index].indirectProbeAt.map({ $0 <= now }) == true {
             probeIndirectly(index, at: now, into: &actions)
@@ -55,7 +56,7 @@ extension SWIM {
         for probe in failed { handleProbeFailure(probe, at: now, into: &actions) }
     }
 
-    /// Asks others to ping the target, and asks it once more ourselves: either datagram may just have been lost.
+    /// Sends ping requests to random helpers, and pings the target again in case a datagram was simply lost.
     private mutating func probeIndirectly(_ index: Int, at now: Instant, into actions: inout [Action]) {
         let probe = probes[index]
         let others = peerTable.peers.filter { $0.state == .alive && $0.node != probe.target }
@@ -64,7 +65,7 @@ extension SWIM {
         probes[index].helpers = helpers.map(\.node)
         guard let peer = peerTable[probe.target] else { return }
         send(.ping(sequence: probe.sequence, target: probe.target), to: peer, into: &actions)
-        // A refusal has to be here before the probe fails: it tells a silent target from silent helpers (Lifeguard).
+        // A nack must arrive before the probe fails, to tell a silent target from silent helpers (Lifeguard).
         let nackTimeout = now.duration(to: probe.failsAt) * 8 / 10
         let request = Message.Body.pingRequest(
             sequence: probe.sequence, target: probe.target,
@@ -72,17 +73,18 @@ extension SWIM {
         for helper in helpers { send(request, to: helper, into: &actions) }
     }
 
-    /// Nobody has heard the target. Helpers that were silent too are probed right away: if several nodes crashed at
-    /// once, all are found out in this one round.
+    /// Suspects the target of a failed probe. Helpers that sent no nack are probed at once, so simultaneous crashes are
+    /// all detected in this round.
     private mutating func handleProbeFailure(_ failed: Probe, at now: Instant, into actions: inout [Action]) {
         let silent = failed.helpers.filter { !failed.nackedBy.contains($0) }
-        // A healthy node that hears nothing does not begin to doubt itself in the middle of finding out.
+        // These follow-up probes keep the base timeouts if the failed probe had them, although the health score now
+        // rises.
         for helper in silent { probe(helper, usesBaseTimeout: failed.usesBaseTimeout, at: now, into: &actions) }
         healthMultiplier.increment(by: failed.helpers.isEmpty ? 1 : silent.count)
         suspect(failed.target, at: now, into: &actions)
     }
 
-    /// Somebody answered: the target itself, or a helper in its name, with what it knows of the target.
+    /// Handles an ack from the target itself, or one forwarded by a helper with its record of the target.
     mutating func handleAck(
         _ sequenceNumber: UInt32, by origin: Origin, with records: [MemberRecord], at now: Instant,
         into actions: inout [Action]
@@ -99,7 +101,7 @@ extension SWIM {
         }
     }
 
-    /// A helper is there but has not heard the target.
+    /// Handles a nack: the helper is reachable, but got no ack from the target.
     mutating func handleNack(_ sequenceNumber: UInt32, by node: NodeID, into actions: inout [Action]) {
         guard let index = probes.firstIndex(where: { $0.sequence == sequenceNumber && $0.helpers.contains(node) })
         else {
@@ -108,7 +110,7 @@ extension SWIM {
         if !probes[index].nackedBy.contains(node) { probes[index].nackedBy.append(node) }
     }
 
-    /// A number for a question; never 0, which asks for nothing.
+    /// Returns the next probe sequence number. Skips 0, which marks a ping that awaits no ack.
     mutating func nextSequence() -> UInt32 {
         lastSequence = lastSequence == .max ? 1 : lastSequence + 1
         return lastSequence

@@ -1,6 +1,6 @@
 import Wire
 
-/// A probe that we carry out for another member.
+/// An indirect probe that this node performs for another member, in response to a ping request.
 struct RelayedProbe: Sendable, Equatable {
     struct Request: Sendable, Equatable {
         let requester: NodeID
@@ -12,20 +12,22 @@ struct RelayedProbe: Sendable, Equatable {
     let request: Request
     let target: NodeID
     let sequence: UInt32
-    /// When we say that there is no answer; nil once that has been said.
+    /// When to send a nack; nil once it has been sent.
     var nackAt: Instant?
-    /// Until when a late answer is still passed on.
+    /// Until when a late ack is still forwarded.
     let expiresAt: Instant
 
     var nextDeadline: Instant { nackAt ?? expiresAt }
 }
 
 extension SWIM {
-    /// More than a small cluster ever needs at once; a bound against a member that floods us.
+    /// The limit on concurrent relayed probes: ample for a small cluster, and a bound against a member that floods us.
     private static var maxRelays: Int { 64 }
 
-    /// Pings a member in another's name. Only members ask, and only members are pinged, where we know them to be:
-    /// nobody can point us at an address.
+    /// Handles a ping request by pinging `target` for the requester.
+    ///
+    /// Only members may ask, and only members are pinged, at their known address. A request cannot direct traffic
+    /// elsewhere.
     mutating func handlePingRequest(
         _ request: RelayedProbe.Request, to target: NodeID, at now: Instant, into actions: inout [Action]
     ) {
@@ -47,7 +49,7 @@ extension SWIM {
         send(.ping(sequence: relay.sequence, target: target), to: peer, into: &actions)
     }
 
-    /// Says no where it is time, and forgets what is over.
+    /// Sends the nacks that are due, and removes expired relays.
     mutating func advanceRelays(at now: Instant, into actions: inout [Action]) {
         for index in relays.indices where relays[index].nackAt.map({ $0 <= now }) == true {
             relays[index].nackAt = nil
@@ -57,13 +59,13 @@ extension SWIM {
         relays.removeAll { $0.expiresAt <= now }
     }
 
-    /// Tells the member that asked; false if nobody asked for this answer.
+    /// Forwards an ack to the member that requested the probe. Returns false if no relay matches.
     mutating func forwardAck(_ sequenceNumber: UInt32, by node: NodeID, into actions: inout [Action]) -> Bool {
         guard let index = relays.firstIndex(where: { $0.sequence == sequenceNumber && $0.target == node }) else {
             return false
         }
         let request = relays.remove(at: index).request
-        // With where it was heard: whoever needs a helper may have an address that it no longer has.
+        // Include the target's record and address: a requester that needs a helper may have a stale address.
         let targetRecord = peerTable[node].flatMap { $0.state == .alive && $0.lastHeardAt != nil ? $0.record : nil }
         respond(request, with: .ack(sequence: request.sequence), about: targetRecord, into: &actions)
         return true

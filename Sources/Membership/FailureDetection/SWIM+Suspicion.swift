@@ -1,11 +1,11 @@
 import Wire
 
 extension SWIM {
-    /// Up to this many others, each that hears of a suspicion probes the suspect itself at once, so that it is
-    /// confirmed or refuted in one probe's time; in larger clusters enough members come round to it by chance.
+    /// With at most this many peers, a node that learns of a suspicion probes the suspect at once, which confirms or
+    /// refutes it within one probe. In larger clusters, the regular probes reach the suspect soon enough.
     private static var maxPeersForImmediateProbe: Int { 8 }
 
-    /// Our own probe of a member failed.
+    /// Marks a member as suspect, or confirms an existing suspicion, after our own probe of it failed.
     mutating func suspect(_ node: NodeID, at now: Instant, into actions: inout [Action]) {
         guard var peer = peerTable[node], peer.state.isPresent else { return }
         if peer.state == .alive {
@@ -23,15 +23,15 @@ extension SWIM {
         peerTable.set(suspected)
     }
 
-    /// Looks for ourselves whether a member that others accuse is there.
+    /// Probes a member that other nodes suspect, if the cluster is small.
     mutating func probeSuspect(_ peer: Peer, at now: Instant, into actions: inout [Action]) {
         guard peer.suspicion?.suspectedBy.contains(session.node) == false else { return }
         guard peerTable.aliveCount + peerTable.suspectCount <= Self.maxPeersForImmediateProbe else { return }
         probe(peer.node, at: now, into: &actions)
     }
 
-    /// When a suspicion ends in death, as things stand: it moves with each confirmation, and with how many members
-    /// are left that could give one.
+    /// When the suspect will be declared dead. The deadline moves with each confirmation, and with the number of
+    /// members that could still confirm.
     func deadline(of suspicion: Suspicion) -> Instant {
         suspicion.start.advanced(by: suspicionTimeout(confirmations: suspicion.confirmations))
     }
@@ -45,13 +45,13 @@ extension SWIM {
             maxTimeout: minTimeout * configuration.maxSuspicionMultiplier)
     }
 
-    /// The timeouts by how many confirmations there are, up to those that are expected; more change nothing. Of hundreds of
-    /// suspicions at once, as after a split, each would work out the same few.
+    /// The timeouts indexed by confirmation count, up to the expected number. Computed once per scan, because a
+    /// partition can cause hundreds of suspicions at once.
     private var suspicionTimeouts: [Duration] {
         (0...configuration.expectedConfirmations).map(suspicionTimeout)
     }
 
-    /// Declares dead who has not refuted, and goes on telling the other suspects (Lifeguard's buddy system).
+    /// Declares suspects dead whose timeout has expired, and keeps notifying the others (Lifeguard's buddy system).
     mutating func advanceSuspicions(at now: Instant, into actions: inout [Action]) {
         guard peerTable.suspectCount > 0 else { return }
         for peer in peerTable.peers {
@@ -68,7 +68,7 @@ extension SWIM {
         var record = peer.record
         record.state = .dead
         apply(record, isFirstHand: false, at: now, into: &actions)
-        // The failed probes were its fault, not ours.
+        // The failed probes were the member's fault, not ours.
         healthMultiplier.decrement()
     }
 
@@ -79,7 +79,7 @@ extension SWIM {
         send(.ping(sequence: 0, target: peer.node), to: peer, into: &actions)
     }
 
-    /// When the next suspicion has something to do.
+    /// The earliest suspicion timeout or suspect ping; nil if there are no suspects.
     var suspicionDeadline: Instant? {
         guard peerTable.suspectCount > 0 else { return nil }
         let timeouts = suspicionTimeouts

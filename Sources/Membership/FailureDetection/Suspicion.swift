@@ -1,12 +1,12 @@
 import Wire
 
-/// A member's grace: since when it is suspected, and by whom.
+/// An ongoing suspicion of a member: when it started and which nodes share it.
 struct Suspicion: Sendable, Equatable {
-    /// When it began here.
+    /// When the suspicion started on this node.
     var start: Instant
-    /// Who accuses, the first one first; all different.
+    /// The suspecting nodes in order of arrival, without duplicates.
     private(set) var suspectedBy: [NodeID]
-    /// When we tell the suspect next; nil unless our own probe missed it.
+    /// When to ping the suspect next, to tell it of the suspicion; nil unless our own probe failed.
     var nextPing: Instant?
 
     init(start: Instant, suspectedBy: [NodeID]) {
@@ -15,13 +15,13 @@ struct Suspicion: Sendable, Equatable {
         for suspecter in suspectedBy { add(suspecter) }
     }
 
-    /// Adds an accuser; false if it is no news, or the case is complete.
+    /// Adds a suspecting node. Returns false if it is already listed or the list is full.
     @discardableResult mutating func add(_ suspecter: NodeID) -> Bool {
         guard !suspectedBy.contains(suspecter), suspectedBy.count < MemberRecord.maxSuspecters else { return false }
         suspectedBy.append(suspecter)
         return true
     }
 
-    /// How many found the same as the first accuser.
+    /// The number of independent suspicions after the first.
     var confirmations: Int { max(0, suspectedBy.count - 1) }
 }

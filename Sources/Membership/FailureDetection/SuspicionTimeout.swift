@@ -1,19 +1,21 @@
-/// The arithmetic of how long a suspicion lasts (Lifeguard §IV-B), in whole numbers, so that it is the same everywhere.
+/// Computes Lifeguard's dynamic suspicion timeout (§IV-B), in integer arithmetic so that all machines agree.
 enum SuspicionTimeout {
-    /// Thousandths of the binary logarithm of 1, 2, … 8.
+    /// log₂ of 1 to 8, in thousandths.
     private static let logarithms: [Int64] = [0, 1000, 1585, 2000, 2322, 2585, 2807, 3000]
 
-    /// The smallest whole number that is not below log₂(n + 1).
+    /// ⌈log₂(members + 1)⌉.
     static func ceilLog2(_ members: Int) -> Int { Int.bitWidth - max(0, members).leadingZeroBitCount }
 
-    /// The shortest suspicion among `members`: longer with more than seven, because news then needs more rounds.
+    /// The minimum timeout for a cluster size. It grows beyond seven members, because gossip then needs more rounds.
     static func minimum(_ base: Duration, members: Int) -> Duration {
         base * max(3, ceilLog2(members)) / 3
     }
 
-    /// From `longest` with no confirmation down to `shortest` with the `expected` number, steeply at first.
+    /// The timeout, which falls logarithmically from `maxTimeout` with no confirmations to `minTimeout` with
+    /// `expected`.
     ///
-    /// With none expected, because nobody else can be reached, waiting longer would tell nothing: it is the shortest.
+    /// If none are expected, because no other member is reachable, waiting longer gains nothing and the minimum
+    /// applies.
     static func duration(confirmations: Int, expected: Int, minTimeout: Duration, maxTimeout: Duration) -> Duration {
         let expected = min(expected, logarithms.count - 1)
         guard expected > 0, confirmations < expected else { return minTimeout }

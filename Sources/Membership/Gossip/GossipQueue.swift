@@ -1,13 +1,13 @@
 import Wire
 
-/// Whose news still has to be spread: the least often sent goes first (SWIM §4.1).
+/// The queue of updates to disseminate, least often sent first (SWIM §4.1).
 ///
-/// Only the node IDs wait here; what is sent is what is known at that moment, so news never goes stale in the queue.
+/// Only node IDs are queued. Each record is looked up when it is sent, so updates never go stale in the queue.
 struct GossipQueue: Sendable {
     private struct Item: Sendable {
         let node: NodeID
         var transmissions: Int
-        /// Later news goes first among equals.
+        /// Breaks ties between equal transmission counts: newer updates go first.
         let order: UInt64
     }
 
@@ -18,7 +18,7 @@ struct GossipQueue: Sendable {
 
     var isEmpty: Bool { items.isEmpty }
 
-    /// News about `node`: it will be sent from the start again.
+    /// Queues an update about `node` and resets its transmission count.
     mutating func add(_ node: NodeID) {
         remove(node)
         order += 1
@@ -27,10 +27,10 @@ struct GossipQueue: Sendable {
 
     mutating func remove(_ node: NodeID) { items.removeAll { $0.node == node } }
 
-    /// Puts as much news as there is room for into `packet`, and counts it as sent once more.
+    /// Piggybacks as many updates as fit onto `packet`, and removes those that have reached `maxTransmissions`.
     ///
-    /// `encode` answers with the record to send, or nil for one that this receiver needs not be told: that counts too. A
-    /// packet counts as full when several records in a row had no room: a long queue is not gone through for each packet.
+    /// `encode` returns the record, or nil if this receiver does not need it, which still counts as a transmission.
+    /// Filling stops when several records in a row do not fit, so a long queue is not scanned for each packet.
     mutating func fill(_ packet: inout PacketBuilder, maxTransmissions: Int, encode: (NodeID) -> [UInt8]?) {
         guard !items.isEmpty else { return }
         var consecutiveSkips = 0

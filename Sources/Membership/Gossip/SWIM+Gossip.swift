@@ -1,19 +1,19 @@
 import Wire
 
 extension SWIM {
-    /// There is news about a node: it rides on everything that is sent, and is sent on its own from now on.
+    /// Queues an update about `node`, to be piggybacked on outgoing messages and sent in gossip rounds.
     mutating func enqueueGossip(_ node: NodeID, at now: Instant) {
         if gossipQueue.isEmpty { nextGossip = max(nextGossip, now) }
         gossipQueue.add(node)
     }
 
-    /// Sends the news to a few members drawn at random, if there is any and it is time.
+    /// Sends the queued updates to a few random members, if a gossip round is due.
     mutating func gossip(at now: Instant, into actions: inout [Action]) {
         guard !gossipQueue.isEmpty, nextGossip <= now else { return }
         let present = peerTable.peers.filter(\.state.isPresent)
         nextGossip = now.advanced(by: configuration.gossipInterval)
         guard !present.isEmpty else {
-            // Whoever comes will be told everything anyway.
+            // A member that joins later gets a full sync anyway.
             gossipQueue = GossipQueue()
             return
         }
@@ -27,8 +27,10 @@ extension SWIM {
         send(body, to: address, node: peer.node, into: &actions)
     }
 
-    /// Sends a message with as much news as fits. Somebody who is not alive here is told so first of all, because
-    /// nobody else can put that right.
+    /// Sends a message with `leadingRecords` and as many queued updates as fit.
+    ///
+    /// A receiver that is not alive in our view gets its own record ahead of the queue, because only it can refute
+    /// that.
     mutating func send(
         _ body: Message.Body, to address: SocketAddress, node: NodeID, leadingRecords: [MemberRecord] = [],
         into actions: inout [Action]
@@ -50,6 +52,6 @@ extension SWIM {
         actions.append(.send(packet.bytes, to: address))
     }
 
-    /// One record and a head always fit.
+    /// The configured payload size, raised so that a header and one record always fit.
     var maxPayloadSize: Int { max(320, configuration.maxPayloadSize) }
 }

@@ -1,7 +1,7 @@
 import Wire
 
 extension SWIM {
-    /// Takes over what somebody says about a node, as far as it supersedes what is known here.
+    /// Merges a received record into the peer table, if it supersedes or adds to the existing entry.
     mutating func merge(
         _ received: MemberRecord, from origin: Origin, isFromSync: Bool, at now: Instant, into actions: inout [Action]
     ) {
@@ -29,8 +29,10 @@ extension SWIM {
         }
     }
 
-    /// After a split, each side holds the other's members for dead, or has even forgotten them: what one side tells about a
-    /// member that is well here is only a suspicion, which the member can refute, and no reason to drop it.
+    /// Turns a report that a present member is dead or forgotten into a suspicion, which the member can refute.
+    ///
+    /// After a partition, each side considers the other side's members dead or has even forgotten them, so such reports
+    /// cannot be trusted.
     private func downgradedToSuspicion(_ record: MemberRecord, existing: Peer?, reporter: NodeID) -> MemberRecord {
         guard let existing, record.state == .dead || record.isForgotten, existing.state.isPresent,
             existing.record.session == record.session
@@ -42,16 +44,17 @@ extension SWIM {
         return downgraded
     }
 
-    /// Whether a member was heard a moment ago: who says that it is dead hears less than we do.
+    /// Whether we heard from the member within two probe intervals, which outweighs a report of its death.
     private func wasRecentlyHeard(_ existing: Peer?, at now: Instant) -> Bool {
         existing?.lastHeardAt.map { $0.duration(to: now) < configuration.probeInterval * 2 } ?? false
     }
 
-    /// Whether the node speaks for itself, from the address that it is reached at.
+    /// Whether the record's node sent it itself, from the address in the record.
     private func isFirstHand(_ record: MemberRecord, from origin: Origin) -> Bool {
         record.session == origin.sender && record.address == origin.source
     }
 
+    /// Adds a node that is not in the table. If the table is full, a present node evicts the oldest departed one.
     private mutating func addPeer(
         _ record: MemberRecord, from origin: Origin, at now: Instant, into actions: inout [Action]
     ) {
@@ -67,7 +70,7 @@ extension SWIM {
         apply(record, isFirstHand: isFirstHand(record, from: origin), at: now, into: &actions)
     }
 
-    /// The same statement as the one held: it may name another accuser, or a newer address.
+    /// Merges a record of the same incarnation and state, which may add a suspecter or a newer address.
     private mutating func mergeConfirmation(
         _ record: MemberRecord, existing: Peer, at now: Instant, into actions: inout [Action]
     ) {
@@ -88,7 +91,7 @@ extension SWIM {
         actions.append(.changed(peer.member, before: peer.state))
     }
 
-    /// What others say about ourselves: our own word counts more, so a wrong belief is answered with a newer statement.
+    /// Handles a record about the local node, and refutes it with a higher incarnation if it is wrong.
     private mutating func mergeLocalRecord(
         _ received: MemberRecord, from origin: Origin, at now: Instant, into actions: inout [Action]
     ) {
@@ -98,7 +101,7 @@ extension SWIM {
             return actions.append(.ignored(.duplicateIdentity))
         }
         guard received.session == session else {
-            // They believe in an earlier run of ours.
+            // The sender still holds a record of one of our earlier sessions.
             return enqueueGossip(session.node, at: now)
         }
         if let seen = received.address { observedAddress = seen }
@@ -110,7 +113,7 @@ extension SWIM {
         incrementIncarnation(above: received.counter, at: now, into: &actions)
     }
 
-    /// Makes `record` the one that is held, with all that follows from it.
+    /// Stores `record` as the peer's current state, gossips it and reports the change.
     mutating func apply(_ record: MemberRecord, isFirstHand: Bool, at now: Instant, into actions: inout [Action]) {
         let before = peerTable[record.node]
         var peer =
@@ -132,7 +135,7 @@ extension SWIM {
         if !isUnchanged, !record.isForgotten { forgetReplaced(named: record.info.name, at: now, into: &actions) }
     }
 
-    /// Brings the probe list, the calls and what is stored into line with a peer's new state.
+    /// Updates the probe list, the hello schedule and the stored peers to match a peer's new state.
     private mutating func reconcile(_ peer: Peer, before: Peer?, at now: Instant) {
         if peer.state.isPresent {
             probeList.insert(peer.node, using: &random)

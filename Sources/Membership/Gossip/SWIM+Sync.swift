@@ -1,7 +1,7 @@
 import Wire
 
 extension SWIM {
-    /// Exchanges everything with a member drawn at random, if it is time: repairs what gossip lost.
+    /// Starts a full state sync with a random member if one is due. This anti-entropy step repairs lost gossip.
     mutating func syncIfDue(at now: Instant, into actions: inout [Action]) {
         guard nextSync <= now else { return }
         let thousandths = Int.random(in: 750...1250, using: &random)
@@ -11,13 +11,15 @@ extension SWIM {
         sync(with: peer.node, at: address, wantsReply: true, into: &actions)
     }
 
-    /// Sends everything that is known here, in as many datagrams as it takes. Each begins with our own record and can
-    /// be used alone; the last one asks for the same in return.
+    /// Sends the full membership state, in as many datagrams as needed.
+    ///
+    /// Each datagram starts with the local record and is usable on its own. With `wantsReply`, the last one requests
+    /// the receiver's state.
     mutating func sync(
         with node: NodeID, at address: SocketAddress, wantsReply: Bool, version: UInt8? = nil,
         into actions: inout [Action]
     ) {
-        // What the receiver has to know about itself comes first.
+        // The receiver's own record goes first.
         let peers = peerTable.peers.filter { $0.node == node } + peerTable.peers.filter { $0.node != node }
         let version = version ?? self.version(for: node)
         let chunks = chunks(of: peers.map(\.record.encoded), version: version)
@@ -30,7 +32,7 @@ extension SWIM {
         }
     }
 
-    /// Our own record and some of `records` in each chunk, as many as fit into a datagram.
+    /// Splits `records` into datagram-sized chunks, each of which starts with the local record.
     private func chunks(of records: [[UInt8]], version: UInt8) -> [[[UInt8]]] {
         var chunks: [[[UInt8]]] = []
         var packet = PacketBuilder(.sync(wantsReply: false), version: version, maxSize: maxPayloadSize)

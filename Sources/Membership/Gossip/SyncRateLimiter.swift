@@ -1,17 +1,16 @@
 import Wire
 
-/// The exchanges of everything that were begun because two nodes met.
+/// Rate-limits the full state syncs that start when two nodes first make contact.
 ///
-/// Two halves of a large cluster that find each other again need few of them: gossip does the rest. If each member of
-/// the one half told each of the other everything, it would take as many datagrams as there are nodes, to the third power.
+/// When a partition of a large cluster heals, a few syncs are enough and gossip does the rest. If every member synced
+/// with every member of the other side, it would take O(n³) datagrams.
 struct SyncRateLimiter: Sendable {
-    /// When one was begun with whom; only looked up, never gone through.
+    /// When the last sync with each node started. Only looked up, never iterated.
     private var lastSyncAt: [NodeID: Instant] = [:]
     private var windowEnd = Instant.zero
     private var syncsInWindow = 0
 
-    /// Whether one that carries so many records may begin with this node: not twice within the spacing, nor with more than
-    /// some in a round of probes.
+    /// Whether a sync of `records` records with `node` is within both `minSyncInterval` and `syncRecordsPerInterval`.
     func allowsSync(
         with node: NodeID, records: Int, at now: Instant, _ configuration: SWIM.Configuration
     ) -> Bool {
@@ -19,11 +18,11 @@ struct SyncRateLimiter: Sendable {
         return windowEnd <= now || syncsInWindow * records < configuration.syncRecordsPerInterval
     }
 
-    /// One begins.
+    /// Counts a sync with `node` against the limits.
     mutating func recordSync(with node: NodeID, at now: Instant, _ configuration: SWIM.Configuration) {
         if windowEnd <= now { (windowEnd, syncsInWindow) = (now.advanced(by: configuration.probeInterval), 0) }
         syncsInWindow += 1
-        // Forgetting costs an exchange too many at worst.
+        // Clearing the table costs at worst a redundant sync.
         if lastSyncAt.count >= configuration.maxMembers { lastSyncAt = [:] }
         lastSyncAt[node] = now
     }

@@ -1,42 +1,42 @@
 public import Wire
 
-/// A node as the others see it.
+/// A node as the membership protocol sees it.
 public struct Member: Sendable, Equatable, Identifiable {
-    /// What is believed of a member. At one incarnation a later case overrides an earlier one.
+    /// A member's SWIM state. At equal incarnation, a later case overrides an earlier one.
     public enum State: UInt8, Sendable, CaseIterable, Comparable {
-        /// It answers.
+        /// The member responds to probes.
         case alive
-        /// It did not answer a probe, and has time to refute.
+        /// The member failed a probe and still has time to refute.
         case suspect
-        /// It did not refute in time.
+        /// The member did not refute before the suspicion timeout.
         case dead
-        /// It said that it goes.
+        /// The member left gracefully.
         case left
 
-        /// Whether `right` overrides `left` at one incarnation.
+        /// Whether `right` overrides `left` at equal incarnation.
         public static func < (left: State, right: State) -> Bool { left.rawValue < right.rawValue }
 
-        /// Whether the member is still probed and told the news: alive or suspect.
+        /// Whether the member is alive or suspect, and so still receives probes and gossip.
         public var isPresent: Bool { self <= .suspect }
     }
 
-    /// Which run of which node this is.
+    /// The member's node ID and current run.
     public var session: Session
-    /// Where it is reached; nil for ourselves until somebody has told us where we are seen.
+    /// The member's gossip address. Nil for the local node until a peer reports the address that it sees.
     public var address: SocketAddress?
-    /// What is believed of it.
+    /// The member's state in our view.
     public var state: State
-    /// Which of its own statements this belief rests on.
+    /// The incarnation that `state` refers to.
     public var incarnation: Incarnation
-    /// What it says about itself.
+    /// The metadata that the member publishes.
     public var info: MemberInfo
-    /// When the state began, by our clock.
+    /// When the member entered `state`, by the local clock.
     public var since: Instant
 
     /// The node ID.
     public var id: NodeID { session.node }
 
-    /// A member.
+    /// Creates a member.
     public init(
         session: Session, address: SocketAddress?, state: State, incarnation: Incarnation, info: MemberInfo,
         since: Instant
@@ -50,26 +50,27 @@ public struct Member: Sendable, Equatable, Identifiable {
     }
 }
 
-/// Orders the statements about one node: by its run, then by the counter that only the node itself raises.
+/// A SWIM incarnation number: orders the updates about one node by session, then by a counter that only that node
+/// increments.
 ///
-/// A restarted node's first word thereby overrides its own death. The salt only decides between two machines that were
-/// made from one card, so that everybody decides alike.
+/// A restarted node's first update therefore overrides its own death. The salt only breaks ties between machines cloned
+/// from one SD card, so that all nodes decide alike.
 public struct Incarnation: Sendable, Hashable, Comparable, CustomStringConvertible {
-    /// The boot counter of the node's run.
+    /// The boot counter of the node's session.
     public var bootCounter: UInt64
-    /// The salt of the node's run.
+    /// The salt of the node's session.
     public var salt: UInt64
-    /// How often the node has refuted or changed something in this run.
+    /// How often the node has refuted a suspicion or changed its metadata in this session.
     public var counter: UInt32
 
-    /// The `counter`-th statement of the run of `boot` and `salt`.
+    /// Creates an incarnation from its parts.
     public init(bootCounter: UInt64, salt: UInt64, counter: UInt32) {
         self.bootCounter = bootCounter
         self.salt = salt
         self.counter = counter
     }
 
-    /// Whether `right` is the later statement.
+    /// Whether `right` is newer than `left`.
     public static func < (left: Incarnation, right: Incarnation) -> Bool {
         (left.bootCounter, left.salt, left.counter) < (right.bootCounter, right.salt, right.counter)
     }

@@ -1,20 +1,19 @@
 internal import Wire
 
-/// What a member says of the cluster keys that it has on its disk. Keys are named by their hints, which give nothing of
-/// them away.
+/// A member's report of the cluster keys on its disk. Keys are identified by their hints, which reveal nothing secret.
 public struct MemberKeyState: Sendable, Hashable {
-    /// In which rotation its newest key was made; 0 for one that was there from the start.
+    /// The rotation generation of the member's newest key; 0 for the initial key.
     public var generation: UInt32
-    /// Its newest key.
+    /// The hint of the member's newest key.
     public var newestHint: UInt32
-    /// Its oldest key, which it still opens.
+    /// The hint of the oldest key that the member still accepts.
     public var oldestHint: UInt32
-    /// The generation of the last drop that it has followed.
+    /// The generation of the last key drop that the member has applied.
     public var lastDropGeneration: UInt32
-    /// Whether it seals with the newest key what it says to all.
+    /// Whether the member seals its broadcasts with the newest key.
     public var sealsWithNewest: Bool
 
-    /// All of it.
+    /// Creates a key state.
     public init(
         generation: UInt32, newestHint: UInt32, oldestHint: UInt32, lastDropGeneration: UInt32, sealsWithNewest: Bool
     ) {
@@ -25,7 +24,7 @@ public struct MemberKeyState: Sendable, Hashable {
         self.sealsWithNewest = sealsWithNewest
     }
 
-    /// How many bytes it takes in a record.
+    /// The encoded size in a member record.
     static let byteCount = 17
 }
 

@@ -1,19 +1,19 @@
 import Wire
 
-/// What is known about one other node.
+/// The local view of one other node.
 struct Peer: Sendable, Equatable {
     var record: MemberRecord
-    /// When its state began.
+    /// When the peer entered its current state.
     var since: Instant
-    /// When a datagram of its own last came from `record.address`; nil if that address is hearsay.
+    /// When a datagram from the peer last arrived from `record.address`; nil if that address is known only from gossip.
     var lastHeardAt: Instant?
-    /// Present exactly while the state is suspect.
+    /// Non-nil exactly while the state is suspect.
     var suspicion: Suspicion?
-    /// When it was first heard of; nil if an earlier run has known it.
+    /// When this node first learned of the peer; nil if an earlier run already knew it.
     var firstSeenAt: Instant?
-    /// When it was last found silent, or gone; nil while it is alive.
+    /// When the peer stopped being alive; nil while it is alive.
     var downSince: Instant?
-    /// Whether it has been there, alive or suspect, since we run.
+    /// Whether the peer has been alive or suspect at any time in this run.
     var wasPresent = false
 
     var node: NodeID { record.node }
@@ -27,7 +27,7 @@ struct Peer: Sendable, Equatable {
     }
 }
 
-/// All other nodes, ordered by node ID, so that going through them is the same everywhere.
+/// All other nodes, sorted by node ID so that iteration is deterministic.
 struct PeerTable: Sendable {
     private(set) var peers: [Peer] = []
     private(set) var aliveCount = 0
@@ -38,7 +38,7 @@ struct PeerTable: Sendable {
         return index < peers.count && peers[index].node == node ? peers[index] : nil
     }
 
-    /// Replaces what is known about the node, or adds it.
+    /// Inserts the peer, or replaces its entry.
     mutating func set(_ peer: Peer) {
         let index = insertionIndex(of: peer.node)
         if index < peers.count, peers[index].node == peer.node {
@@ -57,7 +57,7 @@ struct PeerTable: Sendable {
         peers.remove(at: index)
     }
 
-    /// Whoever has been dead or gone for the longest time.
+    /// The peer that has been dead or left for the longest time, which is the first to be evicted.
     var oldestDeparted: NodeID? {
         peers.filter { !$0.state.isPresent }.min { ($0.since, $0.node) < ($1.since, $1.node) }?.node
     }

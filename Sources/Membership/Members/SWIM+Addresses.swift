@@ -1,7 +1,8 @@
 import Wire
 
 extension SWIM {
-    /// Believes a living member's own datagrams about where it is, but does not follow one with two addresses to and fro.
+    /// Updates a member's address from the source of its own datagram. A hold time keeps multihomed members from
+    /// flapping.
     mutating func learnAddress(of origin: Origin, isHello: Bool, at now: Instant, into actions: inout [Action]) {
         guard var peer = peerTable[origin.sender.node], peer.record.session == origin.sender else { return }
         guard peer.record.address != origin.source else {
@@ -17,8 +18,8 @@ extension SWIM {
         actions.append(.changed(peer.member, before: peer.state))
     }
 
-    /// A member answered us through a helper alone, several times in a row: it lives, and is not where we think. The helper
-    /// has just heard it, and says where.
+    /// Adopts the address that a helper reports for a member, after several consecutive probes succeeded only
+    /// indirectly. The helper has just reached the member, so our address is probably stale.
     mutating func learnAddressFromHelper(
         to node: NodeID, by helper: Origin, _ records: [MemberRecord], at now: Instant, into actions: inout [Action]
     ) {
@@ -34,17 +35,18 @@ extension SWIM {
         actions.append(.changed(peer.member, before: peer.state))
     }
 
-    /// Where a record's node is: seen first-hand if it speaks itself, else what the teller says.
+    /// The address of a record's node: the datagram's source if the node sent the record itself, otherwise the reported
+    /// one.
     func address(in record: MemberRecord, from origin: Origin) -> SocketAddress? {
         if record.session == origin.sender { return origin.source }
         guard let reported = record.address, reported.ip.isLinkLocal else { return record.address }
-        // A link-local address that a neighbour knows is on the link that we share with the neighbour.
+        // A link-local address reported by a neighbour is on the link that we share with that neighbour.
         return SocketAddress(ip: reported.ip, port: reported.port, interface: origin.source.interface)
     }
 
-    /// The address to keep when `record` replaces or restates what is held about a peer.
+    /// The address to keep when `record` replaces or repeats the existing entry for a peer.
     ///
-    /// Hearsay never outweighs an address that this run of the peer was heard from here recently.
+    /// Gossip never overrides an address from which we recently heard the same session directly.
     func preferredAddress(for record: MemberRecord, from origin: Origin, existing: Peer?, at now: Instant)
         -> SocketAddress?
     {

@@ -1,13 +1,12 @@
 public import Wire
 
-/// Members that will not come back: their places were taken, or a person has said so.
+/// Removal of members that will not come back, because they were replaced or an operator said so.
 ///
-/// To forget a member is a statement about it like any other: it goes to everybody by gossip, supersedes that the member is
-/// dead, and is superseded by any later word of the member itself. Earlier versions take it for the member's farewell.
+/// Forgetting a member creates a tombstone record. It spreads by gossip, supersedes the member's death, and is
+/// superseded by any newer record from the member itself. Older versions read it as a graceful leave.
 extension SWIM {
-    /// Counts a member that is gone, or a peer of an earlier run that has not been heard of since, as one no more; here, and
-    /// by and by everywhere.
-    /// - Returns: nil if there is no such member, or it is there.
+    /// Removes a member that is dead or has left, or a known peer not seen in this run, and gossips the removal.
+    /// - Returns: nil if the node is unknown, present or already forgotten, or if this node is leaving.
     public mutating func forget(_ node: NodeID, at now: Instant) -> [Action]? {
         guard !isLeaving, let record = peerTable[node]?.record ?? placeholderRecord(node), !record.state.isPresent,
             !record.isForgotten
@@ -25,8 +24,7 @@ extension SWIM {
         apply(record, isFirstHand: false, at: now, into: &actions)
     }
 
-    /// What can be said of a peer of which nothing but its name and address is known: less than anybody knows who has heard
-    /// it.
+    /// A placeholder record for a peer known only from disk. It has incarnation zero, so any real record supersedes it.
     private func placeholderRecord(_ node: NodeID) -> MemberRecord? {
         unseenPeers.first { $0.id == node }.map {
             Self.makeLeftRecord(of: $0, Incarnation(bootCounter: 0, salt: 0, counter: 0))
@@ -39,7 +37,7 @@ extension SWIM {
             counter: incarnation.counter, state: .left, address: peer.lastAddress, info: MemberInfo(name: peer.name))
     }
 
-    /// Those that an earlier run has forgotten stay so: somebody who was away meanwhile may still list them.
+    /// Restores the tombstones of earlier runs, because a node that was offline may still list those peers.
     mutating func restoreTombstones(_ known: [KnownPeer], at now: Instant) {
         for peer in known where peer.id != session.node && peerTable.peers.count < configuration.maxMembers - 1 {
             guard let incarnation = peer.forgottenIncarnation else { continue }
@@ -49,9 +47,10 @@ extension SWIM {
         }
     }
 
-    /// Forgets the members of this name that are gone and whose places were taken: everybody else who has the name was
-    /// first met after their end, as a machine is that was given a new card. A name that others had beside them, as a
-    /// default name is, says nothing.
+    /// Forgets dead or departed members of this name that have been replaced, as when a machine gets a new SD card.
+    ///
+    /// A member counts as replaced if all other nodes of that name first appeared after it went down. A name that
+    /// several nodes had at the same time, such as a default name, proves nothing.
     mutating func forgetReplaced(named name: String, at now: Instant, into actions: inout [Action]) {
         guard !name.isEmpty, name != localRecord.info.name else { return }
         let gone = peerTable.peers.filter { $0.record.info.name == name && !$0.state.isPresent && !$0.isForgotten }
@@ -64,8 +63,8 @@ extension SWIM {
         }
     }
 
-    /// Whether one was first met after the other's end. A node that started later hears of both in
-    /// its first moments, in any order.
+    /// Whether `successor` first appeared after `departed` went down. A node that starts late learns of both in
+    /// arbitrary order, hence the grace period.
     private func isReplacement(_ successor: Peer, _ departed: Peer) -> Bool {
         guard let firstSeenAt = successor.firstSeenAt, let downSince = departed.downSince else { return false }
         return (departed.wasPresent ? downSince : downSince.advanced(by: configuration.replacementGracePeriod))

@@ -1,16 +1,17 @@
 import Wire
 
-/// A statement about one node. Of two about the same node, the one that supersedes the other is right.
+/// A membership update about one node. Of two records about the same node, the one that supersedes the other wins.
 struct MemberRecord: Equatable, Sendable {
-    /// The most accusers that a record names: the first and as many confirmations as are ever awaited.
+    /// The maximum size of `suspectedBy`: the first suspecter plus the most confirmations that are ever expected.
     static let maxSuspecters = 8
 
     var session: Session
+    /// The counter part of `incarnation`.
     var counter: UInt32
     var state: Member.State
-    /// Who found a suspect silent; empty in any other state.
+    /// The nodes whose probes of this node failed; empty unless the state is suspect.
     var suspectedBy: [NodeID] = []
-    /// Where the node is seen; nil when it speaks about itself, because the datagram's source says it better.
+    /// The node's address. Nil in a node's record about itself, where the datagram's source address is more reliable.
     var address: SocketAddress?
     var info: MemberInfo
 
@@ -18,10 +19,10 @@ struct MemberRecord: Equatable, Sendable {
 
     var incarnation: Incarnation { Incarnation(bootCounter: session.bootCounter, salt: session.salt, counter: counter) }
 
-    /// Whether the others have forgotten the node, which is so only of one that is gone.
+    /// Whether this is the tombstone of a forgotten node. Applies only in the state `left`.
     var isForgotten: Bool { state == .left && info.isForgotten }
 
-    /// The order is total, so everybody ends up with the same record, whatever came first.
+    /// Whether this record overrides `other`. The order is total, so all nodes converge regardless of arrival order.
     func supersedes(_ other: MemberRecord) -> Bool {
         (incarnation, state.rawValue, isForgotten ? 1 : 0)
             > (other.incarnation, other.state.rawValue, other.isForgotten ? 1 : 0)
@@ -31,11 +32,11 @@ struct MemberRecord: Equatable, Sendable {
 extension MemberRecord {
     private static let stateMask: UInt8 = 0x0F
     private static let addressFlag: UInt8 = 0x10
-    /// The most bytes of a newer version's fields that are handed on; a record's length has to stay under 256. A version
-    /// that knows nothing of keys takes their 17 bytes for such fields.
+    /// The maximum size of forwarded unknown fields, since a record must stay under 256 bytes. A version without key
+    /// rotation treats the 17 bytes of key state as such fields.
     private static let maxUnknownFieldsSize = 32
 
-    /// The record behind its length of one byte.
+    /// The encoded record, with a one-byte length prefix.
     var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 128)
         writer.writeNodeID(session.node)
@@ -56,8 +57,7 @@ extension MemberRecord {
         return [UInt8(writer.bytes.count)] + writer.bytes
     }
 
-    /// Reads a record and its length. Fields after those known here are kept as they are; a record of a state that only
-    /// a newer version knows is passed over: nil.
+    /// Reads a length-prefixed record and preserves unknown trailing fields. Returns nil for an unknown member state.
     init?(from reader: inout ByteReader) throws(DecodeError) {
         let length = try reader.readInteger(UInt8.self)
         var body = ByteReader(try reader.readBytes(Int(length)))
@@ -79,7 +79,7 @@ extension MemberRecord {
         info.unknownFields = Array(body.readRemainingBytes())
     }
 
-    /// Four accusers are a suspicion's whole case by default, and leave the record under 256 bytes.
+    /// Four suspecters fully confirm a suspicion by default, and keep the record under 256 bytes.
     private static let maxEncodedSuspecters = 4
 
     private func write(_ suspectedBy: ArraySlice<NodeID>, to writer: inout ByteWriter) {

@@ -1,11 +1,10 @@
 import Wire
 
-/// The most records that one message may hold.
 private let maxRecordsPerMessage = 64
 
-/// One outgoing payload, filled with records up to the limit.
+/// Builds one outgoing payload, adding records up to a size limit.
 ///
-/// kind · version · length of the head · head · number of records · records, each behind its length.
+/// Layout: kind · version · header length · header · record count · length-prefixed records.
 struct PacketBuilder: Sendable {
     private(set) var bytes: [UInt8]
     private let countIndex: Int
@@ -18,10 +17,10 @@ struct PacketBuilder: Sendable {
         self.maxSize = maxSize
     }
 
-    /// Whether it holds no record.
+    /// Whether the packet holds no records.
     var isEmpty: Bool { bytes[countIndex] == 0 }
 
-    /// Adds an encoded record if there is room for it.
+    /// Appends an encoded record. Returns false if it does not fit.
     mutating func add(_ record: [UInt8]) -> Bool {
         guard bytes.count + record.count <= maxSize, bytes[countIndex] < maxRecordsPerMessage else { return false }
         bytes += record
@@ -36,7 +35,8 @@ extension Message {
         case ignored(SWIM.IgnoreReason)
     }
 
-    /// Reads a payload of one of these versions, of which all have the same layout so far. Bytes after the last known field, of the head and of the whole, belong to a newer version.
+    /// Decodes a payload in one of `versions`, which so far share one layout. Extra bytes at the end of the header or
+    /// the payload are ignored, so newer versions can add fields.
     static func decode(_ payload: [UInt8], versions: ClosedRange<UInt8>) -> DecodeResult {
         guard let kind = payload.first else { return .ignored(.malformed) }
         guard (0x10...0x17).contains(kind) else { return .ignored(.unknownKind) }

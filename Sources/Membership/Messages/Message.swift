@@ -1,23 +1,24 @@
 import Wire
 
-/// What members say to each other: a few fields of the message's own, and news about members.
+/// A membership message: a body with a few fields, and piggybacked member records.
 struct Message: Equatable, Sendable {
     enum Body: Equatable, Sendable {
-        /// Are you there? Sequence 0 awaits no answer, it only tells.
+        /// Probes `target`. With sequence 0 the sender awaits no ack and only delivers the records.
         case ping(sequence: UInt32, target: NodeID)
-        /// I am; or: the one that you asked me to ping is.
+        /// Acknowledges a ping or an MTU probe, or forwards the target's ack for a ping request.
         case ack(sequence: UInt32)
-        /// Ping `target` for me, and say so if it has not answered within `patience` milliseconds.
+        /// SWIM's ping-req: asks the receiver to ping `target`, and to send a nack if no ack arrives within the
+        /// timeout.
         case pingRequest(sequence: UInt32, target: NodeID, timeoutMilliseconds: UInt16)
-        /// I am there, but the one that you asked me to ping has not answered.
+        /// Lifeguard's nack: the helper is reachable, but the target of the ping request has not responded.
         case nack(sequence: UInt32)
-        /// News only.
+        /// Carries only member records.
         case gossip
-        /// A part of everything that I know; the last part asks for the same in return.
+        /// One chunk of the sender's full state. The last chunk may request the receiver's state in return.
         case sync(wantsReply: Bool)
-        /// A datagram of full length: does it reach you? Acknowledge it.
+        /// A ping padded to the maximum payload size, to detect a path MTU that is too small.
         case mtuProbe(sequence: UInt32)
-        /// I exist: sent to everybody, and to peers that may have come back.
+        /// Announces the sender for discovery. Broadcast, and sent to seeds and to peers that may have come back.
         case hello
     }
 

@@ -1,9 +1,9 @@
-/// What is wrong with the way between us and a member, although the member lives.
+/// A fault in the network path between this node and a running member.
 public enum PathFault: String, Sendable, Hashable, CaseIterable {
-    /// We hear it, but it does not hear us.
+    /// Outbound failure: we receive the member's datagrams, but it does not receive ours.
     case unheard
-    /// It is there, as others tell, but we do not hear it.
+    /// Inbound failure: other members reach the member, but we receive nothing from it.
     case unhearing
-    /// Small datagrams arrive there, large ones do not: some link on the way carries less than it says (its MTU).
+    /// The path MTU is too small: small datagrams reach the member, large ones do not.
     case narrow
 }

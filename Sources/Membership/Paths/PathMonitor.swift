@@ -1,39 +1,40 @@
 import Wire
 
-/// What was seen of the ways to other members, beyond whether they live.
+/// Detects faults in the network paths to live members: one-way connectivity and a path MTU that is too small.
 struct PathMonitor: Sendable {
     private struct PathStats: Sendable {
-        /// Since when, and until when, it kept accusing us although we had refuted that.
+        /// The period in which the member kept suspecting us although we had refuted the suspicion.
         var staleSuspicion: (since: Instant, last: Instant)?
-        /// How many of our last probes were answered through others alone.
+        /// How many consecutive probes were acknowledged only through helpers.
         var indirectAcks = 0
-        /// When the first of them was.
+        /// When the first of those indirect acks arrived.
         var firstIndirectAckAt = Instant.zero
-        /// How many large datagrams in a row it did not acknowledge.
+        /// How many consecutive MTU probes went unacknowledged.
         var lostMTUProbes = 0
     }
 
-    /// An accusation is stale news, unless it goes on for so long, with no longer pause than this.
+    /// A refuted suspicion indicates a fault only if it is repeated for this long, with no gap above
+    /// `maxStaleSuspicionGap`.
     private static let minStaleSuspicionDuration = Duration.seconds(3)
     private static let maxStaleSuspicionGap = Duration.seconds(2)
-    /// So many probes in a row find no direct way. At 20 % loss that happens once in 20,000 rounds.
+    /// This many consecutive indirect acks indicate a fault. At 20 % loss, chance causes that once in 20,000 rounds.
     private static let indirectAckThreshold = 5
-    /// So many large datagrams in a row are lost. At 20 % loss that happens once in 3,000 attempts.
+    /// This many consecutive lost MTU probes indicate a fault. At 20 % loss, chance causes that once in 3,000 attempts.
     private static let lostMTUProbeThreshold = 8
 
     private var statsByNode: [NodeID: PathStats] = [:]
 
-    /// It holds us for suspect or dead by an older statement of ours than our last.
+    /// Records that `node` considers us suspect or dead at an incarnation that we have already superseded.
     mutating func recordStaleSuspicion(by node: NodeID, at now: Instant) {
         let before = statsByNode[node]?.staleSuspicion
         let isContinuing = before.map { $0.last.advanced(by: Self.maxStaleSuspicionGap) >= now } ?? false
         statsByNode[node, default: PathStats()].staleSuspicion = (isContinuing ? before?.since ?? now : now, now)
     }
 
-    /// It answered a probe, by itself or through another.
+    /// Records that `node` acknowledged a probe, directly or through a helper.
     mutating func recordAck(_ node: NodeID, directly: Bool, at now: Instant) {
         if directly {
-            // Who answers a probe itself has heard it.
+            // A direct ack proves that the member receives our datagrams.
             statsByNode[node]?.staleSuspicion = nil
             statsByNode[node]?.indirectAcks = 0
         } else {
@@ -44,7 +45,7 @@ struct PathMonitor: Sendable {
         }
     }
 
-    /// A large datagram was acknowledged, or was not although it lives.
+    /// Records the outcome of an MTU probe to a live member.
     mutating func recordMTUProbe(to node: NodeID, acknowledged: Bool) {
         if acknowledged {
             statsByNode[node]?.lostMTUProbes = 0
@@ -53,21 +54,21 @@ struct PathMonitor: Sendable {
         }
     }
 
-    /// Whether a large datagram was lost on the way there, but not yet so many that it can't be chance.
+    /// Whether MTU probes to `node` were lost, but still too few to rule out chance.
     func isMTUFaultSuspected(_ node: NodeID) -> Bool {
         (1..<Self.lostMTUProbeThreshold).contains(statsByNode[node]?.lostMTUProbes ?? 0)
     }
 
-    /// Whether so many large datagrams were lost that only small ones seem to pass.
+    /// Whether enough MTU probes were lost to conclude that only small datagrams reach `node`.
     func hasMTUFault(_ node: NodeID) -> Bool { (statsByNode[node]?.lostMTUProbes ?? 0) >= Self.lostMTUProbeThreshold }
 
-    /// Whether several probes in a row found no direct way, so that it may have another address. At 20 % loss two in a row
-    /// do so once in 60 rounds.
+    /// Whether two or more consecutive probes succeeded only indirectly, which suggests a new address. At 20 % loss,
+    /// chance causes that once in 60 rounds.
     func mayHaveMoved(_ node: NodeID) -> Bool { statsByNode[node].map { $0.indirectAcks >= 2 } ?? false }
 
     mutating func remove(_ node: NodeID) { statsByNode[node] = nil }
 
-    /// What follows for a member that was last heard at `heard`; nil if its way is well.
+    /// The fault on the path to `node`; nil if the path is healthy.
     func fault(with node: NodeID, lastHeardAt: Instant?, at now: Instant) -> PathFault? {
         guard let stats = statsByNode[node] else { return nil }
         if let staleSuspicion = stats.staleSuspicion,
@@ -77,7 +78,7 @@ struct PathMonitor: Sendable {
             return .unheard
         }
         if stats.indirectAcks >= Self.indirectAckThreshold {
-            // So many rounds were turns enough for it to probe us.
+            // That many rounds gave the member enough chances to probe us.
             let isHeard = lastHeardAt.map { stats.firstIndirectAckAt < $0 } ?? false
             return isHeard ? .unheard : .unhearing
         }

@@ -1,6 +1,6 @@
 public import Wire
 
-/// A datagram of full length that a member is to acknowledge.
+/// An outstanding MTU probe: a full-size datagram that a member must acknowledge.
 struct MTUProbe: Sendable, Equatable {
     let target: NodeID
     let sequence: UInt32
@@ -8,18 +8,19 @@ struct MTUProbe: Sendable, Equatable {
 }
 
 extension SWIM {
-    /// Who is heard within this time is heard, though it counts as dead: it calls at least so often.
+    /// A member marked dead counts as still sending if heard within this time. A running node sends hellos at least
+    /// this often.
     private static var recentlyHeardWindow: Duration { .seconds(40) }
-    /// What was on its way when somebody was buried does not count.
+    /// Datagrams that arrive this soon after a member is declared dead were already in flight, and do not count.
     private static var inFlightGracePeriod: Duration { .seconds(2) }
 
-    /// What is wrong with the ways to members that live, as far as can be known, ordered by node ID.
+    /// The detected faults in the network paths to running members, sorted by node ID.
     public func pathFaults(at now: Instant) -> [(node: NodeID, fault: PathFault)] {
         peerTable.peers.compactMap { peer in
             switch peer.state {
             case .alive, .suspect:
                 pathMonitor.fault(with: peer.node, lastHeardAt: peer.lastHeardAt, at: now).map { (peer.node, $0) }
-            // It speaks, so it lives; had it heard that it counts as dead, it would have said that it lives.
+            // The member is sending, so it is running. If it could hear us, it would have refuted its death.
             case .dead: isHeardAfterDeath(peer, at: now) ? (peer.node, .unheard) : nil
             case .left: nil
             }
@@ -32,21 +33,23 @@ extension SWIM {
             && heard.duration(to: now) < Self.recentlyHeardWindow
     }
 
-    /// Sees now and then whether a datagram of full length reaches a member. All else is small in a small cluster, so that
-    /// a link with too small an MTU would show only on the day on which something large is to be said.
+    /// Times out the outstanding MTU probe, and sends the next one when due.
+    ///
+    /// All other datagrams in a small cluster are small, so without these probes a low path MTU would go unnoticed
+    /// until a large message is needed.
     mutating func advanceMTUProbe(at now: Instant, into actions: inout [Action]) {
         if let outstanding = mtuProbe, outstanding.failsAt <= now {
             mtuProbe = nil
             if peerTable[outstanding.target]?.state == .alive {
                 pathMonitor.recordMTUProbe(to: outstanding.target, acknowledged: false)
             }
-            // A doubt is cleared up soon.
+            // Retry at once to confirm or rule out a suspected fault.
             if pathMonitor.isMTUFaultSuspected(outstanding.target) { nextMTUProbe = now }
         }
         guard mtuProbe == nil, nextMTUProbe <= now else { return }
         nextMTUProbe = now.advanced(by: configuration.mtuProbeInterval)
         let alive = peerTable.peers.filter { $0.state == .alive && $0.record.address != nil }
-        // Every second time one that is held for narrow: it may be well again.
+        // Half of the time, prefer a member with a known MTU fault, which may have been fixed.
         let faulty = Bool.random(using: &random) ? alive.first { pathMonitor.hasMTUFault($0.node) } : nil
         let target =
             alive.first { pathMonitor.isMTUFaultSuspected($0.node) } ?? faulty ?? alive.randomElement(using: &random)
@@ -60,7 +63,7 @@ extension SWIM {
         actions.append(.send(packet.bytes + padding, to: address))
     }
 
-    /// Whether the acknowledgement was for a datagram of full length.
+    /// Completes the outstanding MTU probe if the ack matches it. Returns whether it did.
     mutating func handleMTUProbeAck(_ sequenceNumber: UInt32, by node: NodeID) -> Bool {
         guard let outstanding = mtuProbe, outstanding.sequence == sequenceNumber, outstanding.target == node else {
             return false

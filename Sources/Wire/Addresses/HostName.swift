@@ -1,12 +1,12 @@
-/// The name of a host as browsers ask for it, in small letters: `www.example.org`.
+/// A validated, lowercase DNS host name, such as `www.example.org`.
 public struct HostName: Hashable, Comparable, Sendable, CustomStringConvertible {
-    /// The name, without a dot at its end.
+    /// The name, without a trailing dot.
     public let description: String
 
-    /// The longest one, in bytes (RFC 1035 §2.3.4).
+    /// The maximum length in bytes (RFC 1035 §2.3.4).
     public static let maxLength = 253
 
-    /// Nil for what is no name of a host, an IP address among others.
+    /// Parses a host name; nil for anything else, including an IP address.
     public init?(_ text: some StringProtocol) {
         var name = text.lowercased()
         if name.hasSuffix(".") { name.removeLast() }
@@ -22,6 +22,6 @@ public struct HostName: Hashable, Comparable, Sendable, CustomStringConvertible 
             && label.utf8.allSatisfy { (97...122).contains($0) || (48...57).contains($0) || $0 == 45 }
     }
 
-    /// The order of the alphabet.
+    /// Orders names lexicographically.
     public static func < (left: HostName, right: HostName) -> Bool { left.description < right.description }
 }

@@ -1,13 +1,13 @@
-/// A path of one host, and everything below it: `shop.example.org/api`.
+/// A host and a path prefix, such as `shop.example.org/api`.
 public struct HostPath: Hashable, Sendable, CustomStringConvertible {
     /// The host.
     public let host: HostName
-    /// The decoded path, without a slash at the end. `/` is the whole host.
+    /// The percent-decoded path, without a trailing slash. `/` covers the whole host.
     public let path: String
 
-    /// This path of this host.
+    /// Creates a host path from its parts.
     public init(host: HostName, path: String) { (self.host, self.path) = (host, path) }
 
-    /// As the settings have it.
+    /// The host followed by the path, as written in the settings.
     public var description: String { "\(host)\(path)" }
 }

@@ -1,5 +1,6 @@
 extension IPAddress {
-    /// Whether it leads to the machine itself, or to what exists on one link alone: clouds tell their machines' secrets there.
+    /// Whether the address is unspecified, loopback, link-local or a cloud metadata endpoint, which serves secrets.
+    /// Used to prevent server-side request forgery (SSRF).
     public var isHostOrLinkLocal: Bool {
         Self.hostAndLinkLocalRanges.contains { unmapped.embeddedIPv4.matches($0, prefix: $1) }
     }
@@ -9,7 +10,7 @@ extension IPAddress {
         (.v6(0xFE80_0000_0000_0000, 0), 10), (.v6(0xFD00_0EC2_0000_0000, 0x254), 128),
     ]
 
-    /// The IPv4 address to which an IPv6 one leads: by NAT64 (RFC 6052), by 6to4 (RFC 3056), or as it was written long ago.
+    /// The IPv4 address embedded in a NAT64 (RFC 6052), 6to4 (RFC 3056) or IPv4-compatible address; otherwise `self`.
     private var embeddedIPv4: IPAddress {
         switch self {
         case .v6(0x0064_FF9B_0000_0000, let low) where low >> 32 == 0: .v4(UInt32(truncatingIfNeeded: low))

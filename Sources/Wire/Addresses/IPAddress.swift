@@ -7,7 +7,7 @@ public enum IPAddress: Hashable, Sendable, CustomStringConvertible {
     /// An IPv6 address: its sixteen bytes as two big-endian numbers.
     case v6(UInt64, UInt64)
 
-    /// Reads the textual form (dotted quad, or RFC 4291 §2.2); nil for anything else.
+    /// Parses a dotted quad or an IPv6 address (RFC 4291 §2.2); nil for anything else.
     public init?(_ text: String) {
         guard !text.utf8.contains(0) else { return nil }  // a C string would end there
         var ipv4 = in_addr()
@@ -41,7 +41,7 @@ public enum IPAddress: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// The IPv4-mapped IPv6 address that stands for an IPv4 one: who connects to it speaks IPv4. An IPv6 address is itself.
+    /// The IPv4-mapped IPv6 form of an IPv4 address; connections to it use IPv4. An IPv6 address is returned unchanged.
     public var mapped: IPAddress {
         if case .v4(let address) = self { .v6(0, 0xFFFF_0000_0000 | UInt64(address)) } else { self }
     }
@@ -49,16 +49,16 @@ public enum IPAddress: Hashable, Sendable, CustomStringConvertible {
     /// Whether this is an IPv4 address.
     public var isIPv4: Bool { if case .v4 = self { true } else { false } }
 
-    /// Whether this is an IPv6 link-local address (fe80::/10), which means something only with an interface.
+    /// Whether this is an IPv6 link-local address (fe80::/10), which is meaningful only together with an interface.
     public var isLinkLocal: Bool { if case .v6(let high, _) = self { high >> 54 == 0x3FA } else { false } }
 
-    /// The IPv4 address that an IPv4-mapped one stands for (::ffff:192.0.2.7, RFC 4291 §2.5.5.2), as a socket for both
-    /// families has it; any other address as it is.
+    /// The IPv4 address inside an IPv4-mapped one (::ffff:192.0.2.7, RFC 4291 §2.5.5.2), as dual-stack sockets report
+    /// it. Any other address is returned unchanged.
     public var unmapped: IPAddress {
         if case .v6(0, let low) = self, low >> 32 == 0xFFFF { .v4(UInt32(truncatingIfNeeded: low)) } else { self }
     }
 
-    /// Whether the first `prefix` bits equal those of `other`. False between families.
+    /// Whether the first `prefix` bits equal those of `other`. False if the address families differ.
     public func matches(_ other: IPAddress, prefix: Int) -> Bool {
         switch (self, other) {
         case (.v4(let left), .v4(let right)):
@@ -79,7 +79,7 @@ public enum IPAddress: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Where a datagram comes from or goes to.
+/// An IP address and a port.
 public struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     /// The IP address.
     public var ip: IPAddress
@@ -88,14 +88,14 @@ public struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     /// The index of the interface that a link-local address belongs to; 0 for any other.
     public var interface: UInt32
 
-    /// The address `ip` with `port`, for a link-local address on the interface with this index.
+    /// Creates a socket address. `interface` is kept only for a link-local address.
     public init(ip: IPAddress, port: UInt16, interface: UInt32 = 0) {
         self.ip = ip
         self.port = port
         self.interface = ip.isLinkLocal ? interface : 0
     }
 
-    /// Reads `192.0.2.7:7373`, `[2001:db8::7]:7373`, or an address alone, which then gets `defaultPort`.
+    /// Parses `192.0.2.7:7373`, `[2001:db8::7]:7373`, or a bare IP address, which gets `defaultPort`.
     public init?(_ text: String, defaultPort: UInt16) {
         if let ip = IPAddress(text) {
             self.init(ip: ip, port: defaultPort)
@@ -111,7 +111,7 @@ public struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
         self.init(ip: ip, port: port)
     }
 
-    /// Digits alone: Swift would take a sign as well.
+    /// Accepts digits only: `UInt16.init` would also accept a sign.
     private static func parsePort(_ text: Substring) -> UInt16? {
         text.utf8.allSatisfy { (48...57).contains($0) } ? UInt16(text) : nil
     }

@@ -1,11 +1,11 @@
-/// A range of addresses with the same first bits, such as `192.168.1.0/24` or `fd00::/8`.
+/// A CIDR address range, such as `192.168.1.0/24` or `fd00::/8`.
 public struct IPNetwork: Hashable, Sendable, CustomStringConvertible {
     /// The first address of the range.
     public let networkAddress: IPAddress
-    /// How many bits its addresses have in common: 0 to 32, or to 128 for IPv6.
+    /// The prefix length in bits: 0 to 32, or 0 to 128 for IPv6.
     public let prefix: Int
 
-    /// The range that `ip` is in. A prefix that is too long or negative is taken for the nearest that there is.
+    /// Creates the network that contains `ip`. `prefix` is clamped to the valid range.
     public init(_ ip: IPAddress, prefix: Int) {
         self.prefix = min(max(0, prefix), ip.isIPv4 ? 32 : 128)
         switch ip {
@@ -17,7 +17,7 @@ public struct IPNetwork: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// Reads an address with the length of its prefix, or an address alone, which is a range of one. Nil for anything else.
+    /// Parses CIDR notation, or a bare address as a single-address network; nil for anything else.
     public init?(_ text: String) {
         let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
         guard let ip = parts.first.flatMap(IPAddress.init) else { return nil }
@@ -26,7 +26,7 @@ public struct IPNetwork: Hashable, Sendable, CustomStringConvertible {
             self.init(ip, prefix: maxPrefix)
             return
         }
-        // Digits alone: Swift would take a sign as well.
+        // Digits only: `Int.init` would also accept a sign.
         guard parts[1].utf8.allSatisfy({ (48...57).contains($0) }), let prefix = Int(parts[1]), prefix <= maxPrefix
         else {
             return nil
@@ -34,7 +34,7 @@ public struct IPNetwork: Hashable, Sendable, CustomStringConvertible {
         self.init(ip, prefix: prefix)
     }
 
-    /// Whether an address is in the range. An IPv4 address is in no range of IPv6, and the other way round.
+    /// Whether `ip` is in the range. False if the address families differ.
     public func contains(_ ip: IPAddress) -> Bool { networkAddress.matches(ip, prefix: prefix) }
 
     /// Such as `192.168.1.0/24`.

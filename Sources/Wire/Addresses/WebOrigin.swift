@@ -1,15 +1,15 @@
-/// A web server by its address, such as `https://example.org:8443/shop`.
+/// The base URL of a web server, such as `https://example.org:8443/shop`.
 public struct WebOrigin: Hashable, Sendable, CustomStringConvertible {
-    /// Whether it is asked over HTTPS.
+    /// Whether the scheme is HTTPS.
     public let isSecure: Bool
-    /// A name in small letters, or an IP address without brackets.
+    /// A lowercase host name, or an IP address without brackets.
     public let host: String
     /// The port.
     public let port: UInt16
-    /// The path before all that is asked for there, without a slash at the end; empty for none.
+    /// The base path that prefixes all requests, without a trailing slash; empty if there is none.
     public let path: String
 
-    /// Nil for what is no `http://` or `https://` address, and for one with a password, a query or a fragment in it.
+    /// Parses an `http://` or `https://` URL; nil for anything else, or if it has credentials, a query or a fragment.
     public init?(_ text: some StringProtocol) {
         let scheme = text.prefix { $0 != ":" }.lowercased()
         guard scheme == "http" || scheme == "https", text.dropFirst(scheme.count).hasPrefix("://"),
@@ -24,7 +24,7 @@ public struct WebOrigin: Hashable, Sendable, CustomStringConvertible {
         (self.host, self.port, self.path) = (host, port ?? (isSecure ? 443 : 80), path)
     }
 
-    /// `[::1]:80`, `example.org:80`, or either without a port.
+    /// Splits `[::1]:80` or `example.org:80` into host and port. The port is optional.
     private static func hostAndPort(of authority: String) -> (String, UInt16?)? {
         var (host, rest) = (authority, Substring())
         if authority.hasPrefix("[") {
@@ -44,12 +44,12 @@ public struct WebOrigin: Hashable, Sendable, CustomStringConvertible {
         return (host, port)
     }
 
-    /// What `Host` says: the port only if it is not the usual one.
+    /// The value of the `Host` header. The scheme's default port is omitted.
     public var authority: String {
         let name = host.contains(":") ? "[\(host)]" : host
         return port == (isSecure ? 443 : 80) ? name : "\(name):\(port)"
     }
 
-    /// The whole address.
+    /// The full URL.
     public var description: String { "\(isSecure ? "https" : "http")://\(authority)\(path)" }
 }

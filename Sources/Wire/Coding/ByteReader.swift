@@ -1,14 +1,14 @@
-/// Why bytes could not be decoded. Decoding changes no state, so after an error nothing has happened.
+/// Why bytes could not be decoded. Decoding has no side effects, so an error needs no cleanup.
 public enum DecodeError: Error, Hashable, Sendable {
     /// The bytes end before the value does.
     case truncated
     /// Bytes are left over after the value.
     case trailingBytes
-    /// A field has a value that its definition rules out.
+    /// A field has a value that the format does not allow.
     case badValue
 }
 
-/// Reads big-endian values from bytes that came from the network: every read is checked.
+/// Reads big-endian values from untrusted bytes. Every read is bounds-checked.
 public struct ByteReader: Sendable {
     @usableFromInline var unread: ArraySlice<UInt8>
 
@@ -18,7 +18,7 @@ public struct ByteReader: Sendable {
     /// A reader at the start of `bytes`.
     public init(_ bytes: ArraySlice<UInt8>) { unread = bytes }
 
-    /// How many bytes have not been read.
+    /// The number of unread bytes.
     public var readableBytes: Int { unread.count }
 
     /// Reads one unsigned integer in network order.
@@ -40,7 +40,7 @@ public struct ByteReader: Sendable {
         return unread.prefix(count)
     }
 
-    /// Reads all that is left.
+    /// Reads all remaining bytes.
     public mutating func readRemainingBytes() -> ArraySlice<UInt8> {
         defer { unread = unread.suffix(0) }
         return unread
@@ -58,14 +58,14 @@ public struct ByteReader: Sendable {
         return SocketAddress(ip: ip, port: try readInteger())
     }
 
-    /// Reads a string with a length of one byte before it; not UTF-8 is a bad value.
+    /// Reads a string with a one-byte length prefix. Throws `badValue` for invalid UTF-8.
     public mutating func readString() throws(DecodeError) -> String {
         let length = try readInteger(UInt8.self)
         guard let text = String(validating: try readBytes(Int(length)), as: UTF8.self) else { throw .badValue }
         return text
     }
 
-    /// Fails unless everything has been read.
+    /// Throws `trailingBytes` unless all bytes have been read.
     public func expectEnd() throws(DecodeError) {
         guard unread.isEmpty else { throw .trailingBytes }
     }

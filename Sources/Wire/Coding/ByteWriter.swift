@@ -2,10 +2,10 @@
 public struct ByteWriter: Sendable {
     @usableFromInline var storage: [UInt8] = []
 
-    /// An empty writer with room for `capacity` bytes.
+    /// Creates an empty writer and reserves `capacity` bytes.
     public init(capacity: Int = 64) { storage.reserveCapacity(capacity) }
 
-    /// What has been written.
+    /// The bytes written so far.
     public var bytes: [UInt8] { storage }
 
     /// Writes an integer in network order.
@@ -13,7 +13,7 @@ public struct ByteWriter: Sendable {
         withUnsafeBytes(of: value.bigEndian) { storage.append(contentsOf: $0) }
     }
 
-    /// Writes bytes as they are.
+    /// Writes raw bytes, without a length prefix.
     @inlinable public mutating func writeBytes(_ newBytes: some Sequence<UInt8>) {
         storage.append(contentsOf: newBytes)
     }
@@ -24,7 +24,7 @@ public struct ByteWriter: Sendable {
         writeInteger(id.low)
     }
 
-    /// Writes an address: a length of 4 or 16, the bytes, the port. The interface means nothing to another node.
+    /// Writes an address: a length of 4 or 16, the bytes, the port. The interface index is local and is omitted.
     public mutating func writeSocketAddress(_ address: SocketAddress) {
         let ip = address.ip.bytes
         writeInteger(UInt8(ip.count))
@@ -32,7 +32,7 @@ public struct ByteWriter: Sendable {
         writeInteger(address.port)
     }
 
-    /// Writes a string's first 255 bytes of UTF-8, cut between characters, with a length of one byte before them.
+    /// Writes a string as UTF-8 with a one-byte length prefix, truncated to 255 bytes at a character boundary.
     public mutating func writeString(_ text: String) {
         var truncated = text[...]
         while truncated.utf8.count > 255 { truncated = truncated.dropLast() }

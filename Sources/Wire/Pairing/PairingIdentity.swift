@@ -1,49 +1,49 @@
 internal import Crypto
 
-/// What a node is known by to others before they have a key in common: an X25519 public key (RFC 7748 §6.1).
+/// The X25519 public key (RFC 7748 §6.1) that identifies a node to peers with which it shares no cluster key yet.
 public struct PairingPublicKey: Hashable, Comparable, Sendable, CustomStringConvertible {
-    /// How many bytes it has: 32.
+    /// The key size in bytes.
     public static let byteCount = 32
 
-    /// The key itself. No secret.
+    /// The raw public key.
     public let bytes: [UInt8]
 
-    /// The key of these 32 bytes; nil for any other count.
+    /// Creates a key from 32 bytes; nil for any other count.
     public init?(bytes: some Collection<UInt8>) {
         guard bytes.count == Self.byteCount else { return nil }
         self.bytes = Array(bytes)
     }
 
-    /// How many characters a fingerprint has: 24.
+    /// The length of a fingerprint in characters.
     public static let fingerprintLength = 24
 
     /// Twenty hexadecimal digits in groups of four, for people to compare.
     ///
-    /// A person's word rests on it. Somebody who has seen it must make 2^80 keys to find another with the same; of
-    /// 64 bits, a room full of graphics cards finds one within a year.
+    /// Operators admit a node by its fingerprint, so it has 80 bits: a second preimage takes 2^80 attempts. With 64
+    /// bits, a GPU farm would find one within a year.
     public var fingerprint: String {
         let digits = SHA256.hash(data: bytes).prefix(10).map(\.hexadecimal)
         return stride(from: 0, to: digits.count, by: 2).map { digits[$0] + digits[$0 + 1] }.joined(separator: "-")
     }
 
-    /// Its fingerprint.
+    /// The fingerprint.
     public var description: String { fingerprint }
 
-    /// Orders keys as their bytes are ordered.
+    /// Orders keys lexicographically by their bytes.
     public static func < (left: PairingPublicKey, right: PairingPublicKey) -> Bool {
         left.bytes.lexicographicallyPrecedes(right.bytes)
     }
 }
 
-/// The secret behind a `PairingPublicKey`: made at first start, kept on the data partition.
+/// A node's X25519 key pair for pairing, generated at first start and stored on the data partition.
 public struct PairingIdentity: Sendable {
-    /// The secret key: 32 bytes.
+    /// The raw private key: 32 bytes.
     public let bytes: [UInt8]
-    /// What the others know of it.
+    /// The public key that peers see.
     public let publicKey: PairingPublicKey
     private let privateKey: Curve25519.KeyAgreement.PrivateKey
 
-    /// The identity of these 32 secret bytes; nil for any other count.
+    /// Creates an identity from a 32-byte private key; nil for any other count.
     public init?(bytes: [UInt8]) {
         guard let secret = try? Curve25519.KeyAgreement.PrivateKey(rawRepresentation: bytes),
             let publicKey = PairingPublicKey(bytes: Array(secret.publicKey.rawRepresentation))
@@ -51,10 +51,10 @@ public struct PairingIdentity: Sendable {
         (self.bytes, self.privateKey, self.publicKey) = (bytes, secret, publicKey)
     }
 
-    /// What both ends of a conversation derive, and nobody else: a key for what `sender` says to the other one. Nil if the
-    /// other key is of the few that agree with every secret (RFC 7748 §6.1: the result is all zeros).
+    /// Derives, by X25519 and HKDF, the cipher for a message from `sender` to the other party.
     ///
-    /// It holds for two nonces, of which each end has chosen one, so that nothing recorded earlier opens with it.
+    /// `nonces` holds one nonce from each party, which prevents replays. Returns nil if `peer` is a low-order point
+    /// (RFC 7748 §6.1: the shared secret is all zeros).
     func deriveCipher(with peer: PairingPublicKey, sender: PairingPublicKey, nonces: [UInt8]) -> PairingCipher? {
         guard let peerKey = try? Curve25519.KeyAgreement.PublicKey(rawRepresentation: peer.bytes),
             let shared = try? privateKey.sharedSecretFromKeyAgreement(with: peerKey),
@@ -68,7 +68,7 @@ public struct PairingIdentity: Sendable {
     }
 }
 
-/// A key that seals one message of one conversation.
+/// A single-use ChaCha20-Poly1305 key for one pairing message.
 struct PairingCipher: Sendable {
     static let hkdfLabel = Array("bramble pairing v1".utf8)
     static let tagByteCount = 16
@@ -77,7 +77,7 @@ struct PairingCipher: Sendable {
 
     fileprivate init(_ key: SymmetricKey) { self.key = key }
 
-    /// The ciphertext and its tag. One key seals one plaintext only: the nonce is zero.
+    /// Returns the ciphertext and its tag. The nonce is zero, which is safe because each key seals only one plaintext.
     func seal(_ plaintext: [UInt8], header: [UInt8]) -> [UInt8]? {
         guard let nonce = try? ChaChaPoly.Nonce(data: [UInt8](repeating: 0, count: 12)),
             let box = try? ChaChaPoly.seal(plaintext, using: key, nonce: nonce, authenticating: header)
@@ -85,7 +85,7 @@ struct PairingCipher: Sendable {
         return Array(box.combined.dropFirst(12))
     }
 
-    /// The plaintext; nil if anything is not as it was sealed.
+    /// Returns the plaintext; nil if authentication fails.
     func open(_ sealed: [UInt8], header: [UInt8]) -> [UInt8]? {
         guard let box = try? ChaChaPoly.SealedBox(combined: [UInt8](repeating: 0, count: 12) + sealed),
             let plaintext = try? ChaChaPoly.open(box, using: key, authenticating: header)

@@ -1,32 +1,33 @@
-/// What nodes say to each other before they have a key in common. Every datagram of it has the same length, so that no
-/// answer is ever longer than what provoked it.
+/// A message between nodes that share no cluster key yet.
+///
+/// All pairing datagrams have the same length, which prevents traffic amplification. The byte offsets:
 ///
 ///     0  magic "BRP"   3  version   4  kind   5  sender's key (32)   37  sender's nonce (16)   53  body   192
 public struct PairingMessage: Hashable, Sendable {
-    /// What it says.
+    /// The type of a message and its fields.
     public enum Body: Hashable, Sendable {
-        /// I am here, in this group, by this name.
+        /// Announces the sender's presence, group and name.
         case announce(Announcement)
-        /// To this key, for the nonce that it announced: the group's cluster key, sealed for it alone.
+        /// Offers the group's cluster key, sealed for the key `to` and bound to the nonce that the receiver announced.
         case offer(to: PairingPublicKey, nonce: PairingNonce, sealed: [UInt8])
-        /// To this key, for the nonce of its offer: I have taken it.
+        /// Confirms to the key `to` that its offer with this nonce was accepted.
         case accept(to: PairingPublicKey, nonce: PairingNonce, sealed: [UInt8])
     }
 
-    /// How a node presents itself.
+    /// The pairing state that a node broadcasts about itself.
     public struct Announcement: Hashable, Sendable {
-        /// The group that it is in.
+        /// The ID of the node's pairing group.
         public var group: UInt64
-        /// Whether it takes others in, or is taken in, by itself.
+        /// Whether the node pairs automatically, without an operator's approval.
         public var isOpen: Bool
-        /// Whether it leaves its group for no other that gathers.
+        /// Whether the node's group is already a cluster, which the node won't leave for another open group.
         public var isEstablished: Bool
-        /// Whether it takes the key of whoever admits it.
+        /// Whether the node asks to be admitted and will accept the key of the group that admits it.
         public var requestsAdmission: Bool
-        /// Its name for people, at most 63 bytes.
+        /// The node's display name, at most 63 bytes.
         public var name: String
 
-        /// The announcement with these values.
+        /// Creates an announcement.
         public init(
             group: UInt64, isOpen: Bool, isEstablished: Bool = false, requestsAdmission: Bool = false, name: String
         ) {
@@ -38,21 +39,21 @@ public struct PairingMessage: Hashable, Sendable {
         }
     }
 
-    /// How long every datagram is.
+    /// The size of every pairing datagram.
     public static let byteCount = 192
     /// The first three bytes.
     public static let magic = Array("BRP".utf8)
     private static let version: UInt8 = 1
     private static let maxNameLength = 63
 
-    /// Whose word it is, as it says itself; offers and acceptances prove it.
+    /// The sender's public key. Authenticated in offers and acceptances, but not in announcements.
     public var sender: PairingPublicKey
-    /// The sender's nonce in this run, or of this offer.
+    /// The sender's nonce for this run, or for this offer.
     public var nonce: PairingNonce
-    /// What it says.
+    /// The message type and its fields.
     public var body: Body
 
-    /// The message with these values.
+    /// Creates a message.
     public init(sender: PairingPublicKey, nonce: PairingNonce, body: Body) {
         self.sender = sender
         self.nonce = nonce
@@ -60,14 +61,14 @@ public struct PairingMessage: Hashable, Sendable {
     }
 }
 
-/// Sixteen random bytes that are never used again.
+/// A random 16-byte nonce that binds pairing messages to one exchange.
 public struct PairingNonce: Hashable, Sendable {
-    /// How many bytes it has.
+    /// The nonce size in bytes.
     public static let byteCount = 16
     /// The bytes.
     public let bytes: [UInt8]
 
-    /// A fresh one.
+    /// Generates a random nonce.
     public init(using random: inout some RandomNumberGenerator) {
         var writer = ByteWriter(capacity: Self.byteCount)
         for _ in 0..<2 { writer.writeInteger(random.next() as UInt64) }
@@ -78,7 +79,7 @@ public struct PairingNonce: Hashable, Sendable {
 }
 
 extension PairingMessage {
-    /// The datagram.
+    /// The message as a datagram, zero-padded to `byteCount`.
     public var encoded: [UInt8] {
         var writer = ByteWriter(capacity: Self.byteCount)
         writer.writeBytes(Self.magic)
@@ -104,10 +105,10 @@ extension PairingMessage {
         return writer.bytes
     }
 
-    /// Whether the bytes begin as such a datagram does.
+    /// Whether the datagram starts with the magic bytes of a pairing message.
     public static func hasMagicPrefix(_ datagram: [UInt8]) -> Bool { datagram.starts(with: magic) }
 
-    /// Reads a datagram that came from the network. What follows the last field belongs to a newer version.
+    /// Decodes an untrusted datagram. Bytes after the last known field are ignored, so newer versions can add fields.
     public init(decoding datagram: [UInt8]) throws(DecodeError) {
         guard datagram.count >= Self.byteCount else { throw .truncated }
         guard datagram.count == Self.byteCount else { throw .trailingBytes }

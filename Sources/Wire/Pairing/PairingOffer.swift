@@ -1,18 +1,18 @@
-/// What an offer carries: a group's cluster key.
+/// The plaintext of a pairing offer: a group and its cluster key.
 public struct PairingOffer: Hashable, Sendable {
-    /// The group.
+    /// The ID of the offering group.
     public var group: UInt64
-    /// Its cluster key.
+    /// The group's cluster key.
     public var key: ClusterKey
-    /// In which rotation of that cluster the key came; 0 for one that was there from the start. Who comes with a cluster of
-    /// its own, and keys of its own, takes this one for newer than any of both.
+    /// The key's rotation generation in the offering cluster; 0 for the initial key. A receiver that has keys of its
+    /// own treats this key as newer than all keys of both clusters.
     public var generation: UInt32
-    /// Whether a person of that group admits the receiver.
+    /// Whether an operator of the offering group has admitted the receiver.
     public var isAdmission: Bool
-    /// Whether the group is a cluster already, by the word of whoever let the sender in.
+    /// Whether the group is already a cluster. The sender may know this only from the node that let it join.
     public var isEstablished: Bool
 
-    /// The offer with these values.
+    /// Creates an offer.
     public init(
         group: UInt64, key: ClusterKey, generation: UInt32 = 0, isAdmission: Bool, isEstablished: Bool = false
     ) {
@@ -25,7 +25,7 @@ public struct PairingOffer: Hashable, Sendable {
 }
 
 extension PairingIdentity {
-    /// The offer as a datagram that only `receiver` can open, and only in the run in which it announced `announced`.
+    /// Seals an offer into a datagram that only `receiver` can open, and only in the run that uses `announcedNonce`.
     public func sealOffer(
         _ offer: PairingOffer, to receiver: PairingPublicKey, announcedNonce: PairingNonce, nonce: PairingNonce
     ) -> [UInt8]? {
@@ -45,7 +45,7 @@ extension PairingIdentity {
         .map(\.encoded)
     }
 
-    /// Opens an offer that was made to this key for the nonce that it announced in this run; nil for any other.
+    /// Opens an offer sealed for this identity and its current `announcedNonce`; nil for any other offer.
     public func openOffer(
         _ sealed: [UInt8], from sender: PairingPublicKey, nonce: PairingNonce, announcedNonce: PairingNonce
     ) -> PairingOffer? {
@@ -61,7 +61,7 @@ extension PairingIdentity {
             isEstablished: flags & 2 != 0)
     }
 
-    /// The answer to an offer, which proves to its sender that this key's owner has it.
+    /// Seals the response to an offer, which proves to `offerer` that this identity has received the offer.
     public func sealAcceptance(
         of group: UInt64, from offerer: PairingPublicKey, offerNonce: PairingNonce, nonce: PairingNonce
     ) -> [UInt8]? {
@@ -77,8 +77,8 @@ extension PairingIdentity {
         .map(\.encoded)
     }
 
-    /// The group that the owner of `sender` has joined by this identity's offer with the nonce `offered`; nil if this is
-    /// not its word.
+    /// Opens the response to our offer with `offerNonce`. Returns the group that `sender` joined, or nil if the
+    /// response is not authentic.
     public func openAcceptance(
         _ sealed: [UInt8], by sender: PairingPublicKey, nonce: PairingNonce, offerNonce: PairingNonce
     ) -> UInt64? {

@@ -1,6 +1,6 @@
 extension ClusterKey {
-    /// The secret by which two nodes prove to each other, on a stream between them, that they hold this key: 32 bytes.
+    /// The 32-byte TLS pre-shared key with which two nodes prove to each other that they hold this cluster key.
     ///
-    /// It is derived for streams alone, so that nothing that TLS does with it can touch what seals datagrams.
+    /// It is derived for streams only, so its use in TLS cannot weaken the datagram keys.
     public var streamSecret: [UInt8] { Self.derive(bytes, "stream tls psk", count: 32) }
 }

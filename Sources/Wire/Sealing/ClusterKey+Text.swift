@@ -1,19 +1,21 @@
 internal import Crypto
 
-/// The text form of a key: `bramble-key-` and 56 characters of base32 (RFC 4648 §6, lower case, unpadded): the key's
-/// 32 bytes and 3 bytes of checksum, so that a mistyped or cut key is told from a wrong one.
+/// The text form of a key: `bramble-key-` and 56 characters of base32 (RFC 4648 §6, lowercase, unpadded).
+///
+/// They encode the 32 key bytes and a 3-byte checksum, which distinguishes a mistyped or truncated key from a wrong
+/// one.
 extension ClusterKey {
     static let textPrefix = "bramble-key-"
     private static let checksumByteCount = 3
     private static let encodedLength = (byteCount + checksumByteCount) * 8 / 5
     private static let base32Alphabet = Array("abcdefghijklmnopqrstuvwxyz234567".utf8)
 
-    /// The key as people copy it from card to card. A secret.
+    /// The key in the form that people copy between SD cards. It is secret.
     public var text: String {
         Self.textPrefix + String(decoding: Self.encodeBase32(bytes + Self.checksum(of: bytes)), as: UTF8.self)
     }
 
-    /// Reads `text`'s form, or 64 hexadecimal digits; capital letters and blanks around the key are accepted.
+    /// Parses the `text` form or 64 hexadecimal digits, ignoring case and surrounding whitespace.
     public init(_ text: String) throws(KeyError) {
         let scalars = Self.trimmed(text)
         if let bytes = Self.decodeHexadecimal(scalars) {

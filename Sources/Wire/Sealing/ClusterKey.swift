@@ -1,34 +1,34 @@
 internal import Crypto
 
-/// The 32 random bytes that make nodes one cluster. Who holds them is trusted; who does not is a stranger.
+/// The 32-byte secret that the nodes of a cluster share. Any node that holds it is trusted.
 ///
-/// Its descriptions show the fingerprint, never the key, so that no log line gives it away.
+/// Its descriptions show the fingerprint, never the key, so that logging cannot leak it.
 public struct ClusterKey: Hashable, Sendable, CustomStringConvertible, CustomDebugStringConvertible,
     CustomReflectable
 {
-    /// How many bytes a key has: 32.
+    /// The key size in bytes.
     public static let byteCount = 32
 
-    /// The key itself. A secret.
+    /// The raw key, which is secret.
     public let bytes: [UInt8]
 
-    /// Four bytes that tell keys apart and give nothing of them away; each datagram carries those of its key, in clear.
+    /// A four-byte key ID, derived one-way from the key. Every datagram carries the hint of its key in cleartext.
     public let hint: UInt32
 
-    /// The key made of these 32 bytes; nil for any other count.
+    /// Creates a key from 32 bytes; nil for any other count.
     public init?(bytes: [UInt8]) {
         guard bytes.count == Self.byteCount else { return nil }
         self.init(unchecked: bytes)
     }
 
-    /// A fresh key from a source of randomness; outside of tests use `generate()`.
+    /// Generates a key from `random`. Outside of tests, use `generate()`.
     public init(using random: inout some RandomNumberGenerator) {
         var writer = ByteWriter(capacity: Self.byteCount)
         for _ in 0..<4 { writer.writeInteger(random.next() as UInt64) }
         self.init(unchecked: writer.bytes)
     }
 
-    /// A fresh key from the system's random source.
+    /// Generates a key from the system's random source.
     public static func generate() -> ClusterKey {
         var system = SystemRandomNumberGenerator()
         return ClusterKey(using: &system)
@@ -39,27 +39,28 @@ public struct ClusterKey: Hashable, Sendable, CustomStringConvertible, CustomDeb
         hint = Self.derive(bytes, "hint", count: 4).reduce(0) { $0 << 8 | UInt32($1) }
     }
 
-    /// Sixteen hexadecimal digits in groups of four, derived one way from the key: safe to show and to compare.
+    /// Sixteen hexadecimal digits in groups of four, derived one-way from the key: safe to show and to compare.
     public var fingerprint: String {
         let digits = Self.derive(bytes, "fingerprint", count: 8).map(\.hexadecimal)
         return stride(from: 0, to: digits.count, by: 2).map { digits[$0] + digits[$0 + 1] }.joined(separator: "-")
     }
 
-    /// By this number all nodes of the cluster give a visitor the same hash, which nobody else can foretell.
+    /// The salt for hashing visitors: the same on all nodes of the cluster, and unpredictable without the key.
     public var visitorSalt: UInt64 { Self.derive(bytes, "visitors", count: 8).reduce(0) { $0 << 8 | UInt64($1) } }
 
-    /// Names the fingerprint, never the key.
+    /// The fingerprint, never the key.
     public var description: String { "cluster key \(fingerprint)" }
 
-    /// Names the fingerprint, never the key.
+    /// The fingerprint, never the key.
     public var debugDescription: String { description }
 
     /// Shows the fingerprint, never the key.
     public var customMirror: Mirror { Mirror(self, children: ["fingerprint": fingerprint]) }
 
-    /// The hint comes from the key, so equal keys have equal hints; a key is looked up for every datagram.
+    /// Hashes only the hint, because a key is looked up for every datagram. Equal keys have equal hints.
     public func hash(into hasher: inout Hasher) { hasher.combine(hint) }
 
+    /// Derives `count` bytes for `purpose` from the key `bytes` with HKDF-SHA256.
     static func derive(_ bytes: [UInt8], _ purpose: String, count: Int) -> [UInt8] {
         let derived = HKDF<SHA256>.deriveKey(
             inputKeyMaterial: SymmetricKey(data: bytes), salt: DerivationLabel.clusterKey, info: Array(purpose.utf8),
@@ -68,7 +69,7 @@ public struct ClusterKey: Hashable, Sendable, CustomStringConvertible, CustomDeb
     }
 }
 
-/// What keeps keys derived for different purposes apart (RFC 5869 §3.1 and §3.2).
+/// Domain separation labels for key derivation (RFC 5869 §3.1 and §3.2).
 enum DerivationLabel {
     static let clusterKey = Array("bramble cluster key v1".utf8)
     static let datagram = Array("bramble datagram v1".utf8)

@@ -1,7 +1,9 @@
 internal import Crypto
 
-/// What a challenge carries and its answer brings back: 16 bytes that only this run of this node could have made, for
-/// one session at one address, within the last 10 to 20 seconds.
+/// The token that a challenge carries and its response echoes.
+///
+/// A 16-byte HMAC that only this run of this node can produce. It is valid for one session at one address, for 10 to 20
+/// seconds.
 struct Cookie: Hashable, Sendable {
     static let byteCount = 16
 
@@ -15,9 +17,9 @@ struct Cookie: Hashable, Sendable {
     fileprivate init(truncating code: some Sequence<UInt8>) { bytes = Array(code.prefix(Self.byteCount)) }
 }
 
-/// Makes and checks cookies, and remembers none: strangers and replays cost no memory.
+/// Generates and verifies cookies statelessly, so unknown peers and replays cost no memory.
 struct CookieGenerator: Sendable {
-    /// How long the time that a cookie is made for lasts. A cookie holds in its own epoch and in the next.
+    /// The length of an epoch. A cookie is valid in the epoch of its creation and in the next.
     static let epochDuration: Duration = .seconds(10)
 
     private let key: SymmetricKey
@@ -50,7 +52,7 @@ struct CookieGenerator: Sendable {
         return now.nanoseconds % length < 0 ? quotient - 1 : quotient
     }
 
-    /// Compares without telling by its time where the first difference is.
+    /// Compares in constant time, so timing does not reveal where the cookies differ.
     private static func constantTimeEquals(_ left: Cookie, _ right: Cookie) -> Bool {
         zip(left.bytes, right.bytes).reduce(0) { $0 | ($1.0 ^ $1.1) } == 0
     }

@@ -1,14 +1,14 @@
-/// Makes and opens datagrams with the keys at hand. It knows nothing of who may be believed; `SealedLink` does.
+/// Encrypts and decrypts datagrams. Sender verification and replay protection are left to `SealedLink`.
 struct DatagramCipher: Sendable {
-    /// For how many sessions the derived keys are kept.
+    /// The maximum number of cached session keys.
     static let maxCachedKeys = 1024
 
-    /// An authentic datagram.
+    /// A decrypted, authentic datagram.
     struct OpenedDatagram: Hashable, Sendable {
         let session: Session
         let sequence: UInt64
         let payload: [UInt8]
-        /// The key that it was sealed with.
+        /// The cluster key that the datagram was sealed with.
         let key: ClusterKey
     }
 
@@ -24,7 +24,7 @@ struct DatagramCipher: Sendable {
 
     let session: Session
     private(set) var sealingKeys: SealingKeys
-    /// Those of our own session, in the order of the keys.
+    /// The keys derived for the local session, in the order of `sealingKeys.keys`.
     private var sessionKeys: [SessionKey]
     private var peerKeyCache = LRUCache<CacheKey, SessionKey>(capacity: maxCachedKeys)
     private var nextSequence: UInt64
@@ -36,18 +36,21 @@ struct DatagramCipher: Sendable {
         nextSequence = firstSequence
     }
 
-    /// How many derived keys are kept now.
+    /// The number of cached session keys of peers.
     var cachedKeyCount: Int { peerKeyCache.count }
 
-    /// The sequence numbers go on: a key that comes back must not meet a number that it has seen.
+    /// Replaces the cluster keys. The sequence number keeps counting, so a key that is added again never reuses a
+    /// nonce.
     mutating func replaceKeys(_ sealingKeys: SealingKeys) {
         self.sealingKeys = sealingKeys
         sessionKeys = sealingKeys.keys.map { SessionKey($0, session) }
         peerKeyCache.removeAll()
     }
 
-    /// One datagram, and one sequence number used up even if the cipher should refuse. A key that is not one of them
-    /// is as good as none: the newest seals. The numbers go on from key to key, as if there were one.
+    /// Encrypts a payload into one datagram, with `key` if that is one of the sealing keys and otherwise with the
+    /// newest.
+    ///
+    /// All keys share one sequence counter. A number is consumed even if encryption fails.
     mutating func seal(_ payload: [UInt8], under key: ClusterKey? = nil) throws(SealError) -> [UInt8] {
         guard !payload.isEmpty else { throw .empty }
         guard payload.count <= PaddedPayload.maxPayloadSize else { throw .tooLong(payload.count) }
@@ -79,7 +82,8 @@ struct DatagramCipher: Sendable {
         return .dropped(.forged)
     }
 
-    /// A derived key is kept only once it has opened something: strangers can't push others' keys out.
+    /// Decrypts with `key`. A derived key is cached only after it has opened a datagram, so forgeries cannot evict
+    /// others.
     private mutating func open(_ datagram: [UInt8], _ header: DatagramHeader, with key: ClusterKey) -> [UInt8]? {
         let headerBytes = datagram[..<DatagramHeader.byteCount]
         let sealed = datagram[DatagramHeader.byteCount...]

@@ -1,4 +1,4 @@
-/// The clear part of a datagram. It is authenticated together with what it precedes.
+/// The cleartext header of a sealed datagram, authenticated as associated data. The byte offsets:
 ///
 ///     0  magic "BRM"     3  version      4  key hint (4)    8  node ID (16)
 ///     24 boot counter (8)   32 session salt (8)   40 sequence number (8)   48 ciphertext, tag (16)
@@ -7,10 +7,10 @@ struct DatagramHeader: Hashable, Sendable {
     static let magic = Array("BRM".utf8)
     static let version: UInt8 = 1
 
-    /// No datagram is longer: 1,200 bytes pass every link without being cut up.
+    /// 1,200 bytes cross any link without fragmentation.
     static let maxDatagramSize = 1200
-    /// No datagram is shorter. The longest challenge or answer has just this size, so that none is ever larger than
-    /// what provoked it and nobody can use a node to multiply traffic.
+    /// Shorter datagrams are padded to this size. The largest challenge or response has exactly this size, so a reply
+    /// is never larger than its trigger, which prevents traffic amplification.
     static let minDatagramSize = 128
 
     let hint: UInt32
@@ -23,7 +23,7 @@ struct DatagramHeader: Hashable, Sendable {
         self.sequence = sequence
     }
 
-    /// Reads the header of a datagram that `formatError(in:)` finds nothing wrong with.
+    /// Decodes the header of a datagram that has passed `formatError(in:)`.
     init(decoding datagram: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(datagram)
         _ = try reader.readBytes(Self.magic.count + 1)
@@ -42,7 +42,7 @@ struct DatagramHeader: Hashable, Sendable {
         return writer.bytes
     }
 
-    /// What is wrong with a datagram by its size, magic and version; nil if nothing is.
+    /// Checks a datagram's size, magic and version. Returns the reason to drop it, or nil if it passes.
     static func formatError(in datagram: [UInt8]) -> DropReason? {
         if datagram.count > maxDatagramSize { return .tooLong }
         if !datagram.starts(with: magic.prefix(datagram.count)) { return .notBramble }
@@ -52,12 +52,13 @@ struct DatagramHeader: Hashable, Sendable {
     }
 }
 
-/// The plaintext of a datagram: the payload's length (2), the payload, zeros up to the smallest datagram's size.
+/// The plaintext framing of a datagram: a two-byte length, the payload, and zero padding up to the minimum size.
 enum PaddedPayload {
     private static let overhead = DatagramHeader.byteCount + SessionKey.tagByteCount
     private static let lengthFieldSize = 2
 
     static let maxPayloadSize = DatagramHeader.maxDatagramSize - overhead - lengthFieldSize
+    /// Shorter payloads are padded to this size.
     static let paddedSize = DatagramHeader.minDatagramSize - overhead - lengthFieldSize
 
     static func wrap(_ payload: [UInt8]) -> [UInt8] {

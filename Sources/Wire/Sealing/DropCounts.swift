@@ -1,63 +1,63 @@
-/// How many datagrams were dropped for which reason, and where the ones that do not open came from.
+/// Counters of dropped datagrams by reason, and the recent sources of those that an operator can act on.
 public struct DropCounts: Hashable, Sendable, Sequence {
-    /// One reason and how often it applied.
+    /// A drop reason and its count.
     public struct Element: Hashable, Sendable {
-        /// Why.
+        /// Why the datagrams were dropped.
         public let reason: DropReason
-        /// How often since the node started.
+        /// The number of drops since the node started.
         public let count: UInt64
     }
 
-    /// Somebody whose datagrams are dropped for a reason that people can do something about.
+    /// A sender whose datagrams are dropped for a reason that an operator can act on.
     public struct Source: Hashable, Sendable {
-        /// Why.
+        /// Why the datagrams were dropped.
         public let reason: DropReason
-        /// Where they come from. Nothing proves it.
+        /// The source address, which is not authenticated.
         public let ip: IPAddress
-        /// The node that the last one names as its sender, where it does not open for want of a key. Nothing proves it.
+        /// The unauthenticated node ID in the latest datagram. Set only if we lack that datagram's key.
         public fileprivate(set) var node: NodeID?
-        /// The hint of the key that the last one is sealed with, in the same case.
+        /// The key hint in the latest datagram. Set only if we lack that key.
         public fileprivate(set) var hint: UInt32?
-        /// How many in the time from the first to the last.
+        /// The number of drops from `firstSeen` to `lastSeen`.
         public fileprivate(set) var count: UInt64
-        /// When the first came, since the last pause.
+        /// When the first datagram of the current series arrived.
         public fileprivate(set) var firstSeen: Instant
-        /// When the last came.
+        /// When the latest datagram arrived.
         public fileprivate(set) var lastSeen: Instant
 
-        /// Whether it is more than what happens whenever two nodes meet.
+        /// Whether the drops go beyond the few that occur whenever two nodes first meet.
         public var isPersistent: Bool { count >= 5 && firstSeen.duration(to: lastSeen) >= .seconds(3) }
     }
 
-    /// The reasons of which the sources are noted.
+    /// The drop reasons for which sources are tracked.
     private static let trackedReasons: Set<DropReason> = [
         .otherCluster, .droppedKey, .forged, .unknownVersion, .unproven,
     ]
-    /// How many sources are noted. Anyone can invent more, so newcomers take the place of each other only, and of who has
-    /// been silent for a while.
+    /// The maximum number of tracked sources. Addresses can be spoofed, so a new source evicts only one that is not
+    /// persistent or has been idle for `evictionIdleTime`.
     private static let maxSources = 16
     private static let evictionIdleTime = Duration.seconds(15)
-    /// A source that was silent for so long is forgotten: longer than the longest pause between two calls to strangers.
+    /// How long an idle source is retained: longer than the maximum interval between two discovery hellos.
     private static let sourceRetention = Duration.seconds(60)
 
     private var counts: [DropReason: UInt64] = [:]
     private var trackedSources: [Source] = []
 
-    /// Nothing dropped yet.
+    /// Creates counters that are all zero.
     public init() {}
 
-    /// How often this reason applied.
+    /// The number of datagrams dropped for `reason`.
     public subscript(reason: DropReason) -> UInt64 { counts[reason] ?? 0 }
 
     /// How many datagrams were dropped for any reason.
     public var total: UInt64 { reduce(0) { $0 &+ $1.count } }
 
-    /// Every reason with its count, zeros too, always in the order of `DropReason.allCases`.
+    /// Iterates over all reasons in the order of `DropReason.allCases`, including those with a count of zero.
     public func makeIterator() -> some IteratorProtocol<Element> {
         DropReason.allCases.lazy.map { Element(reason: $0, count: self[$0]) }.makeIterator()
     }
 
-    /// One more. `header` is what stands in clear in one that no key here opens.
+    /// Counts a drop and tracks its source. `header` is the cleartext header of a datagram whose key we lack.
     mutating func record(
         _ reason: DropReason, from source: SocketAddress, header: DatagramHeader? = nil, at now: Instant
     ) {
@@ -79,7 +79,7 @@ public struct DropCounts: Hashable, Sendable, Sequence {
         }
     }
 
-    /// Whether there is a place for one more source.
+    /// Evicts a source if the list is full. Returns whether another source fits.
     private mutating func evictIfFull(at now: Instant) -> Bool {
         guard trackedSources.count >= Self.maxSources else { return true }
         let evictable = trackedSources.indices.filter {
@@ -92,17 +92,17 @@ public struct DropCounts: Hashable, Sendable, Sequence {
         return true
     }
 
-    /// Who sent what was dropped, in the last minute; in the order in which they were first heard.
+    /// The sources of drops in the last minute, in the order in which they were first seen.
     public func sources(at now: Instant) -> [Source] {
         trackedSources.filter { now <= $0.lastSeen.advanced(by: Self.sourceRetention) }
     }
 
-    /// Forgets who sealed with keys that are ours now.
+    /// Removes the sources that sealed with one of these keys, which we now hold.
     mutating func removeSources(with hints: [UInt32]) {
         trackedSources.removeAll { source in source.hint.map(hints.contains) ?? false }
     }
 
-    /// This reason applies no more to what comes from there.
+    /// Stops tracking `ip` for `reason`, which no longer applies.
     mutating func removeSource(_ reason: DropReason, from ip: IPAddress) {
         trackedSources.removeAll { $0.reason == reason && $0.ip == ip }
     }

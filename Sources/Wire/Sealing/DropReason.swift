@@ -1,38 +1,38 @@
-/// Why a datagram was dropped. Every one that is not passed on is counted under one of these.
+/// Why a datagram was dropped. Every dropped datagram is counted under one of these.
 public enum DropReason: String, Hashable, Sendable, CaseIterable, CustomStringConvertible {
-    /// Fewer bytes than the smallest datagram has.
+    /// Shorter than the minimum datagram size.
     case tooShort
     /// More than 1,200 bytes.
     case tooLong
-    /// Does not begin as Bramble's datagrams do.
+    /// Does not start with Bramble's magic bytes.
     case notBramble
     /// A version of the format that this program does not know.
     case unknownVersion
     /// Sealed with a key that is not among ours.
     case otherCluster
-    /// Sealed with a key that this cluster had once.
+    /// Sealed with a key that this cluster has since dropped.
     case droppedKey
-    /// Names one of our keys but was not sealed with it, or was changed on the way.
+    /// Carries the hint of one of our keys but fails authentication: forged, or corrupted in transit.
     case forged
-    /// Accepted once before.
+    /// Its sequence number has already been accepted.
     case replayed
-    /// So far back that nobody can say whether it was accepted before, or from before its sender was proven.
+    /// Its sequence number is behind the replay window, or predates the sender's verification.
     case tooOld
-    /// From a run of a node that has started again since.
+    /// From an earlier session of a node that has restarted since.
     case retired
-    /// Our own, heard back.
+    /// Our own datagram, looped back.
     case ownEcho
-    /// From a sender that has not answered a challenge from here yet; it was sent one.
+    /// From a sender that is not verified at this address yet. The sender was sent a challenge.
     case unproven
-    /// Authentic, but not made as the format says.
+    /// Authentic, but the plaintext violates the format.
     case malformed
-    /// Authentic, but of a kind of sealing's own that this program does not know.
+    /// Authentic, but a handshake message of a kind that this version does not know.
     case unknownKind
     /// A challenge meant for another session.
     case misdirected
-    /// An answer to a challenge that was not sent from here to this sender, or is more than 20 seconds old.
+    /// A response to a challenge that we did not send to this sender, or that is more than 20 seconds old.
     case badAnswer
-    /// A right answer, but another one came first.
+    /// A valid response from a sender that is already verified.
     case alreadyProven
 
     /// A short name in the style of metrics labels, such as `other_cluster`.
@@ -42,7 +42,7 @@ public enum DropReason: String, Hashable, Sendable, CaseIterable, CustomStringCo
         }
     }
 
-    /// What happened, for people.
+    /// A human-readable explanation.
     public var description: String {
         switch self {
         case .tooShort: "cut short on the way, or not from a Bramble node"

@@ -1,16 +1,16 @@
-/// What sealing itself sends: who are you, and here I am.
+/// A message of the challenge-response handshake with which `SealedLink` verifies a sender.
 enum HandshakeMessage: Hashable, Sendable {
-    /// Asks this session to bring the cookie back from the address that the challenge is sent to.
+    /// Asks this session to echo the cookie from the address that the challenge was sent to.
     case challenge(Session, Cookie)
-    /// Brings a cookie back; with it comes the answerer's own challenge if it does not know the challenger yet.
+    /// Echoes a cookie. Includes the responder's own challenge if it has not verified the challenger yet.
     case response(Cookie, challenge: Cookie?)
 
-    /// The kinds, a payload's first byte, that belong to sealing.
+    /// The message kinds (a payload's first byte) that are reserved for the handshake.
     static let reservedKinds: ClosedRange<UInt8> = 0x00...0x0F
     private static let challengeKind: UInt8 = 0x01
     private static let responseKind: UInt8 = 0x02
 
-    /// Whether a payload of this kind is a message that `init(decoding:)` knows.
+    /// Whether `init(decoding:)` supports this message kind.
     static func isKnownKind(_ kind: UInt8) -> Bool { kind == challengeKind || kind == responseKind }
 
     var encoded: [UInt8] {

@@ -1,17 +1,17 @@
-/// Why a text is not a cluster key, or a list holds none. Each message says what to do.
+/// Why a cluster key could not be parsed, or a key list is empty. Each description says how to fix the problem.
 public enum KeyError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The text neither begins with `bramble-key-` nor is 64 hexadecimal digits.
     case missingPrefix
-    /// After the prefix there are this many characters, and not as many as expected: the key was cut, or glued.
+    /// The number of characters after the prefix is wrong: the key is truncated or has extra text attached.
     case wrongLength(found: Int, expected: Int)
-    /// This character, at this place in the text (counted from 1), occurs in no key.
+    /// The character at this 1-based position is not in the base32 alphabet.
     case badCharacter(Character, position: Int)
-    /// All characters are possible, but they do not belong together: at least one was mistyped.
+    /// All characters are valid but the checksum is wrong, so at least one was mistyped.
     case checksumMismatch
     /// The list of keys is empty.
     case noKeys
 
-    /// What is wrong and what to do, for people.
+    /// A human-readable explanation and remedy.
     public var description: String {
         switch self {
         case .missingPrefix:

@@ -1,30 +1,30 @@
-/// Who a cluster is to the other machines of its LAN, a DHCP server above all: the same on every node.
+/// The identity that the whole cluster presents to its LAN, above all to the DHCP server.
 ///
-/// It is derived from the cluster key, one way, when the cluster first needs it. From then on it travels by itself, so
-/// that it outlives the key.
+/// It is derived one-way from the cluster key when first needed. After that it is replicated separately, so it survives
+/// key rotation.
 public struct LANIdentity: Hashable, Sendable {
-    /// How many bytes it is made of.
+    /// The seed size in bytes.
     public static let byteCount = 16
 
-    /// What it is made of: no secret, for the server is told most of it.
+    /// The bytes that the identifiers are built from. Not secret: the DHCP server sees most of them.
     public let seed: [UInt8]
 
-    /// The identity made of these sixteen bytes; nil for any other count.
+    /// Creates an identity from 16 bytes; nil for any other count.
     public init?(seed: [UInt8]) {
         guard seed.count == Self.byteCount else { return nil }
         self.seed = seed
     }
 
-    /// The identity that a cluster with this key has at first.
+    /// Derives a cluster's initial identity from its key.
     public init(of key: ClusterKey) {
         seed = ClusterKey.derive(key.bytes, "lan identity", count: Self.byteCount)
     }
 
-    /// An Ethernet address that belongs to no manufacturer and to one machine: locally administered and unicast.
+    /// A locally administered, unicast MAC address.
     public var hardwareAddress: [UInt8] { [seed[0] & 0xFC | 0x02] + seed[1..<6] }
 
-    /// What DHCP servers know the cluster by (RFC 4361 §6.1): type 255, an association of 1, and a DUID of a UUID
-    /// (RFC 6355), which is of version 8 (RFC 9562 §5.8).
+    /// The DHCP client identifier (RFC 4361 §6.1): type 255, IAID 1, and a DUID-UUID (RFC 6355) of UUID version 8 (RFC
+    /// 9562 §5.8).
     public var clientIdentifier: [UInt8] {
         var uuid = seed
         uuid[6] = uuid[6] & 0x0F | 0x80

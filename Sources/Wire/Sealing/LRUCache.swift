@@ -1,6 +1,6 @@
-/// A table with a limit: when it is full, what has gone unused for longest makes room.
+/// A bounded dictionary that evicts the least recently used entry when it is full.
 ///
-/// Each use gets a number of its own, so what goes never depends on the order of a dictionary.
+/// Every access gets a unique number, so eviction is deterministic and independent of dictionary order.
 struct LRUCache<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     private struct Entry: Sendable {
         var value: Value
@@ -11,15 +11,15 @@ struct LRUCache<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     private var entries: [Key: Entry] = [:]
     private var accessCounter: UInt64 = 0
 
-    /// An empty table for at most `limit` values, at least one.
+    /// Creates an empty cache. `capacity` is raised to at least 1.
     init(capacity: Int) { self.capacity = max(1, capacity) }
 
     var count: Int { entries.count }
 
-    /// Looks without counting as a use.
+    /// Returns a value without marking it as used.
     func peek(_ key: Key) -> Value? { entries[key]?.value }
 
-    /// Changes a value in place, which counts as a use; nil if there is none.
+    /// Mutates a value in place and marks it as used; nil if the key is absent.
     mutating func withValue<Result>(_ key: Key, _ body: (inout Value) -> Result) -> Result? {
         guard let index = entries.index(forKey: key) else { return nil }
         accessCounter += 1
@@ -27,7 +27,7 @@ struct LRUCache<Key: Hashable & Sendable, Value: Sendable>: Sendable {
         return body(&entries.values[index].value)
     }
 
-    /// Puts a value in, in the place of one with the same key, or else of the longest unused if the table is full.
+    /// Inserts or replaces a value. A new key evicts the least recently used entry if the cache is full.
     mutating func insert(_ value: Value, for key: Key) {
         if entries[key] == nil, entries.count >= capacity { evictLeastRecentlyUsed() }
         accessCounter += 1

@@ -1,35 +1,35 @@
-/// Which of a session's sequence numbers have been accepted: a sliding bitmap (RFC 6479).
+/// The anti-replay window of one session: a sliding bitmap of accepted sequence numbers (RFC 6479).
 ///
-/// The blocks form a ring. Moving forward clears whole blocks, so no bits are ever shifted. One block is always only
-/// partly ahead of the highest number; that is why the window is one block narrower than the ring.
+/// The blocks form a ring. Advancing clears whole blocks, so no bits are shifted. The block that holds the highest
+/// number is only partly used, so the window is one block narrower than the ring.
 struct ReplayWindow: Hashable, Sendable {
     enum Verdict: Hashable, Sendable { case fresh, replayed, tooOld }
 
     private static let blockBits: UInt64 = 64
     private static let blockCount: UInt64 = 32
 
-    /// How far behind the highest number a number may be and still be told fresh from replayed.
+    /// How far a sequence number may lag behind the highest one before it is too old.
     static let width = (blockCount - 1) * blockBits
 
     private var blocks = [UInt64](repeating: 0, count: Int(blockCount))
     private let firstSequence: UInt64
     private(set) var highest: UInt64
 
-    /// A window that has accepted `sequence`; every number before it is too old for good.
+    /// Creates a window that has accepted `sequence`. All lower numbers are permanently too old.
     init(startingAt sequence: UInt64) {
         firstSequence = sequence
         highest = sequence
         mark(sequence)
     }
 
-    /// What is to be done with a datagram of this number. Changes nothing: the number may be forged.
+    /// Classifies a sequence number without recording it, because the number may be forged.
     func verdict(on sequence: UInt64) -> Verdict {
         if sequence > highest { return .fresh }
         if sequence < firstSequence || highest - sequence >= Self.width { return .tooOld }
         return blocks[Self.block(of: sequence)] & Self.bit(of: sequence) == 0 ? .fresh : .replayed
     }
 
-    /// Takes a number that proved to be authentic and fresh as accepted; false, and no change, if it is not fresh.
+    /// Records an authenticated sequence number. Returns false, and changes nothing, if it is not fresh.
     mutating func accept(_ sequence: UInt64) -> Bool {
         guard verdict(on: sequence) == .fresh else { return false }
         advance(to: sequence)

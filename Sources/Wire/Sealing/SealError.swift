@@ -1,17 +1,17 @@
-/// Why a payload was not sealed. Nothing has been sent, and the link can go on unless its numbers are used up.
+/// Why a payload could not be sealed. Nothing was sent, and the link stays usable except after `exhausted`.
 public enum SealError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The payload is empty: it lacks even its kind.
+    /// The payload is empty, so it has no kind byte.
     case empty
-    /// The payload's first byte is a kind that belongs to sealing itself (0x00 to 0x0F).
+    /// The payload's first byte is a kind reserved for the handshake (0x00 to 0x0F).
     case reservedKind(UInt8)
     /// The payload has this many bytes, more than `SealedLink.maxPayloadSize`.
     case tooLong(Int)
     /// All sequence numbers of this session are used up. Only a new session can seal again.
     case exhausted
-    /// The cipher refused, which it does for no payload of a valid size.
+    /// Encryption failed, which never happens for a payload of valid size.
     case cipherFailed
 
-    /// What happened, for people.
+    /// A human-readable explanation.
     public var description: String {
         switch self {
         case .empty: "an empty payload can't be sealed"

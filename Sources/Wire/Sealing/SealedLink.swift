@@ -1,65 +1,65 @@
-/// Everything about sealing, for one run of one node: what goes out is sealed, what comes in is opened, and who sent it
-/// must have answered a fresh challenge before anything it says is passed on.
+/// The secure datagram layer of one session: encryption, replay protection and sender verification.
 ///
-/// Two strangers become known to each other in three datagrams after the first:
+/// A sender's messages are delivered only after it has answered a fresh challenge. Two nodes verify each other in three
+/// datagrams after the first:
 ///
-///     A → B   a message             B does not know A here: counted as unproven
-///     B → A   challenge             a cookie, of which B remembers nothing
-///     A → B   answer + challenge    the cookie comes back: A is proven to B
-///     B → A   answer                B is proven to A
+///     A → B   a message              B has not verified A at this address: counted as unproven
+///     B → A   challenge              a stateless cookie
+///     A → B   response + challenge   the cookie is echoed: B has verified A
+///     B → A   response               A has verified B
 ///
-/// None of them is larger than the one before it. A datagram recorded earlier can't answer a challenge, so a replay
-/// proves nothing; one sent with a false source address draws the challenge to where nobody can answer it.
+/// No datagram is larger than the one before it. A replayed datagram cannot answer a challenge, and a spoofed source
+/// address sends the challenge to a host that cannot answer it.
 public struct SealedLink: Sendable {
-    /// What a datagram turned out to be.
+    /// The outcome of receiving a datagram.
     public enum ReceiveResult: Hashable, Sendable {
-        /// A message of a proven sender, received for the first time. Its payload begins with its kind.
+        /// A new message from a verified sender. The payload's first byte is its kind.
         case message(from: Session, payload: [UInt8])
-        /// Nothing to act on; send this back to the address that the datagram came from.
+        /// A handshake datagram to send back to the source address. There is no message to deliver.
         case reply([UInt8])
-        /// The sender has just answered our challenge. Send the reply, if there is one, back to where it came from.
+        /// The sender has just answered our challenge. Send the reply, if any, back to the source address.
         case verified(Session, reply: [UInt8]?)
-        /// A machine that runs now, which is proven, uses our node ID. Told anew with each datagram it sends.
+        /// Another running, verified machine uses our node ID. Reported for each datagram that it sends.
         case duplicateIdentity(Session, reply: [UInt8]?)
-        /// Nothing to act on, because of this. It has been counted.
+        /// The datagram was dropped and counted.
         case dropped(DropReason)
     }
 
-    /// How many bytes a payload may have.
+    /// The maximum payload size in bytes.
     public static let maxPayloadSize = PaddedPayload.maxPayloadSize
 
-    /// What every datagram begins with, whatever its kind and version: the rest is noise to all nodes.
+    /// The first bytes of every Bramble datagram, of any kind and version. Datagrams without them can be filtered out.
     public static let magicPrefix = Array(DatagramHeader.magic.prefix(2))
 
-    /// The node that a datagram names as its sender, if it is one of ours; whether that is true, `receive` finds out.
+    /// The unauthenticated node ID in a datagram's header; nil if it is not a Bramble datagram. `receive` verifies it.
     public static func claimedSender(of datagram: [UInt8]) -> NodeID? {
         datagram.starts(with: magicPrefix) ? (try? DatagramHeader(decoding: datagram))?.session.node : nil
     }
 
-    /// What was dropped, and why.
+    /// The counters of dropped datagrams.
     public private(set) var drops = DropCounts()
 
     private var cipher: DatagramCipher
     private var peers: VerifiedPeers
     private let cookies: CookieGenerator
-    /// With which key those at an address sealed; kept only while there is more than one.
+    /// The newest key that each peer address has sealed with. Tracked only while there is more than one key.
     private var observedKeys = LRUCache<SocketAddress, ObservedKey>(capacity: VerifiedPeers.maxNodes)
 
     /// The newest key that a session has sealed with.
     public struct ObservedKey: Hashable, Sendable {
-        /// The session: another run may have lost the key.
+        /// The session that used the key. A later session of the node may have lost it.
         public let session: Session
-        /// The key.
+        /// The cluster key that the session used.
         public let key: ClusterKey
 
-        /// This session has sealed with this key.
+        /// Creates the observation that `session` has sealed with `key`.
         public init(session: Session, key: ClusterKey) {
             self.session = session
             self.key = key
         }
     }
 
-    /// The link of this session. `secret` is 32 random bytes of this run that nobody else ever learns.
+    /// Creates the link for `session`. `secret` is the cookie key: 32 random bytes, private to this session.
     public init(session: Session, sealingKeys: SealingKeys, secret: [UInt8]) {
         self.init(session: session, sealingKeys: sealingKeys, secret: secret, firstSequence: 0)
     }
@@ -70,24 +70,24 @@ public struct SealedLink: Sendable {
         cookies = CookieGenerator(secret: secret)
     }
 
-    /// Our session.
+    /// The local session.
     public var session: Session { cipher.session }
 
     /// The keys in use.
     public var sealingKeys: SealingKeys { cipher.sealingKeys }
 
-    /// How many derived keys are kept now.
+    /// The number of cached session keys of peers.
     var cachedKeyCount: Int { cipher.cachedKeyCount }
 
-    /// Swaps the keys while everything runs. Who is proven stays proven.
+    /// Replaces the cluster keys at runtime. Verified peers stay verified.
     public mutating func replaceKeys(_ sealingKeys: SealingKeys) {
         cipher.replaceKeys(sealingKeys)
         drops.removeSources(with: sealingKeys.keys.map(\.hint))
         if sealingKeys.keys.count == 1 { observedKeys.removeAll() }
     }
 
-    /// With which key the one at this address, who is proven, has sealed: it surely has that one. Nil if none was heard
-    /// while there was more than one key.
+    /// The newest key that the verified peer at `address` has sealed with, and so certainly holds. Nil if nothing was
+    /// received from it while there was more than one key.
     public func observedKey(at address: SocketAddress) -> ObservedKey? { observedKeys.peek(address) }
 
     /// Whether this session has answered a challenge from this address.
@@ -95,14 +95,14 @@ public struct SealedLink: Sendable {
         peers.isVerified(session, at: address)
     }
 
-    /// Seals a payload, whose first byte is its kind, into one datagram of at most 1,200 bytes. With the newest key,
-    /// unless another of the keys is asked for.
+    /// Seals a payload, whose first byte is its kind, into one datagram of at most 1,200 bytes. Uses the newest key
+    /// unless `key` selects another of the sealing keys.
     public mutating func seal(_ payload: [UInt8], under key: ClusterKey? = nil) throws(SealError) -> [UInt8] {
         if let kind = payload.first, HandshakeMessage.reservedKinds.contains(kind) { throw .reservedKind(kind) }
         return try cipher.seal(payload, under: key)
     }
 
-    /// Opens a datagram that came from this address at this time.
+    /// Decrypts a datagram, checks it for replay and verifies its sender. Drops are counted in `drops`.
     public mutating func receive(_ datagram: [UInt8], from source: SocketAddress, at now: Instant) -> ReceiveResult {
         let received =
             switch cipher.open(datagram) {
@@ -169,14 +169,14 @@ public struct SealedLink: Sendable {
         }
     }
 
-    /// What a right answer means.
+    /// The result to report for a valid challenge response.
     private func handshakeResult(_ sender: Session, wasVerified: Bool, reply: [UInt8]?) -> ReceiveResult {
         if sender.node == session.node { return .duplicateIdentity(sender, reply: reply) }
         if !wasVerified { return .verified(sender, reply: reply) }
         return reply.map { .reply($0) } ?? .dropped(.alreadyProven)
     }
 
-    /// Asks a sender to prove itself. This is counted although there is something to send.
+    /// Challenges an unverified sender. Its datagram counts as dropped, although there is a reply to send.
     private mutating func challenge(
         _ opened: DatagramCipher.OpenedDatagram, at source: SocketAddress, now: Instant
     ) -> ReceiveResult {
@@ -189,13 +189,13 @@ public struct SealedLink: Sendable {
         return .reply(datagram)
     }
 
-    /// Under the key that the question was sealed with, for the asker may have no other. Nil if the sequence numbers are
-    /// used up.
+    /// Seals a response with the challenge's key, which may be the challenger's only one. Nil if the sequence numbers
+    /// are exhausted.
     private mutating func sealResponse(_ cookie: Cookie, challenge: Cookie?, under key: ClusterKey) -> [UInt8]? {
         try? cipher.seal(HandshakeMessage.response(cookie, challenge: challenge).encoded, under: key)
     }
 
-    /// A session that has once sealed with a newer key does not lose it by sealing with an older one.
+    /// Records the key that the sender used, unless the same session has already used a newer one.
     private mutating func recordKey(of opened: DatagramCipher.OpenedDatagram, at source: SocketAddress) {
         guard sealingKeys.keys.count > 1 else { return }
         func keyIndex(_ key: ClusterKey) -> Int { sealingKeys.keys.firstIndex(of: key) ?? .max }

@@ -1,27 +1,27 @@
-/// The cluster keys that a node holds: the newest seals unless another is asked for, each of them opens.
+/// The cluster keys that a node holds. The newest encrypts by default, and all of them decrypt.
 ///
-/// To rotate keys while the cluster runs: give every node the new key as a second one, then make it the newest
-/// everywhere, then take the old one away.
+/// To rotate keys while the cluster runs: add the new key on every node, then make it the newest everywhere, then
+/// remove the old one.
 public struct SealingKeys: Hashable, Sendable {
-    /// The keys, newest first, each once; never empty.
+    /// The keys, newest first, without duplicates; never empty.
     public let keys: [ClusterKey]
 
-    /// The key that seals.
+    /// The default key for sealing.
     public let newest: ClusterKey
 
-    /// The hints of keys that this cluster had once: what they sealed is told from another cluster's.
+    /// The hints of keys that this cluster has dropped, to tell their datagrams apart from another cluster's.
     public let droppedHints: [UInt32]
 
-    /// These keys; a repeated one counts once. Throws `KeyError.noKeys` for an empty list.
+    /// Creates a key set, ignoring duplicates. Throws `KeyError.noKeys` for an empty list.
     public init(newestFirst keys: [ClusterKey], droppedHints: [UInt32] = []) throws(KeyError) {
         guard let newest = keys.first else { throw .noKeys }
         self.init(newest, older: keys.dropFirst(), droppedHints: droppedHints)
     }
 
-    /// One key.
+    /// Creates a set with a single key.
     public init(_ key: ClusterKey) { self.init(key, older: [], droppedHints: []) }
 
-    /// A key and older ones; a repeated one counts once.
+    /// Creates a set from the newest key and older ones, ignoring duplicates.
     public init(_ newest: ClusterKey, older: some Sequence<ClusterKey>, droppedHints: [UInt32]) {
         self.newest = newest
         self.droppedHints = droppedHints

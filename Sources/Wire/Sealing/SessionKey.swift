@@ -1,9 +1,9 @@
 internal import Crypto
 
-/// The key that one session's datagrams are sealed with under one cluster key.
+/// The ChaCha20-Poly1305 key derived from one cluster key for one session.
 ///
-/// The nonce is the sequence number, which a session never repeats; another run has another boot counter or salt, and so
-/// another key. No nonce is ever used twice under one key.
+/// The nonce is the sequence number, which a session never repeats. Any other session has another boot counter or salt,
+/// and so another key. A nonce is therefore never reused under one key.
 struct SessionKey: Sendable {
     static let tagByteCount = 16
     private static let nonceByteCount = 12
@@ -18,7 +18,7 @@ struct SessionKey: Sendable {
             outputByteCount: 32)
     }
 
-    /// The ciphertext and its tag; nil if the cipher refuses, which it does for no input of a datagram's size.
+    /// Returns the ciphertext and its tag; nil if encryption fails, which never happens for datagram-sized input.
     func seal(_ plaintext: [UInt8], header: [UInt8], sequence: UInt64) -> [UInt8]? {
         guard let nonce = try? ChaChaPoly.Nonce(data: Self.nonce(sequence)),
             let box = try? ChaChaPoly.seal(plaintext, using: key, nonce: nonce, authenticating: header)
@@ -26,7 +26,7 @@ struct SessionKey: Sendable {
         return Array(box.combined.dropFirst(Self.nonceByteCount))
     }
 
-    /// The plaintext; nil if ciphertext, tag or header are not what was sealed.
+    /// Returns the plaintext; nil if ciphertext, tag or header fail authentication.
     func open(_ sealed: ArraySlice<UInt8>, header: ArraySlice<UInt8>, sequence: UInt64) -> [UInt8]? {
         guard let box = try? ChaChaPoly.SealedBox(combined: Self.nonce(sequence) + sealed),
             let plaintext = try? ChaChaPoly.open(box, using: key, authenticating: header)
@@ -34,7 +34,7 @@ struct SessionKey: Sendable {
         return Array(plaintext)
     }
 
-    /// Four zero bytes and the sequence number (RFC 8439 §2.3 leaves the division to the protocol).
+    /// Four zero bytes and the sequence number (RFC 8439 §2.3 leaves the layout to the protocol).
     private static func nonce(_ sequence: UInt64) -> [UInt8] {
         var writer = ByteWriter(capacity: nonceByteCount)
         writer.writeInteger(0 as UInt32)
@@ -44,7 +44,7 @@ struct SessionKey: Sendable {
 }
 
 extension Session {
-    /// How many bytes a session takes in a datagram: 32.
+    /// The encoded size of a session.
     static let byteCount = 32
 }
 

@@ -1,26 +1,26 @@
-/// The sessions that have answered a challenge, where they did, and which of their sequence numbers were accepted.
+/// The sessions that have answered a challenge, with their verified addresses and replay windows.
 ///
-/// Bounded in every direction: what has gone unused for longest makes room. A session that had to is challenged again
-/// when it next speaks; nothing else is lost.
+/// Nodes, sessions and addresses are all bounded, with LRU eviction. An evicted session is simply challenged again when
+/// it next sends.
 struct VerifiedPeers: Sendable {
-    /// How many nodes are remembered.
+    /// The maximum number of tracked nodes.
     static let maxNodes = 1024
-    /// How many sessions of one node: more than one only while two machines use one ID.
+    /// A node has more than one session only while two machines use the same node ID.
     static let maxSessionsPerNode = 4
-    /// How many addresses of one session: a node may have several interfaces, each with IPv4 and IPv6.
+    /// A node may have several interfaces, each with IPv4 and IPv6.
     static let maxAddressesPerSession = 8
-    /// For how long a later run must have been silent before an earlier one may take its place, as after a card was
-    /// restored from a backup. Longer than a cookie holds, so that no recorded answer of the earlier run helps.
+    /// How long a newer session must be silent before an older one is accepted again, as after restoring an SD card
+    /// from a backup. Longer than a cookie's lifetime, so recorded responses of the older session are useless.
     static let retirementTimeout: Duration = .seconds(60)
 
     enum SenderStatus: Hashable, Sendable {
-        /// The session is proven at this address and the number is fresh.
+        /// The session is verified at this address and the sequence number is fresh.
         case verified
-        /// It is unknown, or unknown at this address.
+        /// The session is unknown, or not verified at this address.
         case unverified
-        /// It is known, and this number was accepted before, or is too far back to say.
+        /// The session is known, and the sequence number was already accepted or is behind the replay window.
         case replayed, tooOld
-        /// A later run of the same node is known.
+        /// A newer session of the same node is known.
         case retired
     }
 
@@ -34,13 +34,13 @@ struct VerifiedPeers: Sendable {
     private let localNode: NodeID
     private var nodes: LRUCache<NodeID, [Peer]>
 
-    /// No peers yet; `own` is the node that keeps the list, whose other sessions are twins and retire no one.
+    /// Creates an empty table. Other sessions with the ID `localNode` are clones, and never retire each other.
     init(localNode: NodeID, maxNodes: Int = Self.maxNodes) {
         self.localNode = localNode
         nodes = LRUCache(capacity: maxNodes)
     }
 
-    /// What is known about an authentic datagram's sender. Changes nothing.
+    /// Classifies the sender of an authentic datagram, without changing any state.
     func status(of session: Session, at address: SocketAddress, sequence: UInt64, now: Instant) -> SenderStatus {
         let peers = nodes.peek(session.node) ?? []
         if session.node != localNode, peers.contains(where: { Self.supersedes($0, session, now) }) { return .retired }
@@ -52,15 +52,16 @@ struct VerifiedPeers: Sendable {
         }
     }
 
-    /// Takes a fresh datagram of a session proven at this address as accepted.
+    /// Records a fresh datagram from a session that is verified at this address.
     mutating func accept(_ session: Session, at address: SocketAddress, sequence: UInt64, now: Instant) {
         _ = nodes.withValue(session.node) { peers in
             Self.recordDatagram(session, at: address, sequence: sequence, now: now, among: &peers)
         }
     }
 
-    /// Takes a session as proven at this address: it has answered with this sequence number. A session that was unknown
-    /// begins with this number. Runs of the same node with another boot counter are over.
+    /// Marks a session as verified at this address after a valid response with this sequence number.
+    ///
+    /// A new session's replay window starts at that number. Sessions of the node with another boot counter are removed.
     mutating func markVerified(_ session: Session, at address: SocketAddress, sequence: UInt64, now: Instant) {
         let isClone = session.node == localNode
         let known: Void? = nodes.withValue(session.node) { peers in
@@ -84,11 +85,13 @@ struct VerifiedPeers: Sendable {
         Peer(session: session, window: ReplayWindow(startingAt: sequence), addresses: [address], lastHeard: now)
     }
 
+    /// Whether `peer` is a newer, recently active session that makes `session` obsolete.
     private static func supersedes(_ peer: Peer, _ session: Session, _ now: Instant) -> Bool {
         peer.session.bootCounter > session.bootCounter && peer.lastHeard.duration(to: now) < retirementTimeout
     }
 
-    /// False if the session is not among the peers. Sessions and addresses stand in order of their last use.
+    /// Updates the session's replay window and addresses, keeping both lists in LRU order. Returns false if the session
+    /// is not in `peers`.
     @discardableResult
     private static func recordDatagram(
         _ session: Session, at address: SocketAddress, sequence: UInt64, now: Instant, among peers: inout [Peer]
