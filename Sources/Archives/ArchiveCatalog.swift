@@ -1,23 +1,22 @@
 internal import Releases
 
-/// What an archive holds, by its paths. Of an entry that comes twice, the last is there.
+/// Collects an archive's files and symbolic links by path. If a path occurs twice, the last entry wins.
 struct ArchiveCatalog {
     enum Item {
         case file(StoredFile)
-        /// A symbolic link, as it was packed.
+        /// A symbolic link with its unresolved target.
         case symlink([UInt8])
     }
 
     private var items: [[UInt8]: Item] = [:]
     private var pathBytes = 0
-    /// Whether the archive was made of the folder that is the site: it then names that itself, as `./`.
+    /// Whether the archive has a `./` entry, which shows that its root is the site's root.
     var hasRootEntry = false
 
-    /// The item at a place.
     subscript(path: [UInt8]) -> Item? { items[path] }
 
     mutating func set(_ item: Item, at path: [UInt8]) throws(ArchiveError) {
-        // No system has longer links. What comes twice is counted twice: it came.
+        // Ignore link targets longer than any system allows. A duplicate link counts toward the size limit again.
         if case .symlink(let target) = item {
             guard target.count <= Manifest.maximumPathBytes * 4 else { return }
             pathBytes += target.count
@@ -28,7 +27,7 @@ struct ArchiveCatalog {
         }
     }
 
-    /// All of it in the order of the paths. Where everything is in one folder, that is the site.
+    /// Returns the entries as a sorted tree. Without a root entry, a single top-level folder becomes the site's root.
     consuming func makeTree() -> ArchiveTree {
         let slash = UInt8(ascii: "/")
         var entries = items.map { (path: $0.key, item: $0.value) }

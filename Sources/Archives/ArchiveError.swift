@@ -1,23 +1,23 @@
 public import Releases
 
-/// Why an archive did not become a site. Nothing of it is published.
+/// An error that prevented an archive from being imported. Nothing from the archive is published.
 public enum ArchiveError: Error, Equatable, Sendable {
-    /// Nothing came at all.
+    /// The input was empty.
     case empty
-    /// It is no archive, or one of a kind that is not read.
+    /// The input is not an archive in a supported format.
     case notAnArchive
-    /// It ends before its end: a transfer was cut off, or whoever packed it failed.
+    /// The archive ends prematurely, because the upload or the archiver failed.
     case truncated
-    /// Something in it is wrong; the text is that of libarchive.
+    /// The archive is corrupt. The message usually comes from libarchive.
     case corrupt(String)
-    /// It has a password.
+    /// The archive is password-protected.
     case encrypted
-    /// It takes more memory to unpack it than a node can spare.
+    /// Decompression needs more memory than a node can spare.
     case memoryLimitExceeded
-    /// It could not be read; `code` is the number of the system's error.
+    /// Reading the input failed; `code` is the `errno` value.
     case unreadable(code: Int32)
-    /// It has more entries than any site needs.
+    /// The archive has more entries than any site needs.
     case tooManyEntries
-    /// What it holds can't become a site, or the store could not take it.
+    /// The content is not a valid site, or storing it failed.
     case importFailed(ImportError)
 }

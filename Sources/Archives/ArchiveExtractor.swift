@@ -1,28 +1,29 @@
 internal import Glibc
 
-/// Unpacks an archive into an empty folder, with its hidden files, links and executable bits. Nothing is written outside of it.
+/// Extracts an archive into an empty folder, including hidden files, links and executable bits. Nothing is written
+/// outside the folder.
 public struct ArchiveExtractor {
-    /// Why an archive wasn't unpacked.
+    /// An extraction error.
     public enum Failure: Error, Equatable {
-        /// It can't be read.
+        /// The archive can't be read.
         case archive(ArchiveError)
-        /// This entry would be outside of the folder.
+        /// This entry's path is outside the folder.
         case pathOutsideFolder(String)
-        /// It has more than ``maxBytes``.
+        /// The extracted files exceed ``maxBytes``.
         case tooLarge
-        /// This entry can't be written; `code` is the number of the system's error.
+        /// This entry can't be written; `code` is the `errno` value.
         case unwritable(String, code: Int32)
     }
 
-    /// The most that all files together may have.
+    /// The maximum total size of the extracted files.
     public static let maxBytes = 4 << 30
 
     private let folder: [UInt8]
     private var bytesLeft = maxBytes
-    /// They are made last, when all folders exist, so that no entry is written through one.
+    /// Symbolic links are created last, when all folders exist, so that no entry is written through one.
     private var deferredSymlinks: [(path: [UInt8], target: [UInt8])] = []
 
-    /// Unpacks what `descriptor` gives. A zip that comes through a pipe is copied to `spool` first.
+    /// Extracts the archive read from `descriptor`. A zip from a pipe is first copied to the file at `spool`.
     public static func extract(_ descriptor: Int32, into folder: String, spool: String) throws(Failure) {
         var extractor = ArchiveExtractor(folder: Array(folder.utf8))
         let source = ArchiveSource(descriptor) { true }
@@ -62,7 +63,7 @@ public struct ArchiveExtractor {
         }
     }
 
-    /// The whole path of an entry, whose parent folders exist then.
+    /// Returns an entry's destination path, creating its parent folders.
     private func prepareDestination(of name: [UInt8]) throws(Failure) -> [UInt8] {
         let slash = UInt8(ascii: "/")
         let parts = name.split(separator: slash).filter { !$0.elementsEqual(".".utf8) }
@@ -77,7 +78,7 @@ public struct ArchiveExtractor {
         return path
     }
 
-    /// Copies content into a new file, and returns that open.
+    /// Copies content into a new file and returns its open descriptor.
     private mutating func write(
         _ path: [UInt8], mode: mode_t, from read: (UnsafeMutableRawBufferPointer) -> Int?, readError: () -> ArchiveError
     ) throws(Failure) -> Int32 {

@@ -1,18 +1,18 @@
 internal import Glibc
 public import Releases
 
-/// Reads a site out of an archive: tar, also compressed with gzip, bzip2, xz or zstd, or zip. What it is, its content tells.
+/// Imports a site from a zip or tar archive. A tar may be compressed with gzip, bzip2, xz or zstd; the format is
+/// detected from the content.
 ///
-/// It may come from anywhere. Nothing in it gets a path outside of the site, it takes no more room than the disk has, and one
-/// that was cut off is an error, wherever that was.
+/// The archive is untrusted: no entry can escape the site or fill the disk, and truncation at any point is an error.
 public enum ArchiveImporter {
-    /// Entries beyond this are no site, but a trap; directories and hidden files count.
+    /// The maximum number of entries, including directories and hidden files. It guards against archive bombs.
     static let maxEntries = 1_000_000
-    /// A packed archive may need so many bytes of memory; several may come at once.
+    /// The maximum zstd window size in bytes. Several archives may be imported at once.
     private static let maxWindowBytes: UInt64 = 64 << 20
 
-    /// Puts the files of the archive that `descriptor` gives into the site. `tell` learns how many there are so far. The answer
-    /// no of `shouldContinue`, which is asked again and again, ends it with ``ImportError/stopped``.
+    /// Adds the files of the archive read from `descriptor` to `site`. `onProgress` receives the number of files so
+    /// far. `shouldContinue` is polled; returning false ends the import with ``ImportError/cancelled``.
     public static func read(
         _ descriptor: Int32, into site: inout SiteAssembler,
         while shouldContinue: @escaping @Sendable () -> Bool = { true },
@@ -29,7 +29,7 @@ public enum ArchiveImporter {
         do throws(ImportError) { try addTree(tree, in: &site, skippedFiles) } catch { throw .importFailed(error) }
     }
 
-    /// Checks an archive's first bytes. Returns whether it's a zip.
+    /// Checks an archive's first bytes, rejecting empty input and oversized zstd windows. Returns whether it is a zip.
     static func validateAndDetectZip(_ source: ArchiveSource) throws(ArchiveError) -> Bool {
         let prefix = source.peek(4)
         guard !prefix.isEmpty else { throw source.errorCode.map { .unreadable(code: $0) } ?? .empty }
@@ -39,7 +39,7 @@ public enum ArchiveImporter {
         return prefix.starts(with: "PK".utf8)
     }
 
-    /// A zip has its list of files at the end: what comes through a pipe is put aside first.
+    /// Returns a seekable descriptor, spooling a pipe to a temporary file. A zip's central directory is at its end.
     private static func makeSeekable(
         _ source: ArchiveSource, _ descriptor: Int32, _ site: inout SiteAssembler
     ) throws(ArchiveError) -> Int32 {
@@ -82,7 +82,7 @@ public enum ArchiveImporter {
         return catalog
     }
 
-    /// What the site gets for an entry; nil if that is nothing.
+    /// Stores an entry's content and returns its catalog item; nil if the entry adds nothing to the site.
     private static func storeEntry(
         _ entry: ArchiveReader.Entry, _ reader: ArchiveReader, _ site: inout SiteAssembler, _ catalog: ArchiveCatalog
     ) throws(ArchiveError) -> ArchiveCatalog.Item? {
@@ -100,6 +100,7 @@ public enum ArchiveImporter {
         }
     }
 
+    /// Adds the tree's files to the site and records the skipped ones.
     static func addTree(
         _ tree: ArchiveTree, in site: inout SiteAssembler, _ skippedFiles: SkipSummary
     ) throws(ImportError) {
@@ -107,7 +108,7 @@ public enum ArchiveImporter {
         do throws(ImportError) {
             try walker.forEachFile { file, path throws(ImportError) in try site.add(file, at: path) }
         } catch  where error.exceedsLimits {
-            // What a link adds must not cost what the site has without it.
+            // If symbolic links made the site too large, retry without them instead of failing.
             site.reset()
             walker = ArchiveTreeWalker(tree, followsLinks: false)
             try walker.forEachFile { file, path throws(ImportError) in try site.add(file, at: path) }

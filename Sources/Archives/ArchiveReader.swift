@@ -2,16 +2,16 @@ internal import CArchive
 internal import Glibc
 internal import Releases
 
-/// One after the other what is in an archive, by libarchive. Names are bytes: what they should be is the caller's to say.
+/// Reads an archive's entries sequentially with libarchive. Paths are raw bytes, which the caller must validate.
 final class ArchiveReader {
-    /// Something in the archive.
+    /// An entry of the archive.
     struct Entry {
         enum Kind {
             case file
             case directory
-            /// A symbolic link to this place.
+            /// A symbolic link with its target.
             case symlink([UInt8])
-            /// Another name of an entry that came before.
+            /// A hard link to an earlier entry.
             case hardLink([UInt8])
             case other
         }
@@ -24,12 +24,12 @@ final class ArchiveReader {
     private let archive: OpaquePointer
     private let source: ArchiveSource
     private let zip: ZipFile?
-    /// libarchive takes names apart by the language of the thread, and a daemon has none.
+    /// libarchive decodes names with the thread's locale, and a daemon has none set.
     private let locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", nil)
     private let previousLocale: locale_t?
 
-    /// Begins to read. `file` is an archive that must be read from its end (zip); else it comes from `source`, piece by piece.
-    /// To be used on one thread only.
+    /// Opens the archive. Pass a seekable descriptor as `file` for a zip; otherwise the archive is streamed from
+    /// `source`. The reader must stay on one thread.
     init(_ source: ArchiveSource, file: Int32?) throws(ArchiveError) {
         guard let archive = archive_read_new() else { throw .corrupt("out of memory") }
         self.archive = archive
@@ -38,7 +38,7 @@ final class ArchiveReader {
         previousLocale = locale.map { uselocale($0) }
         let result: Int32
         if let zip {
-            // The other way of reading zip, from its beginning, would not notice that the end is missing.
+            // The streaming zip reader would not notice a truncated archive.
             archive_read_support_format_zip_seekable(archive)
             result = zip.open(archive)
         } else {
@@ -57,7 +57,7 @@ final class ArchiveReader {
                 }, nil)
         }
         guard result == ARCHIVE_OK else {
-            // That it is unknown (ARCHIVE_ERRNO_FILE_FORMAT) says of a zip that its end is missing.
+            // For a zip, an unrecognized format (ARCHIVE_ERRNO_FILE_FORMAT) means that its end is missing.
             let isUnknown = archive_errno(archive) == EILSEQ
             throw lastError(orElse: isUnknown ? file == nil ? .notAnArchive : .truncated : nil)
         }
@@ -71,7 +71,7 @@ final class ArchiveReader {
         }
     }
 
-    /// The next entry; nil after the last. An archive that ends without saying so is cut off.
+    /// Returns the next entry, or nil after the last. Throws `truncated` if the end-of-archive marker is missing.
     func next() throws(ArchiveError) -> Entry? {
         var found: OpaquePointer?
         let result =
@@ -82,7 +82,7 @@ final class ArchiveReader {
             guard isComplete else { throw .truncated }
             return nil
         }
-        // A warning says that a name or a time is odd, and names are looked at here.
+        // Warnings concern odd names or timestamps. They are ignored, because names are validated separately.
         guard result == ARCHIVE_OK || result == ARCHIVE_WARN, let found else { throw lastError() }
         guard archive_entry_is_encrypted(found) == 0 else { throw .encrypted }
         guard !usesUnboundedMemory else { throw .memoryLimitExceeded }
@@ -92,25 +92,25 @@ final class ArchiveReader {
             isExecutable: archive_entry_perm(found) & 0o111 != 0)
     }
 
-    /// Reads the content of the entry that came last: 0 at its end, nil after an error, which `fault` tells.
+    /// Reads the current entry's content. Returns 0 at its end, or nil on failure; see `lastError(orElse:)`.
     func read(into buffer: UnsafeMutableRawBufferPointer) -> Int? {
         let count = archive_read_data(archive, buffer.baseAddress, buffer.count)
         return count >= 0 ? Int(count) : nil
     }
 
-    /// What went wrong.
+    /// Returns the cause of the last failure. Errors of the input take precedence over `other`.
     func lastError(orElse other: ArchiveError? = nil) -> ArchiveError {
         if source.isCancelled { return .importFailed(.cancelled) }
         if let code = source.errorCode { return .unreadable(code: code) }
         if let error = source.decompressionError ?? zip?.error { return error }
         if let other { return other }
-        // It wanted more than there is.
+        // libarchive needed more input than there was.
         if source.isAtEnd { return .truncated }
         return .corrupt(archive_error_string(archive).map { String(cString: $0) } ?? "unknown error")
     }
 
-    /// Whether the end of the archive was there. A tar has blocks of zeros after its last entry; libarchive also does without,
-    /// and then stands where the next entry would begin. A zip without its end is not even opened.
+    /// Whether the end-of-archive marker was present. A tar ends with zero blocks, but libarchive also accepts one
+    /// without, and then stops at the next header's position. A truncated zip already fails to open.
     private var isComplete: Bool {
         guard archive_format(archive) & ARCHIVE_FORMAT_BASE_MASK == ARCHIVE_FORMAT_TAR else { return true }
         return archive_filter_bytes(archive, 0) - archive_read_header_position(archive) >= 512
@@ -118,8 +118,7 @@ final class ArchiveReader {
 
     private var isZip: Bool { archive_format(archive) & ARCHIVE_FORMAT_BASE_MASK == ARCHIVE_FORMAT_ZIP }
 
-    /// Whether the entry that came last is in a zip and packed in a way that may take any amount of memory: hardly a program uses
-    /// these.
+    /// Whether the current zip entry uses LZMA, xz or PPMd. These methods are rare and can need any amount of memory.
     private var usesUnboundedMemory: Bool {
         guard isZip,
             let name = archive_format_name(archive).map({ String(cString: $0) })

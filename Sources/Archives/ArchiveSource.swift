@@ -1,33 +1,33 @@
 internal import Glibc
 
-/// The bytes of an archive: a file, or what somebody's command is still writing.
+/// The input bytes of an archive, from a file or from a pipe that is still being written.
 final class ArchiveSource {
     private let descriptor: Int32
     private let shouldContinue: @Sendable () -> Bool
-    /// What was read to see what kind of archive it is.
+    /// The bytes read ahead to detect the format.
     private var peeked: [UInt8] = []
-    /// Where the last piece is, for as long as libarchive reads it.
+    /// Holds the most recent chunk while libarchive reads it.
     private let chunkBuffer = UnsafeMutableRawBufferPointer.allocate(byteCount: chunkBytes, alignment: 16)
 
-    /// Whether there is no more.
+    /// Whether the input has reached end of file.
     private(set) var isAtEnd = false
-    /// The number of the error that ended it, if one did.
+    /// The `errno` value of a failed read, if any.
     private(set) var errorCode: Int32?
-    /// Whether nobody wants it any more.
+    /// Whether the caller cancelled reading.
     private(set) var isCancelled = false
-    /// What is wrong with the way it was packed, if something is.
+    /// The error of the xz decoder, if any.
     private(set) var decompressionError: ArchiveError?
     private lazy var decoder = peek(XZDecoder.magic.count) == XZDecoder.magic ? XZDecoder() : nil
 
     private static let chunkBytes = 128 << 10
-    /// Between two looks whether somebody still wants it, while nothing comes (milliseconds).
+    /// The interval between cancellation checks while no input arrives.
     private static let pollIntervalMilliseconds: Int32 = 250
-    /// How much may follow the end of an archive, and how long it is waited for: tar fills its last block with zeros, and would
-    /// fail if nobody took them.
+    /// Limits on the bytes drained after the end of an archive, and on the wait for them. tar pads its last block with
+    /// zeros and would fail if nobody read them.
     private static let maxPaddingBytes = 64 << 20
     private static let maxPaddingPolls = 8
 
-    /// `descriptor` stays the caller's. `shouldContinue` is asked again and again.
+    /// The caller keeps ownership of `descriptor`. `shouldContinue` is polled while reading.
     init(_ descriptor: Int32, while shouldContinue: @escaping @Sendable () -> Bool) {
         self.descriptor = descriptor
         self.shouldContinue = shouldContinue
@@ -35,7 +35,7 @@ final class ArchiveSource {
 
     deinit { chunkBuffer.deallocate() }
 
-    /// The first bytes, at most so many. They come again with the next `read`.
+    /// Returns up to `count` leading bytes without consuming them.
     func peek(_ count: Int) -> [UInt8] {
         while peeked.count < count {
             var more = [UInt8](repeating: 0, count: count - peeked.count)
@@ -46,7 +46,8 @@ final class ArchiveSource {
         return Array(peeked.prefix(count))
     }
 
-    /// The next piece, unpacked if it was packed with xz; empty at the end, nil after an error. It is there until the next call.
+    /// Returns the next chunk, decompressed if the input is xz: empty at the end, nil on error. It is valid until the
+    /// next call.
     func nextChunk() -> UnsafeRawBufferPointer? {
         guard let decoder else { return readRawChunk() }
         do throws(XZDecoder.Failure) {
@@ -66,7 +67,7 @@ final class ArchiveSource {
         read(into: chunkBuffer).map { UnsafeRawBufferPointer(rebasing: chunkBuffer[..<$0]) }
     }
 
-    /// Reads what there is, at most as much as fits; 0 at the end, nil after an error.
+    /// Reads the available bytes into `buffer`. Returns 0 at the end, or nil on error.
     func read(into buffer: UnsafeMutableRawBufferPointer) -> Int? {
         guard peeked.isEmpty else {
             let count = min(peeked.count, buffer.count)
@@ -77,7 +78,7 @@ final class ArchiveSource {
         return readFromDescriptor(into: buffer)
     }
 
-    /// Takes what follows the end of the archive.
+    /// Reads and discards the padding after the end of the archive.
     func drain() {
         var (bytesLeft, pollsLeft) = (Self.maxPaddingBytes, Self.maxPaddingPolls)
         while bytesLeft > 0, pollsLeft > 0, !isAtEnd, errorCode == nil {
@@ -103,7 +104,7 @@ final class ArchiveSource {
         return errorCode == nil ? 0 : nil
     }
 
-    /// Waits a moment for something to read. A file is always ready.
+    /// Waits up to one poll interval for input, and returns whether there is any. A regular file is always readable.
     private func waitUntilReadable() -> Bool {
         var watched = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
         return poll(&watched, 1, Self.pollIntervalMilliseconds) > 0

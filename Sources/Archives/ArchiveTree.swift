@@ -1,12 +1,12 @@
 internal import Glibc
 internal import Releases
 
-/// The site that an archive holds, with its symbolic links: what one leads to in the archive is shown at its own path, too.
+/// The files and symbolic links of an archive, sorted for path lookup and link resolution.
 struct ArchiveTree {
-    /// In the order of the bytes of the paths, each path once.
+    /// The entries, sorted bytewise by path. Paths are unique.
     let entries: [(path: [UInt8], item: ArchiveCatalog.Item)]
 
-    /// Where a link leads.
+    /// The result of resolving a symbolic link.
     enum Target {
         case file(StoredFile)
         case directory([UInt8])
@@ -14,11 +14,11 @@ struct ArchiveTree {
     }
 
     private static let slash = UInt8(ascii: "/")
-    /// As in the kernel.
+    /// The limits on link chains and target length are the same as in Linux.
     private static let maxLinkDepth = 40
     private static let maxLinkLength = 4096
 
-    /// Where a link at `path` leads, by way of others if need be. No path ever leaves the archive.
+    /// Resolves the link at `path`, following further links as needed. Resolution never leaves the archive.
     func target(of link: [UInt8], at path: [UInt8]) -> Target {
         var resolved = Self.components(path).dropLast().map { $0 }
         var rest = Array(Self.components(link).reversed())
@@ -56,13 +56,13 @@ struct ArchiveTree {
         return index < entries.count && entries[index].path == path ? entries[index].item : nil
     }
 
-    /// The entries in a directory and in those below it; the top's path is empty.
+    /// Returns the indices of all entries below a directory, recursively. The root's path is empty.
     func range(below directory: [UInt8]) -> Range<Int> {
         guard !directory.isEmpty else { return entries.indices }
         return position(of: directory + [Self.slash])..<position(of: directory + [Self.slash + 1])
     }
 
-    /// How many entries come before this path.
+    /// Returns the index of the first entry that doesn't sort before `path`.
     private func position(of path: [UInt8]) -> Int {
         var (low, high) = (0, entries.count)
         while low < high {

@@ -1,14 +1,14 @@
 internal import Glibc
 internal import Releases
 
-/// A way through the tree of an archive, as through a site's folder: with what links lead to, but in no circles.
+/// Walks an archive's tree like a site folder, following symbolic links and skipping cycles.
 struct ArchiveTreeWalker {
-    /// A part of the way: from this directory down to that one.
+    /// A chain of ancestor directories, from `top` down to `bottom`, for detecting link cycles.
     private struct DirectoryChain {
         let top: [UInt8]
         let bottom: ArraySlice<UInt8>
 
-        /// Whether it leads through a directory.
+        /// Whether `directory` is one of the chain's directories.
         func contains(_ directory: [UInt8]) -> Bool {
             guard directory.count >= top.count, bottom.starts(with: directory) else { return false }
             return directory.isEmpty || directory.count == bottom.count
@@ -19,12 +19,11 @@ struct ArchiveTreeWalker {
     private let tree: ArchiveTree
     private let followsLinks: Bool
     private var visitedCount = 0
-    /// How many links to directories were followed.
+    /// The number of links to directories followed so far.
     private var directoryLinkCount = 0
-    /// What the site does without.
     private(set) var skippedFiles = SkipSummary()
 
-    /// Links may lead to links, and each level doubles the site.
+    /// These limits are needed because each level of nested links can double the site.
     private static let maxVisitedEntries = 2 * Manifest.maximumEntries
     private static let maxDirectoryLinks = 10_000
 
@@ -33,7 +32,7 @@ struct ArchiveTreeWalker {
         self.followsLinks = followsLinks
     }
 
-    /// Hands over each file with its path.
+    /// Calls `body` with each file and its site path.
     mutating func forEachFile(_ body: (StoredFile, String) throws(ImportError) -> Void) throws(ImportError) {
         try visit([], as: [], [], body)
     }
@@ -58,7 +57,7 @@ struct ArchiveTreeWalker {
                     skip(sitePath, .leadsToTooMany)
                     continue
                 }
-                // A directory that was packed earlier, or an odd archive: what is in it has these paths already.
+                // The archive also has entries below the link's path, and those take precedence.
                 guard tree.range(below: path).isEmpty else {
                     skip(sitePath, .leadsNowhere(EEXIST))
                     continue

@@ -1,15 +1,15 @@
 internal import Releases
 
-/// Where an entry of an archive belongs.
+/// The normalized and validated path of an archive entry.
 enum EntryPath: Equatable {
-    /// A place in the site, without a slash at either end.
+    /// A path in the site, without a leading or trailing slash.
     case sitePath([UInt8])
-    /// The top of the archive itself.
+    /// The archive's root.
     case root
-    /// Nowhere in the site; with the path to name it by.
+    /// A path that is excluded from the site.
     case skipped(SkippedFile)
 
-    /// The folder in which a Mac packs what belongs to its own file system.
+    /// The folder in which macOS archives its file metadata.
     private static let macMetadataFolder = Array("__MACOSX".utf8)
 
     init(_ path: [UInt8]) {
@@ -29,7 +29,7 @@ enum EntryPath: Equatable {
             }
             let isHidden = part.first == UInt8(ascii: ".") && !part.elementsEqual(".well-known".utf8)
             normalized += (normalized.isEmpty ? [] : [slash]) + part
-            // All that is in it has the same name here, so it counts once.
+            // Report the hidden folder instead of the entry, so that its contents count only once.
             if isHidden || normalized == Self.macMetadataFolder {
                 self = skip(normalized, .hidden)
                 return
@@ -46,6 +46,6 @@ enum EntryPath: Equatable {
         }
     }
 
-    /// The folder that everything is in may come on top of a path that a site can have.
+    /// Twice the manifest's limit, because a top-level folder may still be stripped from the path.
     private static let maxLength = 2 * Manifest.maximumPathBytes
 }

@@ -1,33 +1,33 @@
 public import Releases
 
-/// Makes a site of files that the store has already, after a list of their hashes and paths as `sha256sum` prints it.
+/// Builds a site from objects that are already stored, given a list of hashes and paths in `sha256sum` format.
 public enum FileListImporter {
-    /// Why a list is of no use.
+    /// An error in importing a file list.
     public enum Failure: Error, Equatable, Sendable {
-        /// It has no line.
+        /// The list has no lines.
         case empty
-        /// This line, counted from 1, is none of `sha256sum`, or has no end.
+        /// This 1-based line is not in `sha256sum` format or has no terminating newline.
         case badLine(Int)
-        /// What it names can't become a site; or nobody wants it any more.
+        /// The listed files are not a valid site, or the import was cancelled.
         case importFailed(ImportError)
     }
 
-    /// The paths that the store has no content for.
+    /// The listed files whose content is not in the store.
     public struct MissingFiles: Equatable, Sendable {
-        /// How many there are.
+        /// The number of missing files.
         public var count = 0
-        /// The paths as the list has them, each with a line end: `tar -T` reads them.
+        /// The paths as written in the list, one per line, as input for `tar -T`.
         public var lines: [UInt8] = []
     }
 
     private static let maxLines = 1_000_000
-    /// A path that no system has.
+    /// Longer than a line for any path that a system allows.
     private static let maxLineLength = 16 << 10
     private static let chunkBytes = 64 << 10
     private static let newline = UInt8(ascii: "\n")
 
-    /// Puts the files of the list that `descriptor` gives into the site, if all are there. The answer no of `shouldContinue`, which is
-    /// asked again and again, ends it with ``ImportError/stopped``.
+    /// Adds the files of the list read from `descriptor` to `site`, unless some are missing. `shouldContinue` is
+    /// polled; returning false ends the import with ``ImportError/cancelled``.
     public static func read(
         _ descriptor: Int32, into site: inout SiteAssembler,
         while shouldContinue: @escaping @Sendable () -> Bool = { true }

@@ -1,17 +1,17 @@
 internal import Releases
 
-/// A line as `sha256sum` prints it: the hash, a blank, a blank or `*`, and the path. With a backslash before all that, the path has
-/// `\\`, `\n` and `\r` in it for what would break the line.
+/// One line of `sha256sum` output: the hash, a space, a space or `*`, and the path. A leading backslash means that
+/// backslashes, line feeds and carriage returns in the path are escaped.
 struct FileListLine: Equatable {
     let object: ObjectID
     let path: [UInt8]
-    /// The path as it stands in the line: `tar -T` reads it in this form, too.
+    /// The path as written in the line, possibly escaped. `tar -T` accepts this form too.
     let rawPath: [UInt8]
 
     private static let backslash = UInt8(ascii: "\\")
     private static let hashDigits = 64
 
-    /// Reads a line without its end; nil for anything else.
+    /// Parses a line without its newline; nil if it is malformed.
     init?(_ line: ArraySlice<UInt8>) {
         let isEscaped = line.first == Self.backslash
         let line = isEscaped ? line.dropFirst() : line

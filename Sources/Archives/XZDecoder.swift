@@ -1,11 +1,11 @@
 internal import CArchive
 internal import Glibc
 
-/// Unpacks xz. libarchive could do it, too, but gives an archive up to a gigabyte of memory if it asks for that, and a node has a
-/// quarter of it for all it does.
+/// A streaming xz decoder with a memory limit. libarchive's decoder allows an archive up to 1 GB, four times a node's
+/// whole memory budget.
 final class XZDecoder {
     enum Failure: Error {
-        /// It was packed with a larger dictionary than a node has room for.
+        /// The stream's dictionary exceeds the memory limit.
         case memoryLimitExceeded
         case truncated
         case corrupt
@@ -17,14 +17,14 @@ final class XZDecoder {
     private var isFinished = false
 
     private static let outputBytes = 128 << 10
-    /// `xz -9` asks for 65 MiB, and no preset asks for more.
+    /// `xz -9` needs 65 MiB, and no preset needs more.
     private static let memoryLimit: UInt64 = 80 << 20
-    /// How every file begins.
+    /// The magic number at the start of every xz file.
     static let magic: [UInt8] = [0xFD, 0x37, 0x7A, 0x58, 0x5A, 0x00]
 
-    /// Nil if there is no memory.
+    /// Returns nil if the decoder can't be allocated.
     init?() {
-        // A file may be several that were put together.
+        // A file may consist of several concatenated streams.
         guard lzma_stream_decoder(&stream, Self.memoryLimit, BRAMBLE_LZMA_CONCATENATED) == LZMA_OK else {
             output.deallocate()
             return nil
@@ -36,14 +36,14 @@ final class XZDecoder {
         output.deallocate()
     }
 
-    /// The next piece of what was packed: there until the next call, and empty at the end. `source` gives what there is to unpack, in
-    /// the same way; its nil is handed on.
+    /// Returns the next decompressed chunk, which is valid until the next call and empty at the end. `source` supplies
+    /// compressed chunks in the same way; if it returns nil, so does this method.
     func nextChunk(from source: () -> UnsafeRawBufferPointer?) throws(Failure) -> UnsafeRawBufferPointer? {
         stream.next_out = output.baseAddress?.assumingMemoryBound(to: UInt8.self)
         stream.avail_out = output.count
         while !isFinished, stream.avail_out > 0 {
             if stream.avail_in == 0, !isInputEnded {
-                // What is there already need not wait for more.
+                // Return the output so far instead of blocking for more input.
                 if stream.avail_out < output.count { break }
                 guard let chunk = source() else { return nil }
                 isInputEnded = chunk.isEmpty

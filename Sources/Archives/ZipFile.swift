@@ -6,22 +6,23 @@ internal import Glibc
 /// For the first header, libarchive loads the whole central directory, whatever size the end record claims. It also loads a link's
 /// whole target. Without a limit, either could use up the service's memory.
 final class ZipFile {
-    /// libarchive needs about 200 bytes for each. A site of 100,000 files also has folders, and macOS adds a twin of each file.
+    /// libarchive needs about 200 bytes per entry. A site of 100,000 files also has folders, and macOS adds a metadata
+    /// entry per file.
     static let maxEntries = 250_000
     private static let maxDirectoryBytes = 32 << 20
     private static let maxHeaderBytes = 1 << 20
     private static let entrySignature: [UInt8] = [0x50, 0x4B, 0x01, 0x02]
 
-    /// Why reading was cut short.
+    /// The error that aborted reading, if any.
     private(set) var error: ArchiveError?
     private let descriptor: Int32
     private let block = UnsafeMutableRawBufferPointer.allocate(byteCount: 1 << 16, alignment: 1)
     private var offset: Int64 = 0
-    /// What may still be read for the current header; nil while content is read.
+    /// The remaining read budget for the current header; nil while content is read.
     private var budget: (bytes: Int, entries: Int)?
     private var hasReadDirectory = false
 
-    /// `descriptor` stays the caller's.
+    /// The caller keeps ownership of `descriptor`.
     init(_ descriptor: Int32) { self.descriptor = descriptor }
 
     deinit { block.deallocate() }

@@ -1,14 +1,14 @@
-/// The name of a file in a zip. Windows writes it the way DOS did, in code page 850 for most of Europe, and only newer programs say
-/// that theirs is UTF-8.
+/// Decodes file names in zip archives. Windows writes them in a DOS code page, 850 in most of Europe, and only newer
+/// programs mark theirs as UTF-8.
 enum ZipName {
-    /// What the bytes from 0x80 stand for.
+    /// The characters of code page 850 from 0x80 up.
     private static let codePage850 = Array(
         """
         ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜø£Ø×ƒáíóúñÑªº¿®¬½¼¡«»░▒▓│┤ÁÂÀ©╣║╗╝¢¥┐\
         └┴┬├─┼ãÃ╚╔╩╦╠═╬¤ðÐÊËÈıÍÎÏ┘┌█▄¦Ì▀ÓßÔÒõÕµþÞÚÛÙýÝ¯´\u{AD}±‗¾¶§÷¸°¨·¹³²■\u{A0}
         """.unicodeScalars)
 
-    /// The same name in UTF-8.
+    /// Converts a name from code page 850 to UTF-8, unless it is valid UTF-8 already.
     static func toUTF8(_ name: [UInt8]) -> [UInt8] {
         guard name.contains(where: { $0 >= 0x80 }), String(validating: name, as: UTF8.self) == nil else { return name }
         var text = ""

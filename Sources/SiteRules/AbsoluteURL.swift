@@ -1,14 +1,14 @@
-/// The beginning of an address with a host in it: `https://example.org`.
+/// An `http` or `https` URL, split into its origin (`https://example.org`) and the rest.
 struct AbsoluteURL: Hashable, Sendable {
     let isSecure: Bool
-    /// In lower case, without the port.
+    /// The lowercased host, without the port.
     let host: String
-    /// Scheme, host and port as they are written.
+    /// The scheme, host and port as written.
     let origin: String
-    /// What comes after it: empty, or it begins with `/`, `?` or `#`.
+    /// Everything after the origin: empty, or starting with `/`, `?` or `#`.
     let remainder: String
 
-    /// Nil if this is no `http://` or `https://` address.
+    /// Returns nil unless the input is an `http://` or `https://` URL with a host and without user info.
     init?(_ url: some StringProtocol) {
         let lowered = url.lowercased()
         guard let scheme = ["http://", "https://"].first(where: lowered.hasPrefix) else { return nil }
@@ -21,7 +21,7 @@ struct AbsoluteURL: Hashable, Sendable {
         remainder = String(afterScheme.dropFirst(authority.count))
     }
 
-    /// The host of `host:port` in lower case.
+    /// Returns the lowercased host of `host:port`.
     static func host(of authority: some StringProtocol) -> String {
         let lowered = authority.lowercased()
         guard let colon = lowered.lastIndex(of: ":"), lowered[colon...].dropFirst().allSatisfy(\.isASCIIDigit) else {

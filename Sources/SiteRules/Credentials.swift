@@ -1,9 +1,9 @@
-/// Names and passwords of which one opens a page.
+/// The Basic-Auth credentials that grant access to a page.
 public struct Credentials: Hashable, Sendable {
-    /// `name:password` each; none if nobody is let in.
+    /// The accepted `name:password` pairs. If empty, nobody has access.
     let pairs: [String]
 
-    /// Whether these bytes are a name and a password that belong together. It takes as long for wrong ones.
+    /// Whether `pair` is an accepted `name:password`. The comparison runs in constant time.
     public func accepts(_ pair: [UInt8]) -> Bool {
         var isKnown = false
         for known in pairs where !known.isEmpty {

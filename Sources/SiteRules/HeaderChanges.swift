@@ -1,30 +1,31 @@
-/// What `_headers` changes in the fields of one response.
+/// The changes that `_headers` makes to the header fields of one response.
 public struct HeaderChanges: Hashable, Sendable {
-    /// A field with its value.
+    /// A header field.
     public struct Field: Hashable, Sendable {
-        /// As it is written in the file.
+        /// The field name as written in the file.
         public let name: String
-        /// Without line ends.
+        /// The field value, which contains no line breaks.
         public var value: String
     }
 
-    /// The fields to send, in place of those that the server has for them.
+    /// The fields to send, replacing the server's defaults of the same name.
     public private(set) var fields: [Field] = []
-    /// The fields not to send, in lower case.
+    /// The lowercased names of the fields to omit.
     public private(set) var removed: Set<String> = []
 
-    /// No change.
+    /// Creates an empty set of changes.
     public init() {}
 
     /// Whether nothing changes.
     public var isEmpty: Bool { fields.isEmpty && removed.isEmpty }
 
-    /// Whether the server's own value for a field counts. `name` is in lower case.
+    /// Whether the server's default for a field is neither replaced nor removed. `name` must be lowercase.
     public func keepsDefault(_ name: String) -> Bool {
         !removed.contains(name) && !fields.contains { $0.name.lowercased() == name }
     }
 
-    /// The fields for an answer that isn't the file at this address. At a private address, the visitor may not have given a password.
+    /// Returns the fields that apply to a response without the requested file, such as an error. For a private path
+    /// only policy fields apply, because the client may not be authenticated.
     public func fieldsForNonFileResponse(isPrivate: Bool) -> [Field] {
         fields.filter { field in
             let name = field.name.lowercased()
@@ -40,13 +41,13 @@ public struct HeaderChanges: Hashable, Sendable {
         }
     }
 
-    /// Leaves it to the server how long a response may be kept, and by whom.
+    /// Drops all changes to caching fields, so that the server's defaults apply.
     public mutating func removeCachingChanges() {
         fields.removeAll { HeaderField.controlsCaching($0.name) }
         removed = removed.filter { !HeaderField.controlsCaching($0) }
     }
 
-    /// Whether it lets caches keep a response for a day or longer.
+    /// Whether the fields let caches keep the response for a day or longer.
     public var allowsLongCaching: Bool {
         fields.contains { field in
             guard HeaderField.controlsCaching(field.name) else { return false }

@@ -1,13 +1,13 @@
-/// What a site may say about fields of its responses.
+/// Classifies the header field names that a site uses in `_headers`.
 public enum HeaderField {
-    /// Fields that describe how a response travels, or that the server answers for: a site that set them would break it.
+    /// Fields that the server controls, such as framing and validators. A site that set them would break responses.
     private static let reserved: Set<String> = [
         "accept-ranges", "age", "alt-svc", "connection", "content-length", "content-range", "date",
         "etag", "keep-alive", "last-modified", "location", "server", "te", "trailer", "transfer-encoding", "upgrade",
         "www-authenticate", "x-release", "x-served-by",
     ]
 
-    /// Fields that have one value: of two blocks, the later one counts. Other values are joined.
+    /// Fields with a single value, for which a later block overrides an earlier one. Values of other fields are joined.
     private static let singleValued: Set<String> = [
         "access-control-allow-credentials", "access-control-allow-origin", "access-control-max-age", "cache-control",
         "cdn-cache-control", "content-disposition", "content-encoding", "content-type", "cross-origin-embedder-policy",
@@ -17,18 +17,19 @@ public enum HeaderField {
     ]
 
     static func isReserved(_ name: String) -> Bool { reserved.contains(name.lowercased()) }
-    /// `Cache-Control` and its kin for content networks.
+    /// Whether a field controls caching: `Cache-Control`, its CDN variants, `Expires` or `Pragma`.
     public static func controlsCaching(_ name: String) -> Bool {
         let name = name.lowercased()
         return name.hasSuffix("cache-control") || name == "surrogate-control" || name == "expires" || name == "pragma"
     }
 
-    /// Whether a field describes a file's content, and so doesn't belong on an answer without that file. `name` is in lower case.
+    /// Whether a field describes a file's content and so doesn't belong on a response without that file. `name` must be
+    /// lowercase.
     static func describesContent(_ name: String) -> Bool {
         ["content-type", "content-encoding", "content-disposition", "content-language", "refresh"].contains(name)
     }
 
-    /// Whether a field only tells browsers what they may do, so that anybody may see it. `name` is in lower case.
+    /// Whether a field only sets a browser policy and so is safe to send to any client. `name` must be lowercase.
     static func isPolicy(_ name: String) -> Bool {
         [
             "access-control-", "cross-origin-", "content-security-policy", "permissions-policy", "referrer-policy",
@@ -38,7 +39,7 @@ public enum HeaderField {
 
     static func isSingleValued(_ name: String) -> Bool { singleValued.contains(name.lowercased()) }
 
-    /// A token (RFC 9110 §5.1).
+    /// Whether `text` is a valid field name, that is, a token (RFC 9110 §5.1).
     static func isValidName(_ text: some StringProtocol) -> Bool {
         !text.isEmpty
             && text.utf8.allSatisfy { byte in

@@ -1,4 +1,4 @@
-/// Reads `_headers` as Cloudflare Pages and Netlify do: a path, and below it the fields for it.
+/// Parses `_headers` in the format of Cloudflare Pages and Netlify: a path, followed by its header fields.
 struct HeaderParser {
     struct Block: Hashable, Sendable {
         enum Change: Hashable, Sendable {
@@ -7,18 +7,18 @@ struct HeaderParser {
         }
 
         let line: Int
-        /// The only host that it is for; nil for all.
+        /// The pattern that the host must match; nil for all hosts.
         let host: PathPattern?
         let path: PathPattern
-        /// The same as people read it, for whom é and e with an accent are one letter.
+        /// The path pattern, percent-decoded and compared by `Character`, so that Unicode normalization doesn't matter.
         let decodedPath: WildcardPattern<Character>
-        /// What all its paths begin with.
+        /// The literal prefix of all matching paths, without a trailing slash.
         var literalPrefix: String {
             guard case .literal(let text) = decodedPath.parts.first else { return "" }
             return String(text.last == "/" ? text.dropLast() : text[...])
         }
         var changes: [Change] = []
-        /// Who is let in; nil if everybody is.
+        /// The accepted `name:password` pairs; nil if the block requires no authentication.
         var credentials: [String]?
     }
 
@@ -29,7 +29,7 @@ struct HeaderParser {
 
     init(_ content: [UInt8]) {
         file = RuleFile(content, of: "_headers")
-        // Fields below a path that is refused must not go to the one before it.
+        // Fields below a rejected path must not be added to the previous block.
         var (isInBlock, cause): (Bool, RuleProblem?) = (false, nil)
         for line in file.lines {
             if line.text.first == "/" || AbsoluteURL(line.text) != nil {
@@ -55,7 +55,7 @@ struct HeaderParser {
         file.reject(line.number, reason, discarding: line.text.utf8)
     }
 
-    /// Says what is wrong with the path.
+    /// Starts a block for a path line. Returns the problem if the path is invalid.
     private mutating func startBlock(_ line: RuleFile.Line) -> RuleProblem? {
         let url = AbsoluteURL(line.text)
         let path = PathPattern(RulePath.canonical((url?.remainder ?? line.text).utf8))
@@ -73,7 +73,7 @@ struct HeaderParser {
         if url?.isSecure == false {
             return "A path with a host must start with https://. It also counts for http://."
         }
-        // To look for both at each place of a long address takes too long.
+        // Matching a placeholder at every position of a long URL would be too slow.
         if path.hasPlaceholderAfterWildcard { return "There can't be a :name after a *." }
         return text.utf8.count > maxPathLength ? "The path is longer than \(maxPathLength) bytes." : nil
     }
@@ -126,7 +126,7 @@ struct HeaderParser {
         let pairs = value.split { $0 == " " || $0 == "\t" }.map(String.init)
         let valid = pairs.filter { pair in
             let parts = pair.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-            // People put them in quotes, or commas between them, and would wait in front of a closed door.
+            // Reject quotes and separating commas, which would become part of the credentials and lock users out.
             return parts.count == 2 && !parts[0].isEmpty && !parts[1].isEmpty && !"\"'".contains(pair.first ?? " ")
                 && pair.last != ","
         }
@@ -136,7 +136,7 @@ struct HeaderParser {
                 "Basic-Auth needs a name and a password for each person, with only a space between two: Basic-Auth: name:password other:secret"
             )
         }
-        // Whoever wrote it did not want the pages to be open: without a valid pair, nobody gets them.
+        // Fail closed: the author wanted these pages protected, so without a valid pair nobody gets access.
         blocks[blocks.count - 1].credentials = (blocks[blocks.count - 1].credentials ?? []) + valid
     }
 

@@ -1,32 +1,33 @@
-/// The rules of a site's `_headers`: all blocks that fit an address apply, in the order of the file.
+/// The parsed rules of a site's `_headers`. All blocks that match a URL apply, in file order.
 public struct HeaderRules: Sendable {
-    /// The lines that are not followed.
+    /// The lines that are invalid and ignored.
     public let problems: [RuleProblem]
-    /// The first line that asks for a password and is not followed: whoever publishes it would open pages that should be closed.
+    /// The first problem that disables a Basic-Auth line. Publishing with it would expose pages that should be
+    /// protected.
     public let brokenPasswordRule: RuleProblem?
     private let blocks: [HeaderParser.Block]
-    /// Whether any of them asks for a password.
+    /// Whether any block requires a password.
     public let hasPasswords: Bool
 
-    /// No rules.
+    /// Creates an empty rule set.
     public init() { self.init([]) }
 
-    /// Reads the file.
+    /// Parses the content of `_headers`.
     public init(_ content: [UInt8]) {
         let parser = HeaderParser(content)
         (blocks, problems, brokenPasswordRule) = (parser.blocks, parser.problems, parser.brokenPasswordRule)
         hasPasswords = blocks.contains { $0.credentials != nil }
     }
 
-    /// Whether a text asks for passwords, however it is written.
+    /// Whether a text mentions Basic-Auth, in any spelling or encoding.
     public static func mentionsBasicAuth(_ text: [UInt8]) -> Bool { RuleFile.mentionsBasicAuth(text) }
 
-    /// Whether there are none.
+    /// Whether there are no rules.
     public var isEmpty: Bool { blocks.isEmpty }
-    /// Whether fields may depend on the address's host.
+    /// Whether any block is restricted to a host.
     public var dependsOnHost: Bool { blocks.contains { $0.host != nil } }
 
-    /// What changes in the response to a request for `path`, which is in the spelling of ``RulePath``.
+    /// Returns the header changes for a request. `path` must be in the canonical form of ``RulePath``.
     public func changes(for path: String, host: String?) -> HeaderChanges {
         var changes = HeaderChanges()
         guard !blocks.isEmpty else { return changes }
@@ -49,8 +50,11 @@ public struct HeaderRules: Sendable {
         return changes
     }
 
-    /// What a visitor needs who asks for `address` and gets the file at `path`, both decoded; nil if it is open to all. Of several blocks,
-    /// the narrowest counts. No other address, spelling or host opens what one of them protects.
+    /// Returns the credentials required for a request to `requestPath` that is served from the file at `path`; nil if
+    /// it is public.
+    ///
+    /// Both paths are percent-decoded. The most specific block wins. A protected file stays protected under every
+    /// alias, Unicode form and host.
     public func credentials(for requestPath: String, path: String?) -> Credentials? {
         guard hasPasswords else { return nil }
         let paths = ([requestPath] + (path.map(Self.aliases) ?? [])).map { Array($0) }
@@ -60,11 +64,11 @@ public struct HeaderRules: Sendable {
         return matching.max { $0.path.specificity < $1.path.specificity }?.credentials.map(Credentials.init)
     }
 
-    /// The passwords that protect none of these files, whose paths are decoded.
+    /// Reports the Basic-Auth blocks that match none of `files`, which are percent-decoded paths.
     public func unusedPasswordRules(in files: some Sequence<String>) -> [RuleProblem] {
         var unmatched = blocks.filter { $0.credentials != nil }
         for file in files where !unmatched.isEmpty {
-            // Most files can be told by the beginning of their path.
+            // The cheap prefix check rules out most files.
             let path = "/" + file
             unmatched.removeAll { block in
                 path.hasPrefix(block.literalPrefix)
@@ -78,8 +82,8 @@ public struct HeaderRules: Sendable {
         }
     }
 
-    /// All addresses of the file with this path: `/a/index.html` is also `/a/` and `/a/index`. A compressed file beside it has the same
-    /// content.
+    /// Returns all request paths for a file: `/a/index.html` is also `/a/` and `/a/index`. A precompressed sidecar also
+    /// gets the paths of its original, because it has the same content.
     private static func aliases(of path: String) -> [String] {
         if let suffix = [".gz", ".br", ".zst"].first(where: path.hasSuffix) {
             return [path] + aliases(of: String(path.dropLast(suffix.count)))

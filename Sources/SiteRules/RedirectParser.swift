@@ -1,12 +1,12 @@
 internal import Wire
 
-/// Reads `_redirects` as Netlify does: `source parameters… target status conditions…`.
+/// Parses `_redirects` in Netlify's format: `source parameters… target status conditions…`.
 struct RedirectParser {
     private var file: RuleFile
     private(set) var rules: [RedirectRule] = []
     var problems: [RuleProblem] { file.problems }
 
-    /// Why a line is no rule that can be followed, for people.
+    /// A user-facing reason why a line is not a valid rule.
     private struct ParseError: Error {
         let reason: String
         init(_ reason: String) { self.reason = reason }
@@ -76,7 +76,7 @@ struct RedirectParser {
         return rule
     }
 
-    /// The rule if it shows what another web server answers.
+    /// Turns a rewrite to another host into a proxy rule, after validating the target.
     private static func makeProxyRule(_ targetField: Substring, _ rule: RedirectRule) throws(ParseError) -> RedirectRule
     {
         guard rule.status == 200 else {
@@ -162,7 +162,7 @@ struct RedirectParser {
         return target
     }
 
-    /// What may stand in a header field: everything else is encoded.
+    /// Percent-encodes backslashes and all bytes other than visible ASCII, so that the text is safe in a header field.
     private static func headerSafe(_ text: Substring) -> String {
         String(
             decoding: text.utf8.flatMap {

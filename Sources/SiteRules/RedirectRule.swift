@@ -2,11 +2,11 @@ internal import Wire
 
 /// One line of `_redirects`.
 struct RedirectRule: Hashable, Sendable {
-    /// A part of the request's query that must be there.
+    /// A query parameter that the request must have.
     struct Parameter: Hashable, Sendable {
         enum Value: Hashable, Sendable {
             case literal(String)
-            /// Any value; it goes into the target by this name.
+            /// Matches any value and captures it under this name for the target.
             case placeholder(String)
         }
 
@@ -14,34 +14,34 @@ struct RedirectRule: Hashable, Sendable {
         let value: Value
     }
 
-    /// Where a rule leads.
+    /// The destination of a rule.
     struct Target: Hashable, Sendable {
-        /// Scheme, host and port of another site; nil for this one.
+        /// The scheme, host and port of an absolute target; nil for the same site.
         var origin: Template?
         var path: Template
         var query: Template?
-        /// With its `#`.
+        /// The fragment, including its `#`.
         var fragment = ""
     }
 
     let line: Int
-    /// The only address that it is for; nil for all.
+    /// The scheme and host that the request must have; nil for any.
     var sourceOrigin: AbsoluteURL?
     var source: PathPattern
     var parameters: [Parameter] = []
     var target: Target
-    /// The web server whose answer is shown, if it is not this site's; the target's path and query are what it is asked for.
+    /// The external server that a proxy rule forwards to, using the target's path and query; nil for other rules.
     var proxyOrigin: WebOrigin?
     var status: UInt16 = 301
-    /// Whether it goes before a file at the same path.
+    /// Whether the rule takes precedence over a file at the same path (`!`).
     var isForced = false
-    /// The only languages that it is for; empty for all.
+    /// The languages that the rule is restricted to; empty for all.
     var languages: [String] = []
 
     static let redirectStatuses: Set<UInt16> = [301, 302, 303, 307, 308]
     static let rewriteStatuses: Set<UInt16> = [200, 404, 410, 451]
 
-    /// What the rule's names stand for, if it is for this request. `path` is the request's as bytes.
+    /// Returns the captured values if the rule matches the request. `path` is the request's path as bytes.
     func match(_ request: RuleRequest, path: [UInt8]) -> PathPattern.Captures? {
         if let sourceOrigin, sourceOrigin.host != request.host || sourceOrigin.isSecure != request.isSecure {
             return nil
@@ -64,13 +64,13 @@ struct RedirectRule: Hashable, Sendable {
         return captures
     }
 
-    /// A slash at the end makes no difference, and `/a/*` is for `/a`, too.
+    /// Matches the path, ignoring a trailing slash. `/a/*` also matches `/a`.
     private func matchPath(_ path: [UInt8]) -> PathPattern.Captures? {
         guard source.endsInWildcard else { return source.match(RulePath.withoutTrailingSlash(path)) }
         return source.match(path) ?? (path.last == RulePath.slash ? nil : source.match(path + [RulePath.slash]))
     }
 
-    /// The parts of the request's query that go along.
+    /// Returns the request's query without the parameters that the rule matched.
     func remainingQuery(of request: RuleRequest) -> String? {
         guard let query = request.query, !query.isEmpty else { return nil }
         guard !parameters.isEmpty else { return query }

@@ -1,44 +1,45 @@
 public import Wire
 
-/// The rules of a site's `_redirects`.
+/// The parsed rules of a site's `_redirects`.
 ///
-/// The first rule that fits decides, and a file at the path goes before all rules that are not forced with `!`.
+/// The first matching rule wins. An existing file takes precedence over all rules that are not forced with `!`.
 public struct RedirectRules: Sendable {
-    /// What a rule says.
+    /// The action that a matching rule prescribes.
     public enum Decision: Hashable, Sendable {
-        /// Another address, ready for `Location`, with this status.
+        /// Redirect with this status to a URL that is ready for `Location`.
         case redirect(to: String, status: UInt16)
-        /// What another web server answers when it is asked for this path, with its query.
+        /// Proxy the request to another server. `path` includes the query.
         case proxy(WebOrigin, path: String)
-        /// What is at this path of the same site, with this status. The path is in the spelling of ``RulePath``.
+        /// Serve another path of the same site with this status. The path is in the canonical form of ``RulePath``.
         case rewrite(path: String, status: UInt16)
     }
 
-    /// The lines that are not followed.
+    /// The lines that are invalid and ignored.
     public let problems: [RuleProblem]
     private let rules: [RedirectRule]
-    /// The rules without gaps by their path, the others by its first part, and those that have a gap even there.
+    /// Indices into `rules`: literal rules by path, pattern rules by their first segment, and rules whose first segment
+    /// is a pattern too.
     private var rulesByPath: [String: [Int]] = [:]
     private var rulesByFirstSegment: [String: [Int]] = [:]
     private var unindexedRules: [Int] = []
-    /// Whether any rule goes before files.
+    /// Whether any rule takes precedence over files.
     public let hasForcedRules: Bool
-    /// Whether any rule shows what another web server answers.
+    /// Whether any rule proxies to another server.
     public let hasProxyRules: Bool
-    /// Whether any rule asks for more than the path: the host, a parameter or a language.
+    /// Whether any rule depends on the request's host, query or language.
     public let dependsOnMoreThanPath: Bool
 
-    /// No rules.
+    /// Creates an empty rule set.
     public init() { self.init([]) }
 
-    /// Reads the file.
+    /// Parses the content of `_redirects`.
     public init(_ content: [UInt8]) {
         let parser = RedirectParser(content)
         (rules, problems) = (parser.rules, parser.problems)
         hasProxyRules = rules.contains { $0.proxyOrigin != nil }
         hasForcedRules = rules.contains(where: \.isForced)
         dependsOnMoreThanPath = rules.contains { rule in
-            // Such a target may lead back to itself for one host or query, and not for another.
+            // Such a target may redirect to itself for one host or query but not for another.
             let mayLoop = rule.isForced && (rule.target.origin != nil || rule.target.query != nil)
             return mayLoop || rule.sourceOrigin != nil || !rule.parameters.isEmpty || !rule.languages.isEmpty
         }
@@ -53,11 +54,11 @@ public struct RedirectRules: Sendable {
         }
     }
 
-    /// Whether any rule shows a page at another address.
+    /// Whether any rule serves content from another URL with status 200.
     public var hasRewrites: Bool { rules.contains { $0.status == 200 } }
 
-    /// The redirects that nobody ever sees, because there is something else at the old address. `isShadowed` says so of a decoded path, and
-    /// is told where the rule leads.
+    /// Reports the redirects that never apply because a page exists at their source. `isShadowed` decides that from the
+    /// decoded source path and the rule's target.
     public func shadowedRedirects(by isShadowed: (_ path: String, _ target: String) -> Bool) -> [RuleProblem] {
         rules.compactMap { rule in
             guard !rule.isForced, RedirectRule.redirectStatuses.contains(rule.status), rule.sourceOrigin == nil,
@@ -72,7 +73,7 @@ public struct RedirectRules: Sendable {
         }
     }
 
-    /// The rules that lead to nothing on this site. `exists` says whether there is something at a decoded path.
+    /// Reports the rules whose target doesn't exist on this site. `exists` tests a decoded path.
     public func brokenTargets(_ exists: (String) -> Bool) -> [RuleProblem] {
         rules.compactMap { rule in
             guard rule.target.origin == nil else { return nil }
@@ -94,7 +95,7 @@ public struct RedirectRules: Sendable {
         }
     }
 
-    /// The redirects that lead to others without an end. `exists` says whether there is something at a decoded path.
+    /// Reports the redirects that loop forever. `exists` tests a decoded path.
     public func redirectLoops(_ exists: (String) -> Bool) -> [RuleProblem] {
         rules.compactMap { rule in
             guard RedirectRule.redirectStatuses.contains(rule.status), rule.sourceOrigin == nil,
@@ -109,7 +110,7 @@ public struct RedirectRules: Sendable {
         }
     }
 
-    /// Browsers follow twenty redirects.
+    /// Follows up to 20 redirects, as browsers do.
     private func isRedirectLoop(from start: String, _ exists: (String) -> Bool) -> Bool {
         var path = start
         for _ in 0..<20 {
@@ -122,13 +123,13 @@ public struct RedirectRules: Sendable {
         return true
     }
 
-    /// Whether there are none.
+    /// Whether there are no rules.
     public var isEmpty: Bool { rules.isEmpty }
-    /// How many there are.
+    /// The number of rules.
     public var count: Int { rules.count }
 
-    /// What the first rule says that fits. With `onlyForced`, the others don't count. A redirect for which `isLoop` is true of its path
-    /// leads back here: the next rule is asked.
+    /// Returns the decision of the first matching rule. With `onlyForced`, unforced rules are ignored. A redirect is
+    /// skipped in favor of the next rule if `isLoop` returns true for its target path.
     public func decision(
         for request: RuleRequest, onlyForced: Bool = false, isLoop: (String) -> Bool = { _ in false }
     ) -> Decision? {
@@ -143,7 +144,7 @@ public struct RedirectRules: Sendable {
         return nil
     }
 
-    /// The rules that may fit, in their order.
+    /// Returns the indices of the rules that may match, in file order.
     private func candidates(for path: [UInt8]) -> [Int] {
         let exact = rulesByPath[String(decoding: RulePath.withoutTrailingSlash(path), as: UTF8.self)] ?? []
         let first = path.dropFirst().prefix { $0 != RulePath.slash }
@@ -152,7 +153,7 @@ public struct RedirectRules: Sendable {
         return (exact + patterns + unindexedRules).sorted()
     }
 
-    /// The first part of the path if that is given in full.
+    /// Returns the pattern's first path segment if it is entirely literal.
     private static func firstSegment(of source: PathPattern) -> String? {
         guard case .literal(let text) = source.parts.first else { return nil }
         let rest = text.dropFirst()
@@ -166,7 +167,7 @@ public struct RedirectRules: Sendable {
         let target = rule.target
         var path = target.path.render(captures)
         if target.origin == nil || path.isEmpty || path.hasPrefix("/") {
-            // Two slashes in front would lead to another site.
+            // A leading `//` would redirect to another host.
             while path.hasPrefix("//") { path.removeFirst() }
             if path.isEmpty { path = "/" }
         }

@@ -1,23 +1,23 @@
-/// The lines of a file of rules, as editors of all kinds save them.
+/// Splits a rules file into lines and collects its problems. Handles byte order marks and all common line endings.
 struct RuleFile {
     struct Line {
         let number: Int
-        /// Without blanks at its ends.
+        /// The line without leading and trailing whitespace.
         let text: String
     }
 
     let fileName: String
     private(set) var lines: [Line] = []
     private(set) var problems: [RuleProblem] = []
-    /// The first line that asks for a password and is not followed: its pages would be open.
+    /// The first problem that disables a Basic-Auth line and would leave its pages unprotected.
     private(set) var brokenPasswordRule: RuleProblem?
 
-    /// More of a file is not read.
+    /// The maximum file size. A larger file is ignored entirely.
     static let maxBytes = 4 << 20
-    /// More lines are not read.
+    /// The maximum number of lines. Further lines are ignored.
     static let maxLines = 20_000
 
-    /// `file` is its name for people.
+    /// `fileName` names the file in messages.
     init(_ content: [UInt8], of fileName: String) {
         self.fileName = fileName
         if content.starts(with: [0xFF, 0xFE]) || content.starts(with: [0xFE, 0xFF]) {
@@ -29,7 +29,7 @@ struct RuleFile {
             reject(1, "The file has more than 4 MB, so none of it counts. Make it shorter.", discarding: text)
             return
         }
-        // Old Macs and Windows have other line ends.
+        // Accept LF, CRLF (Windows) and CR (classic Mac OS).
         var number = 0
         var rest = text
         while !rest.isEmpty {
@@ -46,8 +46,8 @@ struct RuleFile {
         }
     }
 
-    /// Notes that a line is not followed. `text` is what is lost with it.
-    /// `cause`: an earlier problem that has led to this one.
+    /// Records that a line is ignored. `text` is the ignored content, which is searched for Basic-Auth. `cause` is an
+    /// earlier problem that led to this one.
     @discardableResult
     mutating func reject(
         _ line: Int, _ reason: String, discarding text: some Collection<UInt8>, because cause: RuleProblem? = nil
@@ -58,7 +58,7 @@ struct RuleFile {
         return problem
     }
 
-    /// Whatever the encoding, the dashes and the case: it is the letters that count.
+    /// Whether `text` contains "basicauth". Only letters are compared, so encoding, dashes and case don't matter.
     static func mentionsBasicAuth(_ text: some Collection<UInt8>) -> Bool {
         let name = Array("basicauth".utf8)
         var matched = 0
@@ -86,7 +86,8 @@ struct RuleFile {
         lines.append(Line(number: number, text: text))
     }
 
-    /// What nobody sees, and what keeps a path from being one; nil if there is nothing of the kind.
+    /// Returns the first invisible character in `text` as `U+XXXX`, or nil. Such a character keeps a path from
+    /// matching.
     static func invisibleCharacter(in text: some StringProtocol) -> String? {
         text.unicodeScalars.first { scalar in
             switch scalar.value {

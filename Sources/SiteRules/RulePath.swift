@@ -1,9 +1,9 @@
-/// The one spelling of a URL's path in which rules and requests are compared.
+/// Normalizes URL paths to the canonical form in which rules and requests are compared.
 ///
-/// Percent-encoding is as short as RFC 3986 allows, slashes that follow each other count as one, and `.` and `..` are
-/// resolved. An encoded slash stays encoded: it is part of a name.
+/// Percent-encoding is minimal (RFC 3986), consecutive slashes are merged, and `.` and `..` are resolved. An encoded
+/// slash stays encoded, because it is part of a segment.
 public enum RulePath {
-    /// The path that these bytes of a request or of a rule mean. A `%` that encodes nothing stands for itself.
+    /// Returns the canonical form of a raw request or rule path. A `%` that starts no valid escape is taken literally.
     public static func canonical(_ text: some Collection<UInt8>) -> String {
         var endsInSlash = false
         for byte in text { endsInSlash = byte == slash }
@@ -11,7 +11,7 @@ public enum RulePath {
         return String(decoding: join(segments, endsInSlash: endsInSlash), as: UTF8.self)
     }
 
-    /// The path of these segments without `.` and `..` (RFC 3986 §5.2.4). Nothing leads above the root.
+    /// Joins segments into a path, resolving `.` and `..` (RFC 3986 §5.2.4). The result never goes above the root.
     public static func join(_ segments: [some Collection<UInt8>], endsInSlash: Bool) -> [UInt8] {
         let isDot = segments.map { $0.elementsEqual(".".utf8) || $0.elementsEqual("..".utf8) }
         var kept: [Int] = []
@@ -28,7 +28,7 @@ public enum RulePath {
         return path
     }
 
-    /// The same for a path that is decoded: a `%` in it is part of a name.
+    /// Percent-encodes an already decoded path as in the canonical form. A `%` in the input is a literal character.
     public static func canonical(decoded path: String) -> String {
         var text: [UInt8] = []
         text.reserveCapacity(path.utf8.count)
@@ -36,7 +36,7 @@ public enum RulePath {
         return String(decoding: text, as: UTF8.self)
     }
 
-    /// The path as it is looked up; nil if no file can have it.
+    /// Percent-decodes a canonical path for file lookup. Returns nil if no file can have that path.
     public static func decoded(_ canonical: String) -> String? {
         guard canonical.utf8.contains(percent) else { return canonical }
         var bytes: [UInt8] = []
@@ -53,13 +53,13 @@ public enum RulePath {
         return String(validating: bytes, as: UTF8.self)
     }
 
-    /// Without the slash at the end, unless it is all there is.
+    /// Removes a trailing slash, unless the path is just `/`.
     static func withoutTrailingSlash(_ path: some Collection<UInt8>) -> [UInt8] {
         let bytes = Array(path)
         return bytes.count > 1 && bytes.last == slash ? Array(bytes.dropLast()) : bytes
     }
 
-    /// A piece of text as a part of a query: what ends a value there is encoded, too.
+    /// Encodes a canonical path fragment as a query value by also escaping the query delimiters.
     static func asQueryValue(_ value: String) -> String {
         var encoded: [UInt8] = []
         for byte in value.utf8 {
@@ -68,7 +68,7 @@ public enum RulePath {
         return String(decoding: encoded, as: UTF8.self)
     }
 
-    /// A value out of a query, spelt as one segment of a path.
+    /// Converts a query value to a single canonical path segment.
     static func segment(fromQueryValue value: Substring) -> String {
         let spaces = value.utf8.map { $0 == UInt8(ascii: "+") ? UInt8(ascii: " ") : $0 }
         let pieces = spaces.split(separator: slash, omittingEmptySubsequences: false).map { canonicalSegment($0) }
@@ -105,7 +105,7 @@ public enum RulePath {
         [percent] + [byte >> 4, byte & 0xF].map { $0 < 10 ? $0 + UInt8(ascii: "0") : $0 - 10 + UInt8(ascii: "A") }
     }
 
-    /// What needs no encoding in a path (RFC 3986 §3.3).
+    /// Whether a byte needs no percent-encoding in a path (RFC 3986 §3.3).
     private static func isAllowedInPath(_ byte: UInt8) -> Bool {
         switch byte {
         case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),

@@ -1,18 +1,18 @@
-/// A line of a file of rules that is not followed, and why.
+/// A line of a rules file that is invalid or has no effect, with the reason.
 public struct RuleProblem: Hashable, Sendable, CustomStringConvertible {
     /// `_redirects` or `_headers`.
     public let file: String
-    /// The first is 1.
+    /// The 1-based line number.
     public let line: Int
-    /// What is wrong with it and what to do, for people.
+    /// A user-facing explanation of the problem and its fix.
     public let reason: String
 
-    /// A problem of which this is known.
+    /// Creates a problem for a line of a rules file.
     public init(file: String, line: Int, reason: String) { (self.file, self.line, self.reason) = (file, line, reason) }
 
-    /// The longest file of rules, in bytes. A longer one is not followed.
+    /// The maximum size of a rules file in bytes. A larger file is ignored.
     public static let maxFileSize = UInt64(RuleFile.maxBytes)
 
-    /// The place and the reason, for people.
+    /// The file, line and reason, for display.
     public var description: String { "\(file), line \(line): \(reason)" }
 }

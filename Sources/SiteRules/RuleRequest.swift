@@ -1,17 +1,17 @@
-/// A request, as far as rules ask about it.
+/// The parts of a request that rules can match on.
 public struct RuleRequest: Hashable, Sendable {
-    /// The path in the spelling of ``RulePath``.
+    /// The path in the canonical form of ``RulePath``.
     public var path: String
-    /// What came after the question mark; nil if there was none.
+    /// The query string without the `?`; nil if there is none.
     public var query: String?
-    /// The host of the address in lower case, without its port; nil if the request names none.
+    /// The lowercased host without the port; nil if the request has none.
     public var host: String?
-    /// Whether it came over HTTPS.
+    /// Whether the request came over HTTPS.
     public var isSecure: Bool
     /// The value of `Accept-Language`.
     public var acceptLanguage: String?
 
-    /// A request of which this is known.
+    /// Creates a request from its parts.
     public init(
         path: String, query: String? = nil, host: String? = nil, isSecure: Bool = false, acceptLanguage: String? = nil
     ) {
@@ -19,10 +19,10 @@ public struct RuleRequest: Hashable, Sendable {
         (self.isSecure, self.acceptLanguage) = (isSecure, acceptLanguage)
     }
 
-    /// The host of `host:port` in lower case.
+    /// Returns the lowercased host of `host:port`.
     public static func host(of authority: some StringProtocol) -> String { AbsoluteURL.host(of: authority) }
 
-    /// The language that the visitor likes best, in lower case: `de` of `de-AT, en;q=0.8`.
+    /// The client's most preferred language, lowercased: `de-at` for `de-AT, en;q=0.8`.
     var preferredLanguage: String? {
         guard let acceptLanguage else { return nil }
         var best: (name: String, weight: Double)?

@@ -1,4 +1,4 @@
-/// Text in which `:name` stands for what a pattern has found.
+/// Text with `:name` placeholders that are filled in with a pattern's captures.
 struct Template: Hashable, Sendable {
     enum Token: Hashable, Sendable {
         case literal(String)
@@ -13,7 +13,7 @@ struct Template: Hashable, Sendable {
 
     private let tokens: [Token]
 
-    /// Only these `names` are gaps; any other word behind a colon is text.
+    /// Only `placeholderNames` become placeholders; any other `:word` is literal text.
     init(_ text: some StringProtocol, placeholderNames: Set<String>) {
         tokens = Self.tokenize(String(text)).map { token in
             guard case .placeholder(let name) = token, !placeholderNames.contains(name) else { return token }
@@ -21,13 +21,13 @@ struct Template: Hashable, Sendable {
         }
     }
 
-    /// Whether it is the same for all.
+    /// Whether the template has no placeholders.
     var isLiteral: Bool { tokens.allSatisfy { if case .literal = $0 { true } else { false } } }
     var placeholderNames: Set<String> {
         Set(tokens.compactMap { if case .placeholder(let name) = $0 { name } else { nil } })
     }
 
-    /// A whole part of the path that looks like a gap, and is none; nil if there is none.
+    /// The first path segment that looks like a placeholder but has no matching capture; nil if there is none.
     var unboundPlaceholder: String? {
         zip(tokens, tokens.dropFirst()).first { before, token in
             guard case .literal(let text) = before, case .literal(let name) = token else { return false }
@@ -35,6 +35,7 @@ struct Template: Hashable, Sendable {
         }?.1.text
     }
 
+    /// Fills in the placeholders, passing each captured value through `encoding`.
     func render(_ captures: PathPattern.Captures, encoding: (String) -> String = { $0 }) -> String {
         tokens.map { token in
             switch token {
@@ -44,7 +45,7 @@ struct Template: Hashable, Sendable {
         }.joined()
     }
 
-    /// Names begin with a letter, so that a port is none.
+    /// Splits text into literals and placeholders. A name can't start with a digit, so a port is not a placeholder.
     static func tokenize(_ text: String) -> [Token] {
         var tokens: [Token] = []
         var literal: [UInt8] = []

@@ -1,4 +1,4 @@
-/// A path with gaps in it: `*` stands for anything, and `:name` for a part of one segment.
+/// A path pattern in which `*` matches anything and `:name` matches within one segment.
 struct WildcardPattern<Element: Hashable & Sendable>: Hashable, Sendable {
     enum Part: Hashable, Sendable {
         case literal([Element])
@@ -8,23 +8,22 @@ struct WildcardPattern<Element: Hashable & Sendable>: Hashable, Sendable {
 
     let parts: [Part]
 
-    /// How many `*` there are.
     var wildcardCount: Int { parts.count { $0 == .wildcard } }
     var endsInWildcard: Bool { parts.last == .wildcard }
     var hasPlaceholderAfterWildcard: Bool {
         guard let star = parts.firstIndex(of: .wildcard) else { return false }
         return parts[star...].contains { if case .placeholder = $0 { true } else { false } }
     }
-    /// The names of all gaps.
+    /// The names of all placeholders, plus `splat` if there is a wildcard.
     var captureNames: Set<String> {
         Set(
             parts.compactMap { if case .placeholder(let name) = $0 { name } else { nil } }
                 + (wildcardCount > 0 ? ["splat"] : []))
     }
-    /// How much is given: the more, the narrower it is.
+    /// The total length of the literal parts. A higher value means a more specific pattern.
     var specificity: Int { parts.reduce(0) { if case .literal(let text) = $1 { $0 + text.count } else { $0 } } }
 
-    /// What the gaps stand for, if the path fits. `separator` ends what a name can stand for.
+    /// Returns the captured values if `path` matches. A placeholder never matches across `separator`.
     func match(_ path: [Element], separator: Element) -> [String: ArraySlice<Element>]? {
         var captures: [String: ArraySlice<Element>] = [:]
         let blocks = parts.split(separator: .wildcard, omittingEmptySubsequences: false)
@@ -34,7 +33,7 @@ struct WildcardPattern<Element: Hashable & Sendable>: Hashable, Sendable {
         if blocks.count == 1 { return end == path.count ? captures : nil }
         for (index, block) in blocks.enumerated().dropFirst() {
             let isLast = index == blocks.count - 1
-            // What is first found for a block in the middle is as good as any later place; the last one must reach the end.
+            // The earliest match is good enough for a middle block; the last block must match up to the end.
             var (start, found) = (isLast && block.isEmpty ? path.count : end, Int?.none)
             while start <= path.count {
                 found = match(block, in: path, from: start, separator, &captures)
@@ -49,7 +48,7 @@ struct WildcardPattern<Element: Hashable & Sendable>: Hashable, Sendable {
         return captures
     }
 
-    /// Where these parts end, if they fit from `start` on.
+    /// Matches a run of parts without wildcards at `start`, and returns the end position.
     private func match(
         _ block: ArraySlice<Part>, in path: [Element], from start: Int, _ separator: Element,
         _ captures: inout [String: ArraySlice<Element>]
@@ -80,11 +79,11 @@ struct WildcardPattern<Element: Hashable & Sendable>: Hashable, Sendable {
     }
 }
 
-/// A pattern for paths in the spelling of ``RulePath``, or for hosts.
+/// A pattern for hosts, or for paths in the canonical form of ``RulePath``.
 typealias PathPattern = WildcardPattern<UInt8>
 
 extension WildcardPattern<UInt8> {
-    /// What the gaps of a pattern stand for in a path. The first `*` is called `splat`.
+    /// The values that a match captured, by placeholder name. The first `*` is named `splat`.
     typealias Captures = [String: String]
 
     init(_ text: String) {
@@ -97,7 +96,7 @@ extension WildcardPattern<UInt8> {
         }
     }
 
-    /// The path if there are no gaps.
+    /// The pattern's text if it has no placeholders or wildcards.
     var literalText: String? {
         switch parts.count {
         case 0: ""
@@ -106,7 +105,7 @@ extension WildcardPattern<UInt8> {
         }
     }
 
-    /// A path that fits.
+    /// An example of a matching path.
     var examplePath: String {
         parts.map { if case .literal(let text) = $0 { String(decoding: text, as: UTF8.self) } else { "x" } }.joined()
     }
@@ -116,7 +115,7 @@ extension WildcardPattern<UInt8> {
         return found?.mapValues { String(decoding: $0, as: UTF8.self) }
     }
 
-    /// The same for decoded paths, letter by letter.
+    /// The equivalent pattern for percent-decoded paths, which compares by `Character`.
     var decoded: WildcardPattern<Character> {
         WildcardPattern<Character>(
             parts: parts.map { part in
@@ -132,7 +131,7 @@ extension WildcardPattern<UInt8> {
 }
 
 extension WildcardPattern<Character> {
-    /// Whether a decoded path fits, or is below one that does: who closes a folder means what is in it.
+    /// Whether a decoded path or one of its ancestors matches, so that protecting a folder also protects its contents.
     func covers(_ path: [Character]) -> Bool {
         if match(path, separator: "/") != nil || match(path + ["/"], separator: "/") != nil { return true }
         guard !endsInWildcard else { return false }

@@ -1,14 +1,14 @@
-/// What becomes of a file when a folder is brought up to date with a release.
+/// The action that a checkout takes for one file, decided by a three-way comparison.
 enum CheckoutAction: Hashable {
-    /// It stays as it is.
+    /// Leave the local file as it is.
     case skip
     case write
     case remove
-    /// It stays, although the release has something else: somebody changed it here and somebody in the release.
+    /// Keep the local file: it was changed both locally and in the release.
     case conflict
 
-    /// `base` is the file as the folder had it when it was last published or checked out, `here` as it is now, and `new` as the release
-    /// has it.
+    /// `base` is the file's content at the folder's last publish or checkout, `local` its current content, and `new`
+    /// its content in the release. Nil means that the file doesn't exist there.
     init(base: ObjectID?, local: ObjectID?, new: ObjectID?, isForced: Bool = false) {
         let update: CheckoutAction = new == nil ? .remove : .write
         if local == new {

@@ -1,30 +1,31 @@
 internal import CLinux
 internal import Glibc
 
-/// Brings a folder up to date with a release, file by file, and loses nothing that somebody has changed in it.
+/// Updates a folder to match a release, file by file, without overwriting local changes.
 ///
-/// Files that neither the release nor the base has are not touched, and links are not followed to write.
+/// Files that are in neither the release nor the base are left alone. Nothing is written through a symbolic link.
 public struct FolderCheckout: ~Copyable {
-    /// What a new node's folder has before anybody puts a site into it: all of that may go.
+    /// Identifies the placeholder site in a new node's folder, whose files a checkout may replace or delete.
     public struct Placeholder: Sendable {
         let indexPageHashes: Set<ObjectID>
         let files: Set<String>
 
-        /// A folder with one of these first pages has these files and no site.
+        /// Creates the description. If a folder's `index.html` has one of these hashes, `files` count as placeholder
+        /// files.
         public init(indexPageHashes: Set<ObjectID>, files: Set<String>) {
             (self.indexPageHashes, self.files) = (indexPageHashes, files)
         }
     }
 
-    /// What was done.
+    /// A summary of the changes that a checkout made.
     public struct Outcome: Codable, Hashable, Sendable {
-        /// How many files are new or have changed.
+        /// The number of files created or updated.
         public var written = 0
-        /// How many are gone.
+        /// The number of files deleted.
         public var removed = 0
-        /// How many stayed although the release has something else.
+        /// The number of files kept although they differ from the release.
         public var kept = 0
-        /// The first of those.
+        /// The paths of the first 20 kept files.
         public var keptFiles: [String] = []
 
         mutating func recordConflict(_ path: String) {
@@ -37,17 +38,18 @@ public struct FolderCheckout: ~Copyable {
     private let root: OwnedFile
     private let owner: (user: uid_t, group: gid_t)
     private let isForced: Bool
-    /// The files that came with the package and are still there.
+    /// The placeholder files that the release has not replaced so far. `finish()` deletes them.
     private var packaged: Set<String>
-    /// What links lead to may change later on.
+    /// Paths that go through a symbolic link. They are compared at the end, because the checkout may still change their
+    /// targets.
     private var deferredSymlinks: [(path: String, object: ObjectID?)] = []
     private var buffer = [UInt8](repeating: 0, count: chunkBytes)
     private var outcome = Outcome()
 
-    /// Hidden, so that no site ever has it.
+    /// A hidden name, so that it can't collide with a site's file.
     private static let temporaryName = ".bramble-checkout"
 
-    /// Opens the folder, or makes it. With `isForced`, what somebody has changed in it is replaced, too.
+    /// Opens the folder, creating it if needed. With `isForced`, local changes are overwritten too.
     public init(_ folder: String, isForced: Bool, packaged: Placeholder) throws(CheckoutError) {
         guard mkdir(folder, 0o755) == 0 || errno == EEXIST else { throw CheckoutError(folder, errno) }
         self.init(folder, try Self.open(folder), isForced: isForced)
@@ -69,7 +71,8 @@ public struct FolderCheckout: ~Copyable {
         return try? hash(first, "index.html")
     }
 
-    /// Does what is to be done with one file. `file` has the content of `new`, and stays the caller's.
+    /// Writes, deletes or keeps one file. `file` is a descriptor with the content of `new`; the caller keeps ownership
+    /// of it.
     public mutating func updateFile(
         _ path: String, base: ObjectID?, new: ObjectID?, file: Int32?
     ) throws(CheckoutError) {
@@ -81,7 +84,7 @@ public struct FolderCheckout: ~Copyable {
         case .file(let file): local = try hash(file, path)
         case .missing: local = nil
         case .symlink: return deferredSymlinks.append((path, new))
-        // Something else has its name.
+        // The path is taken by something that is not a regular file.
         case .directory: return outcome.recordConflict(path)
         case .skipped: return outcome.recordConflict(path)
         case .failed(let code): throw CheckoutError(path, code.rawValue)
@@ -99,7 +102,7 @@ public struct FolderCheckout: ~Copyable {
         }
     }
 
-    /// All files have come. What was written is on the disk after that.
+    /// Completes the checkout after the last file and syncs the file system.
     public consuming func finish() throws(CheckoutError) -> Outcome {
         for name in packaged {
             guard case .file = OpenedEntry(name, in: root) else { continue }
@@ -115,7 +118,7 @@ public struct FolderCheckout: ~Copyable {
         return outcome
     }
 
-    // MARK: - The folder
+    // MARK: - File operations
 
     private static func open(_ folder: String) throws(CheckoutError) -> OwnedFile {
         let fd = Glibc.open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
@@ -123,6 +126,7 @@ public struct FolderCheckout: ~Copyable {
         return OwnedFile(fd)
     }
 
+    /// Opens the entry at a path without following symbolic links.
     private borrowing func openEntry(_ components: [String]) -> OpenedEntry {
         var directory = OwnedFile(fcntl(root.fd, F_DUPFD_CLOEXEC, 0))
         for name in components.dropLast() {
@@ -138,7 +142,7 @@ public struct FolderCheckout: ~Copyable {
         return OpenedEntry(components[components.count - 1], in: directory)
     }
 
-    /// The directory of a file, made if it is missing.
+    /// Opens a file's parent directory, creating missing directories.
     private borrowing func openParent(of components: [String]) throws(CheckoutError) -> OwnedFile {
         var directory = OwnedFile(fcntl(root.fd, F_DUPFD_CLOEXEC, 0))
         for name in components.dropLast() {
@@ -151,7 +155,7 @@ public struct FolderCheckout: ~Copyable {
         return directory
     }
 
-    /// Removes a file, and the directories that are empty then.
+    /// Removes a file and any parent directories that become empty.
     private borrowing func remove(_ components: [String]) {
         for length in stride(from: components.count, to: 0, by: -1) {
             let path = components.prefix(length).joined(separator: "/")
@@ -164,12 +168,12 @@ public struct FolderCheckout: ~Copyable {
     ) throws(CheckoutError) {
         let directory = try openParent(of: components)
         let name = Self.temporaryName
-        // What an earlier run has left.
+        // Remove a leftover from an interrupted run.
         unlinkat(directory.fd, name, 0)
         let fd = openat(directory.fd, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o644)
         guard fd >= 0 else { throw CheckoutError(path, errno) }
         let file = OwnedFile(fd)
-        // Whoever may change the folder may change what comes into it.
+        // New files belong to the folder's owner, so that the owner can edit them.
         _ = fchown(file.fd, owner.user, owner.group)
         do throws(CheckoutError) {
             guard try hashAndCopy(source, to: file.fd, path) == object else { throw CheckoutError(path, EIO) }
@@ -182,13 +186,13 @@ public struct FolderCheckout: ~Copyable {
         }
     }
 
-    /// What is in a file; nil if it is none.
+    /// Returns the hash of a file's content, or nil if it is not a regular file.
     private mutating func hash(_ file: consuming OwnedFile, _ path: String) throws(CheckoutError) -> ObjectID? {
         guard case .success(let status) = file.status(), status.st_mode & S_IFMT == S_IFREG else { return nil }
         return try hashAndCopy(file.fd, path)
     }
 
-    /// Reads a file to its end, into another one if there is one.
+    /// Reads a file to its end and returns its hash, copying it to `target` if given.
     private mutating func hashAndCopy(_ source: Int32, to target: Int32? = nil, _ path: String) throws(CheckoutError)
         -> ObjectID
     {
@@ -210,15 +214,15 @@ public struct FolderCheckout: ~Copyable {
     }
 }
 
-/// Why a folder could not be brought up to date. What came before is whole, and another run goes on from there.
+/// A checkout failure. Files written before it are complete, and the next run continues from there.
 public struct CheckoutError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// The file, or the folder.
+    /// The file or folder that failed.
     public let path: String
-    /// The number of the system's error.
+    /// The `errno` value.
     public let code: Int32
 
     init(_ path: String, _ code: Int32) { (self.path, self.code) = (path, code) }
 
-    /// What happened, for people.
+    /// A user-facing error message.
     public var description: String { "can't bring \(path) up to date: \(errnoDescription(code))" }
 }

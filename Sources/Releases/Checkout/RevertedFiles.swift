@@ -1,26 +1,25 @@
-/// What the site's folder would undo if it were published now, although others have published since.
+/// The files that publishing the site folder would revert, because someone else has published in the meantime.
 ///
-/// There are three states of the site: the folder as it was when it was last published or checked out (the base), the folder as
-/// it is now, and the current release. A file that nobody touched in the folder, but somebody changed in the release, would fall
-/// back to its old version.
+/// This is a three-way comparison of the base (the folder at its last publish or checkout), the folder now, and the
+/// current release. A file that is unchanged in the folder but changed in the release would revert to its old version.
 ///
-/// A file that only the release has, or only the folder still has, may be what somebody wants: a full copy from a laptop leaves
-/// out some files and brings along others. Such files count only if the folder has nothing at all of what changed since.
+/// Files that the release added or deleted may differ on purpose: a full copy from a laptop omits some files and brings
+/// others. They count only if the folder contains none of the release's changes.
 public struct RevertedFiles: Hashable, Sendable {
-    /// The first paths that would fall back, in their order.
+    /// The first 20 paths that would be reverted, in path order.
     public private(set) var paths: [String] = []
-    /// How many there are.
+    /// The total number of files that would be reverted.
     public private(set) var count = 0
 
-    /// As many as a person reads.
+    /// The maximum number of paths to show to the user.
     static let maxPaths = 20
 
-    /// Whether all is well.
+    /// Whether publishing would revert nothing.
     public var isEmpty: Bool { count == 0 }
 
     private init() {}
 
-    /// Compares the `folder` with what it was (`base`) and with the `current` release.
+    /// Compares `folder` with its earlier state `base` and with the `current` release.
     public init(publishing folder: Manifest, since base: Manifest, over current: Manifest) {
         var (changed, all) = (RevertedFiles(), RevertedFiles())
         var includesNewerChange = false
@@ -42,9 +41,9 @@ public struct RevertedFiles: Hashable, Sendable {
     }
 }
 
-/// Several manifests side by side, path by path.
+/// A merge join of several manifests by path.
 enum PathMerge {
-    /// Calls `visit` for each path that any of them has, in the order of the paths, with the object that each has there.
+    /// Calls `visit` in path order for every path in any manifest, passing each manifest's object at that path.
     static func walk(
         _ manifests: [Manifest.Entries], _ visit: (_ path: ArraySlice<UInt8>, _ objects: [ObjectID?]) -> Void
     ) {
@@ -64,7 +63,8 @@ enum PathMerge {
 }
 
 extension Manifest {
-    /// Visits each file that this release or another one has, in the order of their paths, with what each of the two has there.
+    /// Calls `visit` in path order for every file in this manifest or `other`, passing the object that each has at that
+    /// path.
     public func forEachPath(
         comparedWith other: Manifest?, _ visit: (_ path: String, _ other: ObjectID?, _ own: ObjectID?) -> Void
     ) {

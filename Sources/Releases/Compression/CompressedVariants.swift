@@ -1,19 +1,19 @@
-/// The compressed versions of a file, which are made when a site is published.
+/// The precompressed variants of a file, generated when a site is published.
 ///
-/// All versions of a file are one object, for a card writes one file faster than three. It belongs to the release as if the site
-/// had a file `.bramble/versions/PATH`, so every node gets it with everything else, and no site has a file of this name.
+/// All variants of a file share one object, because an SD card writes one file faster than three. The manifest lists it
+/// as `.bramble/versions/PATH`, a path that no site can have, so it replicates like any other file.
 /// ```
-/// "brv1"   length of brotli (4)   length of zstd (4)   length of gzip (4)   the three, one after the other
+/// "brv1"   length of brotli (4)   length of zstd (4)   length of gzip (4)   the three variants, concatenated
 /// ```
-/// The length ``sidecar`` says that the site itself has this version, as `app.js.br` beside `app.js`.
+/// A length of ``sidecarMarker`` means that the site provides the variant itself, such as `app.js.br` next to `app.js`.
 public struct CompressedVariants: Hashable, Sendable {
-    /// A way to compress.
+    /// A content coding (compression format).
     public enum Coding: Int, CaseIterable, Sendable {
         case brotli
         case zstd
         case gzip
 
-        /// What follows a file's name if a site has this version of it itself.
+        /// The extension of a site's own precompressed file in this coding.
         public var sidecarExtension: String {
             switch self {
             case .brotli: ".br"
@@ -23,26 +23,27 @@ public struct CompressedVariants: Hashable, Sendable {
         }
     }
 
-    /// Where a version is.
+    /// The location of a variant's bytes.
     public enum Location: Hashable, Sendable {
-        /// In these bytes of the object.
+        /// A byte range of the variants object.
         case packed(Range<UInt64>)
-        /// In the site's own file with the coding's ending.
+        /// The site's own file with the coding's extension.
         case sidecar
     }
 
-    /// The length of each version, in the order of the codings; 0 for none.
+    /// The length of each variant, in the order of ``Coding``; 0 if there is none.
     let lengths: [UInt32]
 
+    /// The length value that marks a variant as a sidecar file.
     static let sidecarMarker = UInt32.max
     static let magic = Array("brv1".utf8)
-    /// How long the beginning of an object is that says what is in it.
+    /// The size of the object's header.
     public static let headerBytes = 16
     private static let folder = ".bramble/versions/"
 
     init(lengths: [UInt32]) { self.lengths = lengths }
 
-    /// Reads the beginning of an object; nil if that is something else.
+    /// Parses the header of a variants object of `size` bytes; nil if the header is invalid or doesn't match the size.
     public init?(_ prefix: some Collection<UInt8>, size: UInt64) {
         let bytes = Array(prefix.prefix(Self.headerBytes))
         guard bytes.count == Self.headerBytes, bytes.starts(with: Self.magic) else { return nil }
@@ -53,12 +54,12 @@ public struct CompressedVariants: Hashable, Sendable {
         guard packed == size else { return nil }
     }
 
-    /// The beginning of the object.
+    /// The encoded header.
     var header: [UInt8] {
         Self.magic + lengths.flatMap { length in (0..<4).map { UInt8(truncatingIfNeeded: length >> (24 - 8 * $0)) } }
     }
 
-    /// Where the version of this coding is; nil if there is none.
+    /// The location of the variant for `coding`; nil if there is none.
     public subscript(coding: Coding) -> Location? {
         let length = lengths[coding.rawValue]
         if length == Self.sidecarMarker { return .sidecar }
@@ -68,10 +69,10 @@ public struct CompressedVariants: Hashable, Sendable {
         return .packed(start..<start + UInt64(length))
     }
 
-    /// The path in the manifest for the versions of the file at `path`.
+    /// Returns the manifest path for the variants of the file at `path`.
     static func path(for path: String) -> String { folder + path }
 
-    /// The places of all versions among the entries of a release: next to each other.
+    /// Returns the positions of all variant entries, which are contiguous because they share a path prefix.
     static func entryRange(in entries: Manifest.Entries) -> Range<Int> {
         let folder = Array(folder.utf8)[...]
         let start = partitionPoint(of: entries.count) { EscapedPath.precedes(entries.line(at: $0).path, folder) }
@@ -81,7 +82,7 @@ public struct CompressedVariants: Hashable, Sendable {
 }
 
 extension Manifest {
-    /// The object with the compressed versions of the file at `path`; nil if it has none.
+    /// Returns the entry with the compressed variants of the file at `path`; nil if there are none.
     public func compressedVariants(of path: String) -> Entry? {
         entries.count > files.count ? entries[CompressedVariants.path(for: path)] : nil
     }

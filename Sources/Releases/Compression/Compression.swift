@@ -2,15 +2,15 @@ internal import CCompression
 
 /// Compresses whole files in memory, with the system's libraries.
 enum Compression {
-    /// How much work a file is worth.
+    /// The trade-off between compression ratio and CPU time.
     enum Effort {
-        /// For sites of some megabytes: another tenth off, for several times the work.
+        /// For sites of a few megabytes: about 10% smaller, for several times the CPU time.
         case thorough
-        /// For everything else: a Pi does several megabytes a second.
+        /// For everything else: a Pi compresses several megabytes per second.
         case quick
     }
 
-    /// The compressed bytes; nil if they would be longer than `limit`.
+    /// Returns the compressed bytes, or nil if they would exceed `limit`.
     static func compress(
         _ bytes: UnsafeRawBufferPointer, _ coding: CompressedVariants.Coding, _ effort: Effort, limit: Int
     ) -> [UInt8]? {
@@ -46,7 +46,7 @@ enum Compression {
     ) -> Int? {
         var stream = z_stream()
         let size = Int32(MemoryLayout<z_stream>.size)
-        // 16 more than the largest window asks for gzip's own head and end.
+        // Adding 16 to the window bits selects the gzip header and trailer.
         guard deflateInit2_(&stream, level, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY, ZLIB_VERSION, size) == Z_OK
         else {
             return nil
@@ -59,11 +59,11 @@ enum Compression {
         return deflate(&stream, Z_FINISH) == Z_STREAM_END ? output.count - Int(stream.avail_out) : nil
     }
 
-    /// Whether `compressed` becomes exactly these bytes again.
+    /// Whether `compressed` decompresses to exactly `bytes`.
     static func verify(
         _ compressed: [UInt8], _ coding: CompressedVariants.Coding, decompressesTo bytes: UnsafeRawBufferPointer
     ) -> Bool {
-        // One byte more shows that there is too much.
+        // One spare byte reveals output that is too long.
         let decompressed = [UInt8](unsafeUninitializedCapacity: bytes.count + 1) { output, count in
             count = decompress(compressed, coding, into: output) ?? 0
         }

@@ -1,11 +1,12 @@
 internal import CCompression
 
-/// Tells by the beginning of a file whether it's compressed.
+/// Detects from a file's first bytes whether the file is compressed.
 public enum CompressionSniffer {
-    /// How many bytes to look at.
+    /// The number of leading bytes to examine.
     public static let sniffLength = 4096
 
-    /// Whether a file that begins with these bytes has this coding. `isComplete`: they are all of it.
+    /// Whether a file that starts with `prefix` is compressed with `coding`. `isComplete` means that `prefix` is the
+    /// whole file.
     public static func matches(_ coding: CompressedVariants.Coding, _ prefix: [UInt8], isComplete: Bool) -> Bool {
         switch coding {
         case .gzip: prefix.starts(with: [0x1F, 0x8B])
@@ -14,7 +15,8 @@ public enum CompressionSniffer {
         }
     }
 
-    /// Brotli has no magic number, so the decoder has to try. It accepts some text, too: that is ruled out first.
+    /// Brotli has no magic number, so this runs the decoder on the prefix. The decoder also accepts some plain text, so
+    /// input without control bytes is ruled out first.
     private static func isBrotli(_ prefix: [UInt8], isComplete: Bool) -> Bool {
         guard prefix.contains(where: { $0 < 0x09 || (0x0E...0x1F).contains($0) }),
             let decoder = BrotliDecoderCreateInstance(nil, nil, nil)

@@ -1,6 +1,6 @@
-/// Compression in the moment in which something is sent, for a site that has no compressed versions.
+/// Compresses responses at send time, for sites without precompressed variants.
 public enum OnTheFlyCompression {
-    /// The bytes in gzip, which every browser takes; nil unless that saves a tenth.
+    /// Compresses with gzip, which every browser accepts. Returns nil unless that saves at least 10%.
     public static func gzip(_ bytes: UnsafeRawBufferPointer) -> [UInt8]? {
         Compression.compress(bytes, .gzip, .quick, limit: bytes.count - bytes.count / 10)
     }

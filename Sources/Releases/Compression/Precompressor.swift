@@ -1,22 +1,22 @@
-/// Adds the compressed versions of its files to a release, before anybody serves it.
+/// Adds compressed variants of its files to a release before the release is served.
 ///
-/// What an earlier release has is taken from there: then an unchanged site stays the same release, and one changed page costs as
-/// much as one page.
+/// Variants are reused from earlier releases, so an unchanged site keeps its release ID and only changed files are
+/// compressed.
 struct Precompressor {
     private let store: ObjectStore
     private let shouldContinue: @Sendable () -> Bool
     private var batch: ObjectBatch
     private var effort = Compression.Effort.quick
-    /// What was made for a content, for a site may have it in several places.
+    /// The variants generated so far, by content, because a site may have the same content at several paths.
     private var variantsByContent: [ObjectID: StoredFile?] = [:]
 
-    /// A smaller file fits into one packet anyway.
+    /// Smaller files fit into one packet anyway.
     private static let minFileSize: UInt64 = 1024
-    /// A larger one takes a Pi too much memory and time.
+    /// Larger files take too much memory and time on a Pi.
     private static let maxFileSize: UInt64 = 16 << 20
-    /// Sites with no more than this are compressed thoroughly.
+    /// Sites within these limits are compressed with the `thorough` effort.
     private static let smallSiteLimits = (files: 1000, bytes: UInt64(8 << 20))
-    /// How much of a file of unknown kind is tried.
+    /// The number of leading bytes that are compressed to test whether a file is compressible.
     private static let sampleSize = 16 << 10
 
     init(for store: ObjectStore, pin: ObjectPin?, while shouldContinue: @escaping @Sendable () -> Bool) {
@@ -25,12 +25,13 @@ struct Precompressor {
         batch = ObjectBatch(store.directory, pin: pin)
     }
 
-    /// The release with all versions that pay. A full disk has it without them: better large than not at all.
+    /// Returns the manifest with all worthwhile variants added. If the disk is full, it is returned unchanged, because
+    /// an uncompressed site is better than none.
     mutating func precompress(_ site: Manifest) throws(ImportError) -> Manifest {
         do throws(ImportError) {
             let variants = try makeVariantEntries(for: site)
             do throws(StoreError) { try batch.commit() } catch { throw .store(error) }
-            // Where the list has no room for them, the site goes without.
+            // If the variants would exceed the manifest's limits, publish without them.
             return variants.isEmpty ? site : (try? Manifest(entries: variants + site.files)) ?? site
         } catch {
             batch.discard()
@@ -62,7 +63,8 @@ struct Precompressor {
         return variants
     }
 
-    /// The files that may have versions, in order: as many as the list has room for, and of those the largest.
+    /// Returns the sorted positions of the files to compress. If the manifest can't hold variants for all, the largest
+    /// files win.
     private func candidates(in site: Manifest) -> [Int] {
         let all = site.files.indices.filter { position in
             let line = site.files.line(at: position)
@@ -79,10 +81,11 @@ struct Precompressor {
         return fitting.sorted()
     }
 
-    /// By how much the line of the versions may be longer than that of the file.
+    /// The most bytes by which a variant's manifest line can exceed its file's line.
     private static let variantLineOverhead = 32
 
-    /// The last two of the main site, and the latest of all others: a site of a host is in no history.
+    /// Returns the releases to reuse variants from: the main site's last two, plus the newest others, because per-host
+    /// sites are not in the history.
     private static func earlierReleases(in store: ObjectStore) -> [Manifest] {
         let history = ((try? store.history) ?? []).prefix(2)
         let others = ((try? store.releases) ?? []).filter { !history.contains($0) }.map { release in
@@ -91,10 +94,10 @@ struct Precompressor {
         return (history + others).compactMap { try? store.manifest($0) }
     }
 
-    /// Each of them may have a hundred thousand files.
+    /// The limit is low because each manifest may have 100,000 files.
     private static let maxOtherReleases = 4
 
-    /// What an earlier release has at the same path for the same content.
+    /// Returns an earlier release's variants for the same path, content and sidecar files.
     private mutating func findReusableVariants(
         _ file: Manifest.Entry, in earlier: [Manifest], site: Manifest
     ) throws(StoreError) -> StoredFile? {
@@ -115,7 +118,7 @@ struct Precompressor {
         let sidecars = CompressedVariants.Coding.allCases.map { site.files[file.path + $0.sidecarExtension] }
         let hasNoSidecars = sidecars.allSatisfy { $0 == nil }
         if hasNoSidecars, let made = variantsByContent[file.object] { return made }
-        // Not all of a large file for nothing.
+        // Test a sample first, to avoid reading a large incompressible file.
         let isWorthwhile = Self.isCompressible(try store.readPrefix(of: file.object, count: Self.sampleSize))
         let packed =
             !isWorthwhile && hasNoSidecars
@@ -133,7 +136,7 @@ struct Precompressor {
     private mutating func compressAndStore(
         _ content: [UInt8], _ sidecars: [Manifest.Entry?], _ isWorthwhile: Bool
     ) throws(StoreError) -> StoredFile? {
-        // A tenth less is the least that pays.
+        // A variant must save at least 10%.
         let limit = content.count - content.count / 10
         var (lengths, packed): ([UInt32], [UInt8]) = ([], [])
         for (coding, sidecar) in zip(CompressedVariants.Coding.allCases, sidecars) {
@@ -165,7 +168,7 @@ struct Precompressor {
         return StoredFile(object: id, size: UInt64(object.count))
     }
 
-    /// Whether files with this name are compressed already.
+    /// Whether the file's media type is an already compressed format.
     private static func isCompressed(_ path: ArraySlice<UInt8>) -> Bool {
         let type = MediaTypes.type(of: String(decoding: path, as: UTF8.self))
         return compressedTypes.contains(type)

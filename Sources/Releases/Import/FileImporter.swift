@@ -1,6 +1,6 @@
 internal import Glibc
 
-/// Takes the files of a site into the store, those that it does not have yet.
+/// Copies a site's new files into the store and builds the site's manifest.
 struct FileImporter: SiteWalkerDelegate {
     private let siteName: String
     let store: ObjectStore
@@ -9,16 +9,16 @@ struct FileImporter: SiteWalkerDelegate {
 
     private var manifestBuilder = ManifestBuilder()
     private(set) var filesRead = 0
-    /// What the next import may rely on.
+    /// The content hashes that let the next import skip unchanged files.
     var cache: ImportCache
     private var batch: ObjectBatch
     let pin: ObjectPin?
 
-    /// How often a file that changes is read before it is given up.
+    /// The number of times a changing file is read before giving up.
     private static let maxReadAttempts = 3
 
-    /// `source` is on the file system that the files come from. `now` is the wall clock's time in nanoseconds. The import ends
-    /// when it is not wanted any more.
+    /// `source` is a descriptor on the source files' file system. `now` is the wall-clock time in nanoseconds. The
+    /// import is cancelled when `shouldContinue` returns false.
     init(
         _ siteName: String, into store: ObjectStore, source: Int32?, now: Int64,
         cache name: ImportCache.Name = .siteFolder,
@@ -33,23 +33,24 @@ struct FileImporter: SiteWalkerDelegate {
         batch = ObjectBatch(store.directory, source: source, pin: pin)
     }
 
-    /// Makes the objects durable, and answers with what names them.
+    /// Makes the objects durable and returns the manifest.
     mutating func finish() throws(ImportError) -> Manifest {
         do throws(StoreError) { try batch.commit() } catch { throw .store(error) }
         do throws(ManifestError) { return try manifestBuilder.finish() } catch { throw .manifest(error) }
     }
 
-    /// Gives up. What is whole stays in the store, so that the next attempt need not write it again.
+    /// Abandons the import. Complete objects stay in the store, so that a retry need not write them again.
     mutating func abandon() { batch.abandon() }
 
-    /// Gives up, and leaves nothing: there was no room for all of it, and what came of it must not be in the way of the next.
+    /// Abandons the import and removes its objects, so that a site that didn't fit leaves space for the next one.
     mutating func abandonAndCleanUp() {
         batch.discard()
         pin?.release()
         _ = try? store.removeUnreferenced(keeping: store.releases)
     }
 
-    /// Stores what `read` gives, see ``ObjectBatch``; it belongs to the site only when it gets a path.
+    /// Stores the bytes that `read` produces (see ``ObjectBatch``). They become part of the site only through
+    /// `addEntry`.
     mutating func store(_ read: (UnsafeMutableRawBufferPointer) -> Int?) throws(ImportError) -> StoredFile? {
         guard shouldContinue() else { throw .cancelled }
         filesRead += 1
@@ -75,8 +76,8 @@ struct FileImporter: SiteWalkerDelegate {
         throw .fileKeptChanging(file: siteName + "/" + path)
     }
 
-    /// Reads a file and stores it unless the store has it. False if it was changed meanwhile: what was stored then is
-    /// whole in itself, but perhaps half of the old and half of the new file.
+    /// Hashes a file and stores it unless the store has it. Returns false if the file changed meanwhile; an object
+    /// stored in that case matches its hash, but may mix old and new content.
     private mutating func addUnlessChanging(_ file: borrowing OwnedFile, at path: String) throws(ImportError) -> Bool {
         let before = FileStamp(try status(of: file, at: path))
         var id: ObjectID
@@ -84,7 +85,7 @@ struct FileImporter: SiteWalkerDelegate {
         case .success(let hash): id = hash
         case .failure(let code): throw unreadableError(path, code)
         }
-        // Hashed first and copied only if new and whole: reading wears out no card.
+        // Hash first, and copy only content that is new and stable: reads don't wear out the SD card.
         guard FileStamp(try status(of: file, at: path)) == before else { return false }
         let isKnown = try isStored(id, size: before.size)
         if !isKnown { id = try copy(file, limit: before.size + 1, at: path) }

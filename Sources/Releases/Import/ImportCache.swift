@@ -1,14 +1,14 @@
 internal import CLinux
 internal import Glibc
 
-/// What tells that a file has not changed since it was last read.
+/// The `stat` fields that show whether a file has changed since it was last read.
 struct FileStamp: Hashable, Sendable {
     var device: UInt64
     var inode: UInt64
     var size: UInt64
-    /// Nanoseconds of the wall clock.
+    /// The modification time (mtime) in wall-clock nanoseconds.
     var modified: Int64
-    /// Nanoseconds of the wall clock. No program can set this one back.
+    /// The status change time (ctime) in wall-clock nanoseconds. Unlike mtime, programs can't set it back.
     var changed: Int64
 
     init(_ status: stat) {
@@ -19,15 +19,15 @@ struct FileStamp: Hashable, Sendable {
         changed = Self.nanoseconds(status.st_ctim)
     }
 
-    /// Whether the file may yet change without a new time: clocks of file systems tick in milliseconds, some in 2 s.
-    /// `now` is the wall clock's time in nanoseconds before the file was read.
+    /// Whether the file changed so recently that another write might not alter its timestamps. File systems have a
+    /// resolution of milliseconds, some of 2 s. `now` is the wall-clock time in nanoseconds before the file was read.
     func isRecentlyChanged(at now: Int64) -> Bool { changed > now - 3_000_000_000 }
 
     static func nanoseconds(_ time: timespec) -> Int64 {
         Int64(time.tv_sec).multipliedReportingOverflow(by: 1_000_000_000).partialValue &+ Int64(time.tv_nsec)
     }
 
-    /// What stands for the stamp in the cache: half of its hash, which no two files share.
+    /// The stamp's cache key: the first 128 bits of its SHA-256.
     fileprivate var key: UInt128 {
         var hash = StreamingHash()
         withUnsafeBytes(of: (device, inode, size, modified, changed)) { hash.update($0) }
@@ -36,12 +36,13 @@ struct FileStamp: Hashable, Sendable {
     }
 }
 
-/// Which content the site's files had when they were last read, so that a start need not read gigabytes again.
+/// Maps file stamps to content hashes, so that an import at startup need not reread gigabytes of unchanged files.
 ///
-/// On the disk it is a header and the records as they lie in memory, 48 bytes a file. Losing it costs time only; so a file
-/// of it that is odd in any way counts as none.
+/// The file format is a header followed by the records in their memory layout, 48 bytes per file. Losing the cache only
+/// costs time, so a malformed cache file is treated as empty.
 struct ImportCache: Sendable {
-    /// Whose files are remembered. Each import forgets what it has not seen, so what comes from elsewhere has a file of its own.
+    /// The name of a cache file. An import drops the records that it didn't use, so each source of files has its own
+    /// cache.
     enum Name: String {
         case siteFolder = "import-cache"
         case publishedFiles = "publish-cache"
@@ -53,14 +54,14 @@ struct ImportCache: Sendable {
     }
 
     private static let header = Array("bramble-import-cache 2\n".utf8)
-    /// So many of the new records may be out of order: each search looks at them one by one.
+    /// The maximum number of unsorted new records, which every lookup scans linearly.
     private static let maxUnsortedRecords = 1024
 
-    /// What the last import left, in the order of the keys.
+    /// The records saved by the last import, sorted by key.
     private var savedRecords: [Record]
-    /// Which of them still stand for a file.
+    /// For each saved record, whether this import has used it.
     private var isSeen: [Bool]
-    /// What has come since; the first `sortedCount` in order.
+    /// The records added by this import. The first `sortedCount` are sorted.
     private var newRecords: [Record] = []
     private var sortedCount = 0
 
@@ -81,10 +82,10 @@ struct ImportCache: Sendable {
         isSeen = [Bool](repeating: false, count: savedRecords.count)
     }
 
-    /// Whether it says anything else than the file that it was read from.
+    /// Whether the cache differs from the file that it was loaded from.
     var isDirty: Bool { !newRecords.isEmpty || isSeen.contains(false) }
 
-    /// The content of the file with this stamp, if it is known; the next import will know it, too.
+    /// Returns the cached content hash for a stamp, and keeps the record for the next import.
     mutating func lookUpObject(for stamp: FileStamp) -> ObjectID? {
         let key = stamp.key
         if let index = Self.index(of: key, in: savedRecords, count: savedRecords.count) {
@@ -97,7 +98,7 @@ struct ImportCache: Sendable {
         return newRecords[sortedCount...].first { $0.key == key }.map { ObjectID($0.object) }
     }
 
-    /// Remembers the content of a file that was read.
+    /// Records the content hash of a file that was just read.
     mutating func insert(_ content: ObjectID, for stamp: FileStamp) {
         newRecords.append(Record(key: stamp.key, object: content.digest))
         if newRecords.count - sortedCount > Self.maxUnsortedRecords { sort() }
@@ -113,7 +114,7 @@ struct ImportCache: Sendable {
         sortedCount = newRecords.count
     }
 
-    /// The new records and those of the old ones that were seen.
+    /// The cache file's content: the new records merged with the saved records that were used.
     private var encoded: [UInt8] {
         let size = MemoryLayout<Record>.stride
         var text = Self.header

@@ -1,33 +1,33 @@
 public import SiteRules
 
-/// Why a directory did not become a release. The store and the active release are as they were.
+/// An error that prevented a directory from becoming a release. Stored releases and the active release are unaffected.
 public enum ImportError: Error, Equatable, Sendable {
-    /// There is no such directory.
+    /// The directory doesn't exist.
     case missing(directory: String)
-    /// The path is that of a file.
+    /// The path is not a directory.
     case notADirectory(path: String)
-    /// The directory has no file that can be served; so many things in it were skipped.
+    /// The directory has no file that can be served; `skipped` entries were skipped.
     case empty(directory: String, skipped: Int)
-    /// A file or directory can't be read that the active release has; `code` is the number of the system's error.
+    /// A file or directory of the active release can't be read; `code` is the `errno` value.
     case unreadable(file: String, code: Int32)
     /// A file kept changing while it was read.
     case fileKeptChanging(file: String)
-    /// An archive has its files at paths that lead out of the site.
+    /// An archive's files have paths outside the site.
     case pathOutsideSite(file: String)
     /// A file's path is longer than ``Manifest/maximumPathBytes``.
     case pathTooLong(file: String)
     /// There are more than ``Manifest/maximumEntries`` files.
     case tooManyFiles(directory: String)
-    /// The site has no valid manifest.
+    /// The files don't form a valid manifest.
     case manifest(ManifestError)
-    /// The store could not take it.
+    /// An operation on the object store failed.
     case store(StoreError)
-    /// A line that asks for a password can't be followed: with it, pages would be open that should be closed.
+    /// A Basic-Auth rule is invalid, so publishing would expose pages that should be protected.
     case brokenPasswordRule(RuleProblem)
-    /// Nobody wants it any more.
+    /// The caller cancelled the import.
     case cancelled
 
-    /// Whether the site has more files than a release may have, or longer names.
+    /// Whether the site exceeds the limit on the number of files or on the manifest's size.
     package var exceedsLimits: Bool {
         switch self {
         case .tooManyFiles: true
@@ -38,20 +38,20 @@ public enum ImportError: Error, Equatable, Sendable {
 }
 
 extension ImportError: CustomStringConvertible {
-    /// What happened and what to do, for people.
+    /// A user-facing message with the problem and its remedy.
     public var description: String {
         if case .store(let error) = self { return error.description }
         return "\(summary). \(remedy)"
     }
 
-    /// The same, with what visitors see meanwhile: the site from before, if there is one.
+    /// Returns ``description`` plus a note on whether the previous site is still being served.
     public func message(isServing: Bool) -> String {
         let servingNote = isServing ? "The old site is still served." : "This node has no site to serve."
         if case .store(let error) = self { return error.message(servingNote) }
         return "\(summary). \(remedy) \(servingNote)"
     }
 
-    /// What happened, without what to do.
+    /// The problem alone, without the remedy.
     package var summary: String {
         switch self {
         case .missing(let directory): "the site's directory \(directory) doesn't exist"

@@ -1,31 +1,31 @@
 public import SiteRules
 
-/// What became of a directory.
+/// The result of importing a site.
 public struct ImportedSite: Sendable, Equatable {
-    /// The files of the site; their objects are in the store. The manifest itself is not kept yet.
+    /// The site's manifest. Its objects are in the store, but the manifest itself is not saved yet.
     public var manifest: Manifest
-    /// What was left out.
+    /// The files that were skipped.
     public var skippedFiles: SkipSummary
-    /// What people should know although the import succeeded.
+    /// Non-fatal problems to report to the user.
     public var warnings: [ImportWarning]
-    /// How many files had to be read; the others were as the last import saw them.
+    /// The number of files that had to be read; the rest were unchanged since the last import.
     public var filesRead: Int
 }
 
-/// Something people should know although an import succeeded.
+/// A non-fatal problem found during a successful import.
 public enum ImportWarning: Sendable, Equatable, CustomStringConvertible {
-    /// The top of the site has no `index.html`, so `/` answers 404.
+    /// The site has no top-level `index.html`, so `/` responds with 404.
     case noIndexPage(directory: String)
-    /// A line of the site's rules that is not followed.
+    /// A line of `_redirects` or `_headers` has no effect.
     case ruleProblem(RuleProblem)
-    /// So many more lines are not followed.
+    /// The number of further rule problems that are not listed.
     case moreRuleProblems(Int)
-    /// What the files were like could not be noted: the next import reads all of them again.
+    /// The import cache could not be saved, so the next import rereads all files.
     case cacheNotSaved(StoreError)
     /// Old releases could not be removed, so they still take up space.
     case oldReleasesNotRemoved(StoreError)
 
-    /// What happened and what follows from it, for people.
+    /// A user-facing message with the problem and its consequence.
     public var description: String {
         switch self {
         case .noIndexPage(let directory):

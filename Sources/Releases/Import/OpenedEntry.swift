@@ -1,21 +1,21 @@
 internal import CLinux
 internal import Glibc
 
-/// What came of opening a name in a site's directory.
+/// The result of opening a directory entry without following symbolic links.
 enum OpenedEntry: ~Copyable {
     case file(OwnedFile)
     case directory(OwnedFile)
-    /// It is a symbolic link, which was not followed.
+    /// A symbolic link, which was not followed.
     case symlink
-    /// It can't be part of a site.
+    /// An entry that can't be part of a site.
     case skipped(SkippedFile.Reason)
-    /// It is not there any more.
+    /// The entry doesn't exist.
     case missing
     case failed(ErrnoError)
 
-    /// Opens a name without following it.
+    /// Opens the entry `name` in `directory`.
     init(_ name: String, in directory: borrowing OwnedFile) {
-        // Looked at before it is opened: to open some devices is to act on them.
+        // Check the type before opening, because opening some devices has side effects.
         var status = stat()
         guard fstatat(directory.fd, name, &status, AT_SYMLINK_NOFOLLOW) == 0 else {
             self = Self.failure(errno)
@@ -34,7 +34,7 @@ enum OpenedEntry: ~Copyable {
         self = fd >= 0 ? Self.opened(OwnedFile(fd)) : Self.failure(errno)
     }
 
-    /// Whether it is an open directory.
+    /// Whether the entry is an open directory.
     var isDirectory: Bool {
         switch self {
         case .directory: true
@@ -54,7 +54,7 @@ enum OpenedEntry: ~Copyable {
         }
     }
 
-    /// What the number of an error says of a name.
+    /// Maps an `errno` value to a result.
     static func failure(_ code: Int32) -> OpenedEntry {
         switch code {
         case ENOENT: .missing
@@ -64,7 +64,7 @@ enum OpenedEntry: ~Copyable {
     }
 }
 
-/// Which file it is, whatever its path.
+/// Identifies a file by device and inode, independent of its path.
 struct FileIdentity: Hashable {
     let device: UInt64
     let inode: UInt64

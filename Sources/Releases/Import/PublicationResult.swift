@@ -1,45 +1,45 @@
-/// What an import into the active release did.
+/// The result of importing a directory and activating the release.
 public struct PublicationResult: Sendable, Equatable {
     /// The release that is active now.
     public var release: ReleaseID
-    /// The one that was active before; nil if there was none or it could not be read.
+    /// The previously active release; nil if there was none or it could not be read.
     public var previous: ReleaseID?
     /// The active release's manifest.
     public var manifest: Manifest
-    /// What is different from the previous release.
+    /// The differences from the previous release.
     public var changes: SiteChanges
-    /// What the directory has and the site has not.
+    /// The files in the directory that were skipped.
     public var skippedFiles: SkipSummary
-    /// What people should know although all went well.
+    /// Non-fatal problems to report to the user.
     public var warnings: [ImportWarning]
-    /// How many files had to be read; the others were as the last import saw them.
+    /// The number of files that had to be read; the rest were unchanged since the last import.
     public var filesRead: Int
-    /// What was removed of old releases.
+    /// The amount of data removed with old releases.
     public var removed: GarbageCollectionStats
 
-    /// Whether another release is active than before.
+    /// Whether the active release changed.
     public var isNew: Bool { release != previous }
 }
 
-/// In how many files a release differs from another.
+/// The numbers of files added, changed and removed between two releases.
 public struct SiteChanges: Sendable, Equatable, CustomStringConvertible {
-    /// Files that the earlier release does not have.
+    /// The number of files that only the new release has.
     public private(set) var added = 0
-    /// Files with other content.
+    /// The number of files whose content changed.
     public private(set) var changed = 0
-    /// Files that only the earlier release has.
+    /// The number of files that only the old release has.
     public private(set) var removed = 0
 
-    /// Whether both have the same files.
+    /// Whether both releases have the same files.
     public var isEmpty: Bool { self == SiteChanges() }
 
-    /// The three numbers, for people.
+    /// A user-facing summary of the three counts.
     public var description: String { "\(added) added, \(changed) changed, \(removed) removed" }
 
     /// No difference.
     init() {}
 
-    /// What becomes of the files of `old` with `new`.
+    /// Compares `old` with `new`. If `old` is nil, all files count as added.
     public init(from old: Manifest?, to new: Manifest) {
         guard let old = old?.files else {
             added = new.files.count

@@ -1,5 +1,4 @@
-/// Which paths people can read now: those of the active release. Looked up only when it is asked for the first time, for
-/// most imports never need to know.
+/// The paths that the active release serves. The manifest is loaded lazily, because most imports never need it.
 struct ServedPaths {
     private enum State {
         case none
@@ -9,10 +8,10 @@ struct ServedPaths {
 
     private var state: State
 
-    /// The paths of this store's active release; none without a store.
+    /// Uses the active release of `store`. Without a store, no path is served.
     init(of store: ObjectStore?) { state = store.map { .unloaded($0) } ?? .none }
 
-    /// Whether there is a file at `path`, or one in the directory of that path.
+    /// Whether `path` is a served file or a directory that contains one.
     mutating func contains(_ path: String) -> Bool {
         if case .unloaded(let store) = state {
             let active = try? store.active
@@ -23,7 +22,7 @@ struct ServedPaths {
         return Self.contains(path, in: manifest.files) || Self.contains(path + "/", in: manifest.files)
     }
 
-    /// Whether a path is `wanted`, or starts with it if that ends with a slash.
+    /// Whether an entry's path equals `wanted` or, if `wanted` ends with a slash, starts with it.
     static func contains(_ wanted: String, in entries: Manifest.Entries) -> Bool {
         let index = partitionPoint(of: entries.count) {
             entries[$0].path.utf8.lexicographicallyPrecedes(wanted.utf8)

@@ -1,8 +1,8 @@
-// For whoever sends only what the store lacks: first the files, then the list that makes a site of them.
+// Incremental uploads: the client first sends the files that the store is missing, then the site's file list.
 extension SiteAssembler {
-    /// The content with this hash, if the store has it. It stays there until the end of this assembly.
+    /// Returns the stored content with this hash, or nil. The object stays pinned until the assembler is closed.
     public mutating func pinStoredFile(_ id: ObjectID) throws(ImportError) -> StoredFile? {
-        // Before it is looked for: what is found then stays.
+        // Pin before the lookup, so that garbage collection can't remove the object after it is found.
         importer.pin?.add(id)
         do throws(StoreError) {
             return try importer.store.size(of: id).map { StoredFile(object: id, size: $0) }
@@ -11,14 +11,14 @@ extension SiteAssembler {
         }
     }
 
-    /// Makes all that came durable, without a site. Nothing of it is removed as long as the answer lives.
+    /// Makes the received files durable without creating a release. They stay pinned while the returned value lives.
     public mutating func commitFiles() throws(ImportError) -> PinnedFiles {
         _ = try importer.finish()
         return PinnedFiles(importer.pin)
     }
 }
 
-/// Keeps files in the store that no release has yet, for as long as it lives.
+/// A handle that protects files from garbage collection until a release references them.
 public final class PinnedFiles: Sendable {
     private let pin: ObjectPin?
 

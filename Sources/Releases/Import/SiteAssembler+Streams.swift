@@ -1,19 +1,20 @@
 internal import Glibc
 
-/// A file's content in the store, which has no path yet.
+/// A file's content in the store, not yet assigned to a path.
 public struct StoredFile: Hashable, Sendable {
-    /// The name of the content.
+    /// The hash of the content.
     public let object: ObjectID
-    /// Its size in bytes.
+    /// The size of the content in bytes.
     public let size: UInt64
 }
 
-// For what comes as a stream, out of an archive.
+// Streamed input, such as the entries of an archive.
 extension SiteAssembler {
-    /// Stores what `read` gives: it fills the memory that it is handed as far as it likes, and answers with the number of bytes,
-    /// 0 at the end, or nil if there is an error. Then the answer is nil, too.
+    /// Stores the bytes that `read` produces.
     ///
-    /// What somebody packed may have any size, so a part of the disk is left free for everything else on the node.
+    /// `read` writes into the given buffer and returns the byte count, 0 at the end, or nil on error, in which case
+    /// this method returns nil too. Archives can expand to any size, so some disk space is always left free for the
+    /// rest of the node.
     public mutating func store(_ read: (UnsafeMutableRawBufferPointer) -> Int?) throws(ImportError) -> StoredFile? {
         var fault: ImportError?
         let stored = try importer.store { buffer in
@@ -27,16 +28,17 @@ extension SiteAssembler {
         return stored
     }
 
-    /// Gives what was stored a place in the site.
+    /// Adds stored content to the site at `path`.
     public mutating func add(_ file: StoredFile, at path: String) throws(ImportError) {
         try importer.addEntry(path, file.object, file.size)
     }
 
-    /// Notes all that the site does without.
+    /// Records files that the caller has skipped.
     public mutating func recordSkipped(_ others: SkipSummary) { skipTracker.add(others) }
 
-    /// Copies a stream to a file that has no name, for archives that are read from their end. `read` is as for ``store(_:)``;
-    /// nil if it fails. The caller closes the descriptor.
+    /// Copies a stream to an unlinked temporary file, for archive formats that need seeking.
+    ///
+    /// `read` works as in ``store(_:)``; returns nil if it fails. The caller must close the descriptor.
     public mutating func spoolToTemporaryFile(_ read: (UnsafeMutableRawBufferPointer) -> Int?) throws(ImportError)
         -> Int32?
     {
@@ -65,19 +67,19 @@ extension SiteAssembler {
     }
 }
 
-/// Keeps a part of a disk free.
+/// Keeps a reserve of free disk space during an import.
 struct DiskSpaceGuard {
     private let path: String
-    /// So much may come before the disk is looked at again.
+    /// The number of bytes that may still be written before free space is checked again.
     private var bytesUntilCheck = 0
 
     private static let checkIntervalBytes = 4 << 20
-    /// What is left free: this much, or a twentieth of a small disk.
+    /// The space to keep free. On a small disk, 5% of its size is used instead.
     private static let reservedBytes: UInt64 = 64 << 20
 
     init(on path: String) { self.path = path }
 
-    /// The error if there is no room for these bytes.
+    /// Accounts for `bytes` about to be written, and returns an error if the disk is too full.
     mutating func checkSpace(forWriting bytes: Int) -> ImportError? {
         bytesUntilCheck -= bytes
         guard bytesUntilCheck < 0 else { return nil }

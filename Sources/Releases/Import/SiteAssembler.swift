@@ -1,19 +1,21 @@
 internal import CLinux
 internal import Glibc
 
-/// A site in the making whose files somebody hands over, one by one: a person's command, or an archive that is read.
+/// Builds a release from files that are supplied one by one, by a command or from an archive.
 ///
-/// Nothing in the store is removed that the site needs, until ``end()``: that is for when its manifest has been kept, or is
-/// not wanted. One that is not finished leaves no release, only objects that the next trial need not write again.
+/// The site's objects are pinned until ``close()``, so call that after saving or dropping the manifest. An unfinished
+/// import leaves no release, only objects that a retry need not write again.
 public struct SiteAssembler: ~Copyable {
     private let name: String
     var importer: FileImporter
     var skipTracker: SkipTracker
     var diskSpaceGuard: DiskSpaceGuard
 
-    /// `name` is what people call the site's folder or archive; `source` is on the file system that it comes from, and stays
-    /// open. With `allowsLosingPages`, what can't be read is left out also if people can read it now. `shouldContinue` is asked again and
-    /// again, on the thread of the caller; after a no, all ends with ``ImportError/stopped``.
+    /// Creates an assembler for the folder or archive called `name` in messages.
+    ///
+    /// `source` is a descriptor on the source file system and must stay open. With `allowsLosingPages`, unreadable
+    /// files are skipped even if the active release serves them. `shouldContinue` is polled on the caller's thread;
+    /// once it returns false, calls throw ``ImportError/cancelled``.
     public init(
         of name: String, into store: ObjectStore, source: Int32? = nil, allowsLosingPages: Bool = false,
         while shouldContinue: @escaping @Sendable () -> Bool = { true }
@@ -26,7 +28,8 @@ public struct SiteAssembler: ~Copyable {
         diskSpaceGuard = DiskSpaceGuard(on: store.path)
     }
 
-    /// Takes a file that is open for reading, and stays the caller's. One that has not changed since it last came is not read.
+    /// Adds a file that is open for reading; the caller keeps ownership of the descriptor. A file that is unchanged
+    /// since the last import is not read.
     public mutating func addFile(_ descriptor: Int32, at path: String) throws(ImportError) {
         let file = OwnedFile(descriptor)
         let result = Result { () throws(ImportError) in try addFile(file, at: path) }
@@ -35,14 +38,14 @@ public struct SiteAssembler: ~Copyable {
     }
 
     private mutating func addFile(_ file: borrowing OwnedFile, at path: String) throws(ImportError) {
-        // To read from anything else might take for ever.
+        // Reading anything but a regular file could block forever.
         guard case .success(let status) = file.status(), status.st_mode & S_IFMT == S_IFREG else {
             return skipTracker.add(SkippedFile(path: path, reason: .special))
         }
         try importer.processFile(file, at: path)
     }
 
-    /// Notes that the site does without a file.
+    /// Records a skipped file. Throws if an error would remove a page that the active release serves.
     public mutating func recordSkipped(_ file: SkippedFile) throws(ImportError) {
         let path = name + "/" + file.path
         switch file.reason {
@@ -54,13 +57,13 @@ public struct SiteAssembler: ~Copyable {
         }
     }
 
-    /// Forgets which files there are: they come anew.
+    /// Clears the file list, so that the files can be supplied again.
     public mutating func reset() {
         importer.reset()
         skipTracker.reset()
     }
 
-    /// Makes the objects durable, and says what became of the site. The manifest is given back, not kept.
+    /// Makes the objects durable, adds compressed variants and returns the site. The manifest is not saved.
     public mutating func finish() throws(ImportError) -> ImportedSite {
         let files = try self.importer.finish()
         var precompressor = Precompressor(
@@ -69,13 +72,13 @@ public struct SiteAssembler: ~Copyable {
         let site = try SiteImporter.makeImportedSite(
             name, manifest, in: self.importer.store, skippedFiles: skipTracker.skippedFiles,
             filesRead: self.importer.filesRead)
-        // Without it the next time takes longer, and no more than that.
+        // A failure here only slows down the next import.
         if self.importer.cache.isDirty { try? self.importer.cache.save(to: self.importer.store, .publishedFiles) }
         return site
     }
 
-    /// Gives up because of this. What is whole stays in the store, so that the next trial need not write it again, unless the
-    /// disk is full, or it never can be a site.
+    /// Abandons the import after `error`. Complete objects stay in the store for a retry, unless the disk is full or
+    /// the files can never form a valid manifest.
     public mutating func abandon(after error: ImportError?) {
         switch error {
         case .store(.noSpace), .tooManyFiles, .manifest: importer.abandonAndCleanUp()
@@ -83,6 +86,6 @@ public struct SiteAssembler: ~Copyable {
         }
     }
 
-    /// Lets go of the objects: a release names them now, or nobody wants them.
+    /// Unpins the objects. Call this once a saved manifest references them or they are no longer needed.
     public consuming func close() {}
 }

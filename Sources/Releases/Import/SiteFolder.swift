@@ -1,17 +1,17 @@
 internal import CLinux
 internal import Glibc
 
-/// A folder whose files go to somebody who may not open them: they are handed over open, one by one.
+/// A site folder whose files are passed as open descriptors to a receiver that may lack permission to open them.
 ///
-/// Which files those are, and what a link in the folder stands for, is decided as for the site's own directory.
+/// Files are selected and symbolic links resolved by the same rules as in ``SiteImporter``.
 public struct SiteFolder: ~Copyable {
-    /// What is handed over.
+    /// An event of the folder's enumeration.
     public enum Item: Sendable {
-        /// A file at this path of the site. It can be read by the descriptor until the call returns.
+        /// A file at this site path. The descriptor is valid only until the handler returns.
         case file(Int32, path: String)
-        /// Something that the site does without.
+        /// A file that is not part of the site.
         case skipped(SkippedFile)
-        /// Forget all that has come: it begins anew, because with what the links lead to the site would be too large.
+        /// Discard all earlier items: the walk restarts without symbolic links, because they made the site too large.
         case restart
     }
 
@@ -20,20 +20,20 @@ public struct SiteFolder: ~Copyable {
 
     /// Opens the folder.
     public init(at path: String) throws(ImportError) {
-        // First what may fail: Swift 6.2 can't give up a value that is half made.
+        // Throw before initializing anything: Swift 6.2 can't destroy a partly initialized noncopyable value.
         root = try SiteImporter.openDirectory(path)
         self.path = path
     }
 
-    /// The folder itself, open for as long as this value lives.
+    /// The folder's descriptor, which stays open while this value lives.
     public var descriptor: Int32 { root.fd }
 
-    /// Whether there is a first page at its top.
+    /// Whether the folder has a top-level index page.
     public var hasIndexPage: Bool {
         SiteImporter.indexPageNames.contains { faccessat(root.fd, $0, F_OK, 0) == 0 }
     }
 
-    /// Hands over all of it. The answer no to an item ends it with ``ImportError/stopped``.
+    /// Passes every item to `handler`. Throws ``ImportError/cancelled`` if the handler returns false.
     public borrowing func enumerateItems(using handler: @escaping (Item) -> Bool) throws(ImportError) {
         let delegate = ItemForwarder(siteName: path, handler: handler)
         var walker = SiteWalker(path, served: ServedPaths(of: nil), root: root, delegate: delegate)
@@ -42,7 +42,8 @@ public struct SiteFolder: ~Copyable {
     }
 }
 
-/// Counts what it hands over, for too much is to be noticed here: only the walk can do without its links.
+/// Forwards files to a handler. It also enforces the manifest limits, because only the walker can retry without
+/// symbolic links.
 private struct ItemForwarder: SiteWalkerDelegate {
     let siteName: String
     let handler: (SiteFolder.Item) -> Bool

@@ -2,25 +2,25 @@ internal import CLinux
 internal import Glibc
 internal import Synchronization
 
-/// Makes a release of a directory.
+/// Imports a directory as a release.
 ///
-/// Its files, and what links in it lead to as long as that is in the directory, too; nothing outside of it can get into the
-/// site. Hidden files and special files are left out and reported. So is what can't be read, unless the active release has
-/// it: then the import stops, because it would take away a page that people can read.
+/// The release contains the directory's files and the targets of symbolic links within it; nothing outside the
+/// directory can get in. Hidden, special and unreadable files are skipped and reported. If the active release has an
+/// unreadable file, the import fails instead, so that a served page doesn't disappear.
 public enum SiteImporter {
-    /// What answers at the site's own address.
+    /// The file names that are served for `/`.
     static let indexPageNames: Set<String> = ["index.html", "index.htm"]
 
-    /// Puts the files below `directory` into the store. The manifest is given back, not kept.
+    /// Stores the files below `directory` and returns their manifest without saving it.
     ///
-    /// `directory` itself may be a link. Files that have not changed since the last import are not read again.
+    /// `directory` itself may be a symbolic link. Files that are unchanged since the last import are not read again.
     public static func importSite(at directory: String, into store: ObjectStore) throws(ImportError) -> ImportedSite {
         try store.directory.releasesLock.withLock { _ throws(ImportError) in
             try importLocked(at: directory, into: store, now: wallClockNanoseconds())
         }
     }
 
-    /// The import itself, for a caller that holds the store's lock. `now` is the wall clock's time in nanoseconds.
+    /// Runs the import for a caller that holds `releasesLock`. `now` is the wall-clock time in nanoseconds.
     static func importLocked(
         at directory: String, into store: ObjectStore, now: Int64, compressing: Bool = true,
         while shouldContinue: @escaping @Sendable () -> Bool = { true }
@@ -50,10 +50,10 @@ public enum SiteImporter {
         return site
     }
 
-    /// As many as a person reads.
+    /// The maximum number of rule problems to show to the user.
     private static let maxReportedProblems = 20
 
-    /// What became of the files of `name`: an error if there are none.
+    /// Validates an imported manifest and collects warnings. Throws if it has no files or a Basic-Auth rule is broken.
     static func makeImportedSite(
         _ name: String, _ manifest: Manifest, in store: ObjectStore, skippedFiles: SkipSummary, filesRead: Int
     ) throws(ImportError) -> ImportedSite {
@@ -69,7 +69,8 @@ public enum SiteImporter {
         return ImportedSite(manifest: manifest, skippedFiles: skippedFiles, warnings: warnings, filesRead: filesRead)
     }
 
-    /// Why there is no file to serve: that one can't be read says more than that there are none.
+    /// Returns the error for a site without files. A specific problem, such as an unreadable file, is preferred to
+    /// "empty".
     private static func emptySiteError(in directory: String, skipping skippedFiles: SkipSummary) -> ImportError {
         guard let problem = skippedFiles.problems.files.first else {
             return .empty(directory: directory, skipped: skippedFiles.count)

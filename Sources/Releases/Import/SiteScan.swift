@@ -1,18 +1,18 @@
 internal import Glibc
 
-/// What a publication of a directory would find, without reading a file's content or writing anything.
+/// A dry run of importing a directory, which reads no file content and writes nothing.
 public struct SiteScan: Sendable, Equatable {
-    /// How many files the site would have.
+    /// The number of files that the site would have.
     public let fileCount: Int
-    /// Whether one of them is the site's first page.
+    /// Whether the site has a top-level index page.
     public let hasIndexPage: Bool
-    /// What would be left out.
+    /// The files that would be skipped.
     public let skippedFiles: SkipSummary
-    /// Stands for all files with their paths, sizes and times: another one, another state of the directory.
+    /// A hash of all files' paths, sizes and timestamps, so that scans differ when the directory has changed.
     private let fingerprint: Digest256
 
-    /// Looks at a directory. It throws what a publication would throw, as far as that depends on the directory. `store` is the
-    /// directory of the store whose active release people read now.
+    /// Scans a directory, throwing the directory-related errors that an import would throw. `store` is the path of the
+    /// store whose active release is being served.
     public init(of directory: String, servedFrom store: String? = nil) throws(ImportError) {
         let root = try SiteImporter.openDirectory(directory)
         let served = ServedPaths(of: store.flatMap { ObjectStore(existing: $0) })
@@ -25,7 +25,7 @@ public struct SiteScan: Sendable, Equatable {
     }
 }
 
-/// Looks at the files of a site.
+/// Counts and fingerprints a site's files without reading them.
 private struct FileScanner: SiteWalkerDelegate {
     let siteName: String
     var fileCount = 0

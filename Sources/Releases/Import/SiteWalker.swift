@@ -1,17 +1,17 @@
 internal import Glibc
 
-/// What is done with each file of a site.
+/// Receives the files that a ``SiteWalker`` finds.
 protocol SiteWalkerDelegate {
-    /// Takes the file at `path`.
+    /// Processes the file at `path`.
     ///
-    /// Errors that are the file's own (``ImportError/unreadable(file:code:)``, ``ImportError/fileKeptChanging(file:)``) leave it
-    /// out; any other ends the walk.
+    /// File-specific errors (``ImportError/unreadable(file:code:)``, ``ImportError/fileKeptChanging(file:)``) skip the
+    /// file; any other error ends the walk.
     mutating func processFile(_ file: borrowing OwnedFile, at path: String) throws(ImportError)
 
-    /// Learns what the site does without.
+    /// Called for each file that the walker skips.
     mutating func recordSkipped(_ file: SkippedFile)
 
-    /// Forgets which files it has taken: the walk begins anew.
+    /// Discards the files processed so far, because the walk restarts.
     mutating func reset()
 }
 
@@ -19,21 +19,21 @@ extension SiteWalkerDelegate {
     mutating func recordSkipped(_ file: SkippedFile) {}
 }
 
-/// One way through a site's directory: which files are part of the site, and which are left out.
+/// Walks a site's directory and decides which files belong to the site and which are skipped.
 ///
-/// Directories and files are opened one below the other without following a link, so nothing that happens meanwhile leads
-/// out of the site. A link only says which place of the site is shown at another path, too; that place is then opened in
-/// the same way.
+/// Every entry is opened relative to its parent without following links, so concurrent changes can't lead outside the
+/// site. A symbolic link only exposes another part of the site under a second path, and its target is opened the same
+/// way.
 struct SiteWalker<Delegate: SiteWalkerDelegate> {
     private let siteName: String
     var delegate: Delegate
     private var skipTracker: SkipTracker
     private var symlinks: SymlinkResolver
     private var followsLinks = true
-    /// The directories that lead to the place of the walk.
+    /// The directories from the root to the current one, for detecting link cycles.
     private var ancestors: [FileIdentity] = []
 
-    /// `site` is the directory's name for people. What `served` has is not left out silently.
+    /// `siteName` names the directory in messages. Paths in `served` are never skipped because of an error.
     init(_ siteName: String, served: ServedPaths, root: borrowing OwnedFile, delegate: Delegate) {
         self.siteName = siteName
         skipTracker = SkipTracker(served: served)
@@ -41,15 +41,14 @@ struct SiteWalker<Delegate: SiteWalkerDelegate> {
         symlinks = SymlinkResolver(root)
     }
 
-    /// What the site does without.
     var skippedFiles: SkipSummary { skipTracker.skippedFiles }
 
-    /// Visits all of it. `root` is the directory that the tree was made with.
+    /// Walks the whole tree. `root` must be the directory passed to the initializer.
     mutating func walk(_ root: borrowing OwnedFile) throws(ImportError) {
         do throws(ImportError) {
             try visit(root, at: "")
         } catch {
-            // What a link adds must not cost what the site has without it.
+            // If symbolic links made the site too large, retry without them instead of failing.
             guard error.exceedsLimits, symlinks.hasFollowedLinks else { throw error }
             delegate.reset()
             skipTracker.reset()
@@ -58,7 +57,7 @@ struct SiteWalker<Delegate: SiteWalkerDelegate> {
         }
     }
 
-    /// Visits what is in a directory. `prefix` is its path with a slash at the end, or empty.
+    /// Visits a directory's entries. `prefix` is its path with a trailing slash, or empty for the root.
     private mutating func visit(_ directory: borrowing OwnedFile, at prefix: String) throws(ImportError) {
         let status = try status(of: directory, at: prefix)
         ancestors.append(FileIdentity(status))
@@ -98,14 +97,14 @@ struct SiteWalker<Delegate: SiteWalkerDelegate> {
         }
     }
 
-    /// Shows what a link leads to at the link's own path.
+    /// Adds a link's target to the site under the link's own path.
     private mutating func follow(
         _ name: String, in directory: borrowing OwnedFile, at path: String
     ) throws(ImportError) {
         guard followsLinks else { return skip(path, .leadsToTooMany) }
         switch symlinks.follow(name, in: directory) {
         case .missing: return
-        // Put there in this moment.
+        // The target was just replaced by another link.
         case .symlink: skip(path, .leadsNowhere(ELOOP))
         case .skipped(let reason): skip(path, reason)
         case .failed(let code): throw unreadableError(path, code)

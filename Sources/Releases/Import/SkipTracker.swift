@@ -1,22 +1,23 @@
 internal import Glibc
 
-/// What a site does without: all of it is reported, and nothing of it is a page that people can read now.
+/// Records the files that an import skips, and fails the import rather than skip a page that is being served.
 struct SkipTracker {
     private(set) var skippedFiles = SkipSummary()
     private var served: ServedPaths
 
-    /// What `served` has is not left out silently.
+    /// Paths in `served` are never skipped because of an error.
     init(served: ServedPaths) { self.served = served }
 
     mutating func add(_ file: SkippedFile) { skippedFiles.add(file) }
 
     mutating func add(_ others: SkipSummary) { skippedFiles.add(others) }
 
-    /// Leaves out what can't be taken, unless people can read it now: then the release that has it stays.
+    /// Skips the file that caused `error`. Rethrows if the error is not specific to the file, or if the active release
+    /// serves the path, so that this release stays active.
     mutating func skipOrRethrow(_ error: ImportError, at path: String) throws(ImportError) -> SkippedFile {
         let reason: SkippedFile.Reason
         switch error {
-        // Not the file's fault: the next one would not be read either.
+        // Resource exhaustion is not specific to this file: the next one would fail too.
         case .unreadable(_, EMFILE), .unreadable(_, ENFILE), .unreadable(_, ENOMEM): throw error
         case .unreadable(_, let code): reason = .unreadable(code)
         case .fileKeptChanging: reason = .changing
@@ -29,6 +30,6 @@ struct SkipTracker {
         return file
     }
 
-    /// Forgets all: the walk begins anew.
+    /// Clears the recorded files when the walk restarts.
     mutating func reset() { skippedFiles = SkipSummary() }
 }

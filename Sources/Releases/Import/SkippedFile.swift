@@ -1,40 +1,40 @@
-/// Something in the site's directory that is not part of the site.
+/// An entry of the site's directory that is not part of the site.
 public struct SkippedFile: Sendable, Hashable, Codable, CustomStringConvertible {
-    /// Why it was left out.
+    /// The reason for skipping a file.
     public enum Reason: Hashable, Codable, Sendable {
-        /// Its name starts with a dot and is not `.well-known`: `.git`, `.env`, `.DS_Store`.
+        /// The name starts with a dot and is not `.well-known`: `.git`, `.env`, `.DS_Store`.
         case hidden
-        /// It is a symbolic link to something that is not in the site's directory.
+        /// A symbolic link to a target outside the site's directory.
         case leadsOutside
-        /// It is a symbolic link to something hidden.
+        /// A symbolic link to a hidden file or folder.
         case leadsToHidden
-        /// It is a symbolic link that can't be followed; the number is that of the system's error.
+        /// A broken symbolic link, with the `errno` value.
         case leadsNowhere(Int32)
-        /// It is a symbolic link to a directory that it is in itself.
+        /// A symbolic link to one of its own ancestor directories.
         case leadsInCircles
-        /// It is a symbolic link, and with the files that it leads to the site would be too large.
+        /// A symbolic link that was not followed because links would make the site too large.
         case leadsToTooMany
-        /// It is a socket, a pipe or a device.
+        /// A socket, pipe or device.
         case special
-        /// Its name is not UTF-8, so no URL leads to it.
+        /// The name is not UTF-8, so no URL can refer to it.
         case nameNotUTF8
-        /// It is `lost+found`, which belongs to the file system.
+        /// The file system's `lost+found` directory.
         case fileSystem
-        /// It can't be read; the number is that of the system's error.
+        /// An unreadable file, with the `errno` value.
         case unreadable(Int32)
-        /// It kept changing while it was read.
+        /// The file kept changing while it was read.
         case changing
-        /// Its path is longer than ``Manifest/maximumPathBytes``.
+        /// The path is longer than ``Manifest/maximumPathBytes``.
         case pathTooLong
-        /// An archive has it at a path that leads out of the site: one with `..` in it, or from the root of the file system.
+        /// An archive entry whose path is absolute or contains `..`.
         case outside
 
-        /// Whether it is hidden by its name: all that starts with a dot is, but for `.well-known` (RFC 8615).
+        /// Whether a name is hidden: it starts with a dot and is not `.well-known` (RFC 8615).
         static func isHiddenName(_ name: some StringProtocol) -> Bool {
             name.utf8.first == UInt8(ascii: ".") && name != ".well-known"
         }
 
-        /// Whether somebody wanted it to be served, as far as one can tell, and should mend it.
+        /// Whether the file was probably meant to be served, so that the user should fix it.
         public var isProblem: Bool {
             switch self {
             case .unreadable, .changing, .pathTooLong, .outside: true
@@ -42,7 +42,7 @@ public struct SkippedFile: Sendable, Hashable, Codable, CustomStringConvertible 
             }
         }
 
-        /// The reason for people, to be put behind the path.
+        /// A user-facing explanation, shown after the path.
         public var explanation: String {
             switch self {
             case .hidden: "hidden"
@@ -64,16 +64,16 @@ public struct SkippedFile: Sendable, Hashable, Codable, CustomStringConvertible 
 
     /// The path relative to the site's directory; bytes that are not UTF-8 are shown as �.
     public let path: String
-    /// Why it was left out.
+    /// The reason why the file was skipped.
     public let reason: Reason
 
-    /// This file, left out for this reason.
+    /// Creates a record of a skipped file.
     public init(path: String, reason: Reason) {
         self.path = path
         self.reason = reason
     }
 
-    /// The path and the reason, for people.
+    /// The path and the reason, for display.
     public var description: String { "\(path) (\(reason.explanation))" }
 
     /// Whether it is one of the hidden files that version control, editors and desktops leave in nearly every folder.
@@ -90,16 +90,16 @@ public struct SkippedFile: Sendable, Hashable, Codable, CustomStringConvertible 
     ]
 }
 
-/// All that a directory has and its site has not. Of a long list only the beginning is kept, and the count.
+/// A summary of the files that an import skipped: counts by category, and the first few files of each.
 public struct SkipSummary: Sendable, Hashable {
-    /// A list that may be longer than what is kept of it.
+    /// A list that keeps only its first files, but counts all of them.
     public struct CappedList: Sendable, Hashable {
-        /// The first of them, in the order of their paths.
+        /// The first 20 files, in path order.
         public private(set) var files: [SkippedFile] = []
-        /// How many there are.
+        /// The total number of files.
         public private(set) var count = 0
 
-        /// As many as a person reads.
+        /// The maximum number of files to show to the user.
         static let maxFiles = 20
 
         mutating func add(_ file: SkippedFile) {
@@ -113,23 +113,23 @@ public struct SkipSummary: Sendable, Hashable {
         }
     }
 
-    /// What somebody wanted to be served, as far as one can tell.
+    /// The files that were probably meant to be served.
     public private(set) var problems = CappedList()
-    /// What is never served, but for what everybody has.
+    /// The files that are never served by design, apart from common clutter.
     public private(set) var ignored = CappedList()
-    /// How many hidden files there are that everybody has, such as `.git` and `.DS_Store`; what is in them is not counted.
+    /// The number of common hidden entries such as `.git` and `.DS_Store`, not counting their contents.
     public private(set) var clutterCount = 0
 
-    /// Nothing.
+    /// Creates an empty summary.
     public init() {}
 
-    /// Whether a file kept changing: it may be whole a moment later.
+    /// Whether a file kept changing, so that a later import may succeed in reading it.
     public private(set) var hasChangingFiles = false
 
-    /// How many there are in all.
+    /// The total number of skipped files.
     public var count: Int { problems.count + ignored.count + clutterCount }
 
-    /// Adds all that another list has.
+    /// Merges another summary into this one.
     public mutating func add(_ other: SkipSummary) {
         problems.add(other.problems)
         ignored.add(other.ignored)
@@ -137,7 +137,7 @@ public struct SkipSummary: Sendable, Hashable {
         hasChangingFiles = hasChangingFiles || other.hasChangingFiles
     }
 
-    /// Adds one.
+    /// Adds a skipped file to its category.
     public mutating func add(_ file: SkippedFile) {
         if file.reason == .changing { hasChangingFiles = true }
         if file.reason.isProblem {

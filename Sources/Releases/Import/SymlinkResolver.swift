@@ -1,19 +1,19 @@
 internal import Glibc
 
-/// Follows the symbolic links of a site, as far as they lead to places in the site.
+/// Follows a site's symbolic links, but only to targets inside the site.
 ///
-/// The system is asked where a link leads, and only the answer's name is used: that place is opened from the site's
-/// directory on, step by step, following nothing. So a link or a directory that is exchanged in between can lead to another
-/// place of the site, but never out of it. (The kernel's own way, `openat2`, refuses all absolute links.)
+/// `realpath` resolves the link, and the resulting path is then opened from the site's root, one component at a time,
+/// without following links. If a link or directory is swapped in between, the result may be another file of the site,
+/// but never one outside it. (`openat2` is no alternative, because it rejects all absolute links.)
 struct SymlinkResolver {
     private let root: Int32
     private let rootPath: Result<String, ErrnoError>
     /// Whether any link was followed.
     private(set) var hasFollowedLinks = false
-    /// How many links to directories were followed.
+    /// The number of links to directories followed so far.
     private(set) var directoryLinkCount = 0
 
-    /// More links to directories are not followed: each level of links that lead to links may double the site.
+    /// The maximum number of directory links to follow. Each level of nested links can double the site.
     static let maxDirectoryLinks = 10_000
 
     /// `root` is the site's directory, which must stay open.
@@ -22,7 +22,7 @@ struct SymlinkResolver {
         rootPath = Self.realPath("/proc/self/fd/\(root.fd)")
     }
 
-    /// Opens what a link leads to.
+    /// Opens the target of the link `name`.
     mutating func follow(_ name: String, in directory: borrowing OwnedFile) -> OpenedEntry {
         let root: String
         switch rootPath {
@@ -62,13 +62,13 @@ struct SymlinkResolver {
         return opened
     }
 
-    /// Opens a directory. Below zero is the number of the error, as the kernel itself has it.
+    /// Opens a directory. On failure the descriptor is the negated `errno`, as in raw system calls.
     private static func openDirectory(_ name: String, in parent: Int32) -> OwnedFile {
         let fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
         return OwnedFile(fd >= 0 ? fd : -errno)
     }
 
-    /// The path without any links in it.
+    /// Resolves all symbolic links in `path`.
     private static func realPath(_ path: String) -> Result<String, ErrnoError> {
         guard let found = realpath(path, nil) else { return .failure(ErrnoError(errno)) }
         defer { free(found) }

@@ -1,9 +1,9 @@
-/// What a file is, told by the extension of its name.
+/// Maps file extensions to media (MIME) types.
 public enum MediaTypes {
     /// The type of a file whose extension is not in the table.
     public static let unknown = "application/octet-stream"
 
-    /// The value for `Content-Type` of the file at `path`. Text is UTF-8.
+    /// Returns the `Content-Type` value for the file at `path`. Text types are declared as UTF-8.
     public static func type(of path: String) -> String {
         if let type = wellKnownType(of: path) { return type }
         let name = path.utf8.split(separator: UInt8(ascii: "/")).last ?? path.utf8[...]
@@ -14,7 +14,7 @@ public enum MediaTypes {
         return table[String(decoding: lowered, as: UTF8.self)] ?? unknown
     }
 
-    /// The type of a file whose name is fixed by a protocol, and has no extension.
+    /// Returns the type of an extensionless file whose name is defined by a protocol.
     private static func wellKnownType(of path: String) -> String? {
         let folder = ".well-known/"
         if path.utf8.first == UInt8(ascii: "."), path.hasPrefix(folder) {
@@ -23,7 +23,7 @@ public enum MediaTypes {
         return path == "apple-app-site-association" ? wellKnown[path] : nil
     }
 
-    /// By the path below `.well-known/`.
+    /// Media types by path below `.well-known/`.
     private static let wellKnown: [String: String] = [
         "apple-app-site-association": "application/json",
         "apple-developer-merchantid-domain-association": "text/plain; charset=utf-8",
@@ -42,7 +42,7 @@ public enum MediaTypes {
         "webfinger": "application/jrd+json",
     ]
 
-    /// Extension to type, from the IANA registry of media types and, for scripts, RFC 9239.
+    /// Media types by extension, from the IANA registry and, for JavaScript, RFC 9239.
     static let table: [String: String] = [
         // Text.
         "html": "text/html; charset=utf-8",
@@ -114,7 +114,7 @@ public enum MediaTypes {
         "otf": "font/otf",
         "ttc": "font/collection",
         "eot": "application/vnd.ms-fontobject",
-        // Sound and film.
+        // Audio and video.
         "mp3": "audio/mpeg",
         "m4a": "audio/mp4",
         "aac": "audio/aac",

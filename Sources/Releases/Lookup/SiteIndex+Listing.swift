@@ -1,14 +1,15 @@
-/// What is directly in a folder of a site.
+/// A file or subfolder in a directory listing of a site.
 public struct SiteFolderEntry: Hashable, Sendable {
-    /// Without a slash.
+    /// The entry's name, without a slash.
     public let name: String
-    /// In bytes; nil for a folder.
+    /// The size in bytes; nil for a folder.
     public let size: UInt64?
 }
 
 extension SiteIndex {
-    /// The first files and folders in the folder at `path`, which begins and ends with a slash, in the order of their names. What starts with
-    /// an underscore or a dot is for programs, and not shown.
+    /// Lists up to `limit` entries of the folder at `path`, sorted by name.
+    ///
+    /// `path` must start and end with a slash. Names that start with an underscore or a dot are internal and omitted.
     public func children(of path: String, atMost limit: Int) -> [SiteFolderEntry] {
         let prefix = Array(path.utf8.dropFirst())
         var children: [SiteFolderEntry] = []
@@ -29,7 +30,7 @@ extension SiteIndex {
                 position += 1
                 continue
             }
-            // To the first path that is not in this folder: a slash is followed by the digit zero.
+            // Skip the rest of this subfolder by seeking to its name plus "0", the byte after "/".
             let next = prefix + rest[..<end] + [UInt8(ascii: "/") + 1]
             position = partitionPoint(of: files.count) { Array(files[$0].path.utf8).lexicographicallyPrecedes(next) }
         }

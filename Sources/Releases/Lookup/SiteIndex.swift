@@ -1,20 +1,20 @@
-/// A file of the site, as the web server needs it.
+/// A site's file with the metadata that the web server needs.
 public struct SiteFile: Sendable, Equatable {
-    /// Its place among the release's files.
+    /// The file's index in ``Manifest/files``.
     public let position: Int
     /// The path relative to the root of the site: `css/site.css`.
     public let path: String
-    /// The name of the content in the store.
+    /// The hash of the content.
     public let object: ObjectID
     /// The size of the content in bytes.
     public let size: UInt64
     /// The value for `Content-Type`.
     public let mediaType: String
-    /// The strong entity tag with its quotes (RFC 9110 §8.8.3): the first 16 bytes of the content's hash in hexadecimal.
-    /// It is the same on each node and changes only with the content.
+    /// The quoted strong entity tag (RFC 9110 §8.8.3): the first 16 bytes of the content hash in hex. It is the same on
+    /// every node and changes only with the content.
     public let etag: String
 
-    /// The file of the entry at `position`.
+    /// Creates a file from the manifest entry at `position`.
     public init(_ entry: Manifest.Entry, at position: Int) {
         self.position = position
         path = entry.path
@@ -25,33 +25,33 @@ public struct SiteFile: Sendable, Equatable {
     }
 }
 
-/// What a release answers to each request path.
+/// Resolves request paths to the files of a release.
 ///
-/// Nothing is worked out beforehand: a file is found in the manifest by a binary search, and each answer takes a few of
-/// them. So a site of a hundred thousand files costs no more memory than its manifest. No path is joined to a
-/// directory: what is not in the manifest is not there, and no path in it has `..`, doubled slashes or NUL bytes.
+/// There is no lookup table: each request takes a few binary searches in the manifest, so even 100,000 files need no
+/// further memory. Request paths never reach the file system. Only manifest paths can match, and those never contain
+/// `..`, doubled slashes or NUL bytes.
 public struct SiteIndex: Sendable {
-    /// What is at a request path.
+    /// The result of resolving a request path.
     public enum Resolution: Sendable, Equatable {
-        /// This file.
+        /// Serve this file.
         case file(SiteFile)
-        /// Another path. It is percent-encoded, ready for `Location`; the query of the request is not in it.
+        /// Redirect to another path, percent-encoded for `Location`. The request's query is not included.
         case redirect(to: String)
-        /// Nothing; the body is the nearest `404.html` up the tree, if there is one.
+        /// Not found. The payload is the nearest `404.html` up the tree, if any.
         case notFound(SiteFile?)
     }
 
-    /// Gives the place of the file with this path.
+    /// Returns the position of the file with a given path.
     private typealias PathLookup = (String) -> Int?
 
-    /// All files that have a page of their own.
+    /// The site's files, without the compressed variants.
     public let files: Manifest.Entries
     private let allEntries: Manifest.Entries
     private let unicodePaths: UnicodePathIndex
-    /// The length in bytes of the longest directory that has a page for 404: no longer one is worth a look.
+    /// The byte length of the longest directory path with a 404 page. Longer paths need not be searched.
     private let maxNotFoundDirectoryLength: Int?
 
-    /// The answers of this release.
+    /// Creates the index for a release.
     public init(_ manifest: Manifest) {
         files = manifest.files
         allEntries = manifest.entries
@@ -59,11 +59,11 @@ public struct SiteIndex: Sendable {
         maxNotFoundDirectoryLength = Self.maxNotFoundDirectoryLength(in: manifest.files)
     }
 
-    /// What is at `path`, which is absolute, percent-decoded and without a query.
+    /// Resolves `path`, which must be absolute, percent-decoded and without a query.
     public func resolve(_ path: String) -> Resolution {
         guard path.utf8.first == UInt8(ascii: "/") else { return .notFound(nil) }
         let path = String(path.unicodeScalars.dropFirst())
-        // The whole table by exact bytes first: another spelling must not win over a page that has this one.
+        // Try all rules with bytewise matching first, so that a Unicode-equivalent path never wins over an exact match.
         if let resolution = resolution(for: path, files.position) { return resolution }
         if !unicodePaths.isEmpty, let resolution = resolution(for: path, positionIgnoringNormalization) {
             return resolution
@@ -71,7 +71,7 @@ public struct SiteIndex: Sendable {
         return .notFound(nearestNotFoundPage(to: path))
     }
 
-    /// The page that a visitor sees who asks for something at `path` that is not there; nil if the site has none for that.
+    /// Returns the 404 page for a missing `path`, or nil if the site has none that applies.
     public func notFoundPage(for path: String) -> SiteFile? {
         nearestNotFoundPage(to: String(path.unicodeScalars.drop { $0 == "/" }))
     }
@@ -79,7 +79,7 @@ public struct SiteIndex: Sendable {
     /// The file with exactly this path.
     public func file(at path: String) -> SiteFile? { files.position(ofPath: path).map(file(at:)) }
 
-    /// The object with a file's compressed versions; nil if it has none.
+    /// Returns the entry with a file's compressed variants; nil if there are none.
     public func compressedVariants(of file: SiteFile) -> Manifest.Entry? {
         allEntries[CompressedVariants.path(for: file.path)]
     }
@@ -89,12 +89,12 @@ public struct SiteIndex: Sendable {
     }
 }
 
-// The table in the module's page. Paths have no slash at their beginning here.
+// Implements the "Request paths" table in Releases.md. Paths have no leading slash here.
 extension SiteIndex {
     private func resolution(for path: String, _ lookup: PathLookup) -> Resolution? {
         if path.isEmpty || path.utf8.last == UInt8(ascii: "/") { return resolution(forDirectory: path, lookup) }
         if let position = lookup(path) ?? lookup(path + ".html") { return .file(file(at: position)) }
-        // At `/dir`, the relative links of `dir/index.html` would be wrong.
+        // Redirect `/dir` to `/dir/`, because relative links in `dir/index.html` would otherwise break.
         if findPage("index", in: path + "/", lookup) != nil { return .redirect(to: Self.percentEncoded("/\(path)/")) }
         return lookup(path + ".htm").map { .file(file(at: $0)) }
     }
@@ -106,7 +106,7 @@ extension SiteIndex {
         return findPage(name, in: "", lookup).map { _ in .redirect(to: Self.percentEncoded("/" + name)) }
     }
 
-    /// A page of this name. Old programs end them with `.htm`.
+    /// Finds `name.html`, or else the legacy `name.htm`.
     private func findPage(_ name: String, in directory: String, _ lookup: PathLookup) -> Int? {
         lookup(directory + name + ".html") ?? lookup(directory + name + ".htm")
     }
@@ -115,7 +115,7 @@ extension SiteIndex {
 
     private func nearestNotFoundPage(to path: String) -> SiteFile? {
         guard let maxLength = maxNotFoundDirectoryLength else { return nil }
-        // Another spelling of a directory has up to three times its bytes.
+        // Another normalization form of a directory name can be up to three times as long.
         var directory = path.utf8.prefix(unicodePaths.isEmpty ? maxLength : 3 * maxLength)
         while true {
             let slash = directory.lastIndex(of: UInt8(ascii: "/"))
@@ -136,7 +136,8 @@ extension SiteIndex {
         }.max()
     }
 
-    /// RFC 3986 §2.3 and §3.3: unreserved characters and slashes stay. A backslash does not: browsers read it as a slash.
+    /// Percent-encodes everything except unreserved characters and slashes (RFC 3986 §2.3, §3.3). That includes the
+    /// backslash, which browsers treat as a slash.
     static func percentEncoded(_ path: String) -> String {
         var encoded: [UInt8] = []
         for byte in path.utf8 {

@@ -1,18 +1,18 @@
-/// Finds files by another spelling of their names in Unicode.
+/// Finds files by path regardless of Unicode normalization.
 ///
-/// An é is one character or two, an e and an accent. Editors write the first into links, and a Mac stores the second as
-/// the file's name; for people, both are the same name (canonical equivalence, Unicode §3.7). Only names that are not
-/// ASCII take up memory here, eight bytes each.
+/// An é is either one code point or an e plus a combining accent. Editors write the first form into links, while macOS
+/// stores the second in file names; the two are canonically equivalent (Unicode §3.7). Only non-ASCII paths use memory
+/// here, eight bytes each.
 struct UnicodePathIndex: Sendable {
     private struct Item {
-        /// Equal for all spellings of a path, and in this process only.
+        /// Equal for all canonically equivalent forms of a path. Valid within this process only.
         let hash: UInt32
         let position: UInt32
     }
 
     private let items: [Item]
 
-    /// Whether all names are ASCII, so that each has one spelling.
+    /// Whether all paths are ASCII, so that none has a second form.
     var isEmpty: Bool { items.isEmpty }
 
     init(_ files: Manifest.Entries) {
@@ -24,7 +24,7 @@ struct UnicodePathIndex: Sendable {
         self.items = items
     }
 
-    /// The first file whose path is `path` for a reader.
+    /// Returns the position of the first file whose path is canonically equivalent to `path`.
     func position(of path: String, in files: Manifest.Entries) -> Int? {
         let hash = Self.hash(path)
         let first = partitionPoint(of: items.count) { items[$0].hash < hash }

@@ -1,6 +1,7 @@
-/// The spelling of a path in a manifest: UTF-8 as it is, but what would break a line or mislead a reader's eye
-/// (control characters, line separators, marks that turn the direction of writing) and the backslash are written byte
-/// by byte as `\xx`, two lower-case hexadecimal digits.
+/// The escaping of paths in a manifest.
+///
+/// Paths are plain UTF-8, except that control characters, line separators, bidirectional marks and the backslash are
+/// written byte by byte as `\xx` with two lowercase hex digits. They could break a line or mislead a reader.
 enum EscapedPath {
     struct UnescapeError: Error { let reason: ManifestError.Reason }
 
@@ -27,21 +28,22 @@ enum EscapedPath {
         guard let path = String(validating: bytes, as: UTF8.self) else {
             return .failure(UnescapeError(reason: .notUTF8))
         }
-        // One path, one spelling: whatever escapes too much or too little is refused.
+        // Only the canonical form is accepted: a path that escapes too much or too little is rejected.
         guard text.elementsEqual(escape(path)) else { return .failure(UnescapeError(reason: .badEscape)) }
         return .success(path)
     }
 
-    /// The path with this spelling, which was checked before.
+    /// Unescapes a path that has already been validated.
     static func decodedPath(of escaped: ArraySlice<UInt8>) -> String {
         guard escaped.contains(UInt8(ascii: "\\")) else { return String(decoding: escaped, as: UTF8.self) }
         return String(decoding: bytes(of: escaped) ?? [], as: UTF8.self)
     }
 
-    /// Whether the path with the left spelling comes before that with the right one, in the order of the paths' bytes.
+    /// Whether `left` sorts before `right` in the byte order of the unescaped paths.
     ///
-    /// Up to where the spellings part, the paths are the same. There, one may begin an escape, which may stand for the rest of
-    /// a character that both begin with. Inside of an escape both are, and its digits have the order of what they stand for.
+    /// The paths are equal up to the first differing byte. If an escape starts there, the remainders are unescaped and
+    /// compared, because the escape may stand for a character whose first bytes both paths share. A difference inside
+    /// an escape needs no special case: hex digits sort like their values.
     static func precedes(_ left: ArraySlice<UInt8>, _ right: ArraySlice<UInt8>) -> Bool {
         let (start, other) = (left.startIndex, right.startIndex)
         for offset in 0..<min(left.count, right.count) where left[start + offset] != right[other + offset] {
@@ -53,7 +55,7 @@ enum EscapedPath {
         return left.count < right.count
     }
 
-    /// The bytes that a spelling stands for; nil if an escape is none.
+    /// Returns the unescaped bytes, or nil if an escape sequence is malformed.
     private static func bytes(of escaped: ArraySlice<UInt8>) -> [UInt8]? {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(escaped.count)
@@ -71,10 +73,10 @@ enum EscapedPath {
         return bytes
     }
 
-    /// Whether a byte stands for itself, whatever is around it: printable ASCII but the backslash.
+    /// Whether a byte never needs escaping: printable ASCII except the backslash.
     private static func isPlain(_ byte: UInt8) -> Bool { (0x20...0x7E).contains(byte) && byte != UInt8(ascii: "\\") }
 
-    // Fixed ranges and not Unicode properties: the same path must give the same bytes whatever built the program.
+    // Uses fixed ranges instead of Unicode properties, so that a path encodes identically with every toolchain.
     private static func needsEscaping(_ scalar: Unicode.Scalar) -> Bool {
         switch scalar.value {
         case 0x00...0x1F, 0x5C, 0x7F...0x9F, 0x200E, 0x200F, 0x2028...0x202E, 0x2066...0x2069, 0xFEFF: true

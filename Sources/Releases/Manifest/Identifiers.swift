@@ -1,21 +1,21 @@
 internal import Crypto
 
-/// The name of a file's content: the SHA-256 of its bytes.
+/// The content address of a file: the SHA-256 of its bytes.
 public struct ObjectID: Hashable, Comparable, Sendable, CustomStringConvertible {
     let digest: Digest256
 
     init(_ digest: Digest256) { self.digest = digest }
 
-    /// The name of this content.
+    /// Creates the ID by hashing `content`.
     public init(hashing content: [UInt8]) { digest = Digest256(hashing: content) }
 
-    /// Reads 64 lower-case hexadecimal digits; nil for anything else.
+    /// Parses 64 lowercase hex digits; nil for any other input.
     public init?(_ text: some StringProtocol) {
         guard let digest = Digest256(hexadecimal: text.utf8) else { return nil }
         self.digest = digest
     }
 
-    /// Reads 32 bytes; nil for any other count.
+    /// Creates the ID from 32 raw bytes; nil for any other length.
     public init?(bytes: [UInt8]) {
         guard let digest = Digest256(bytes: bytes) else { return nil }
         self.digest = digest
@@ -27,23 +27,23 @@ public struct ObjectID: Hashable, Comparable, Sendable, CustomStringConvertible 
     /// 64 lower-case hexadecimal digits.
     public var description: String { digest.description }
 
-    /// The order of the bytes of the hashes.
+    /// Orders IDs by their bytes.
     public static func < (left: ObjectID, right: ObjectID) -> Bool { left.digest < right.digest }
 }
 
-/// The name of a release: the SHA-256 of its encoded manifest.
+/// The content address of a release: the SHA-256 of its encoded manifest.
 public struct ReleaseID: Hashable, Comparable, Sendable, CustomStringConvertible {
     let digest: Digest256
 
     init(_ digest: Digest256) { self.digest = digest }
 
-    /// Reads 64 lower-case hexadecimal digits; nil for anything else.
+    /// Parses 64 lowercase hex digits; nil for any other input.
     public init?(_ text: some StringProtocol) {
         guard let digest = Digest256(hexadecimal: text.utf8) else { return nil }
         self.digest = digest
     }
 
-    /// Reads 32 bytes; nil for any other count.
+    /// Creates the ID from 32 raw bytes; nil for any other length.
     public init?(bytes: [UInt8]) {
         guard let digest = Digest256(bytes: bytes) else { return nil }
         self.digest = digest
@@ -52,16 +52,16 @@ public struct ReleaseID: Hashable, Comparable, Sendable, CustomStringConvertible
     /// The 32 bytes of the hash.
     public var bytes: [UInt8] { digest.bytes }
 
-    /// The first eight bytes as a big-endian number: what gossip carries. It stands for "none" when it is 0.
+    /// The first eight bytes as a big-endian integer, as sent in gossip, where 0 means "no release".
     public var prefix: UInt64 { digest.words.0 }
 
-    /// The first eight digits: enough for a person to tell releases apart.
+    /// The first eight hex digits, for display.
     public var short: String { String(description.prefix(8)) }
 
     /// 64 lower-case hexadecimal digits.
     public var description: String { digest.description }
 
-    /// The order of the bytes of the hashes.
+    /// Orders IDs by their bytes.
     public static func < (left: ReleaseID, right: ReleaseID) -> Bool { left.digest < right.digest }
 }
 
@@ -118,11 +118,11 @@ struct Digest256: Hashable, Comparable, Sendable, CustomStringConvertible {
 
     static func < (left: Digest256, right: Digest256) -> Bool { left.words < right.words }
 
-    // One word of a cryptographic hash spreads as well as all four.
+    // One word of a cryptographic hash is distributed as well as all four.
     func hash(into hasher: inout Hasher) { hasher.combine(words.0) }
 }
 
-/// SHA-256 of bytes that arrive in pieces.
+/// An incremental SHA-256 hasher.
 struct StreamingHash {
     private var sha = SHA256()
 
@@ -138,7 +138,7 @@ struct StreamingHash {
     }
 }
 
-/// The value of a lower-case hexadecimal digit. Upper case is refused: each hash has one spelling.
+/// Returns the value of a lowercase hex digit. Uppercase is rejected, so that each hash has one canonical form.
 func hexadecimalValue(_ digit: UInt8) -> UInt8? {
     switch digit {
     case UInt8(ascii: "0")...UInt8(ascii: "9"): digit - UInt8(ascii: "0")

@@ -1,13 +1,13 @@
 extension Manifest {
-    /// The files of a release, in the order of the bytes of their paths.
+    /// The entries of a release, sorted bytewise by path.
     ///
-    /// Each is read out of the manifest's text when it is asked for, so a walk over all of them needs no memory.
+    /// Entries are parsed from the manifest's text on access, so iterating over them needs no extra memory.
     public struct Entries: RandomAccessCollection, Sendable {
-        /// The encoded manifest, which was checked.
+        /// The encoded manifest, already validated.
         let text: [UInt8]
-        /// Where in `text` each file's line begins.
+        /// The offset in `text` of each entry's line.
         private let lineOffsets: [UInt32]
-        /// The lines that don't count.
+        /// The range of lines that this view hides.
         private let excluded: Range<Int>
 
         init(text: [UInt8], lineOffsets: [UInt32], excluding excluded: Range<Int> = 0..<0) {
@@ -16,26 +16,26 @@ extension Manifest {
             self.excluded = excluded
         }
 
-        /// The same without some of the files, which are next to each other.
+        /// Returns a view that hides a contiguous range of entries.
         func excluding(_ range: Range<Int>) -> Entries {
             Entries(text: text, lineOffsets: lineOffsets, excluding: range)
         }
 
         /// Always 0.
         public var startIndex: Int { 0 }
-        /// How many files there are.
+        /// The number of entries.
         public var endIndex: Int { lineOffsets.count - excluded.count }
 
-        /// The file at this place in the order.
+        /// The entry at `position`.
         public subscript(position: Int) -> Entry {
             let line = line(at: position)
             return Entry(path: EscapedPath.decodedPath(of: line.path), object: line.object, size: line.size)
         }
 
-        /// The file whose path has exactly these bytes; nil if there is none. A binary search: it costs a microsecond.
+        /// The entry whose path matches bytewise, or nil. The binary search takes about a microsecond.
         public subscript(path: String) -> Entry? { position(ofPath: path).map { self[$0] } }
 
-        /// The place of the file whose path has exactly these bytes.
+        /// Returns the position of the entry whose path matches bytewise.
         func position(ofPath path: String) -> Int? {
             let wanted = EscapedPath.escape(path)[...]
             let index = partitionPoint(of: count) { EscapedPath.precedes(line(at: $0).path, wanted) }
@@ -61,7 +61,7 @@ extension Manifest {
     }
 }
 
-/// A file's line in the text of a manifest: hash, size and path with a space between them. It was checked before.
+/// A view of one validated manifest line: hash, size and path, separated by spaces.
 struct ManifestLine {
     private static let hashDigits = 64
 
@@ -69,14 +69,14 @@ struct ManifestLine {
     let text: ArraySlice<UInt8>
     private let pathStart: Int
 
-    /// The line without its end.
+    /// `text` excludes the newline.
     init(_ text: ArraySlice<UInt8>) {
         self.text = text
         let size = text.startIndex + Self.hashDigits + 1
         pathStart = (text[size...].firstIndex(of: UInt8(ascii: " ")) ?? text.endIndex - 1) + 1
     }
 
-    /// The path in the manifest's spelling; see ``EscapedPath``.
+    /// The escaped path; see ``EscapedPath``.
     var path: ArraySlice<UInt8> { text[pathStart...] }
 
     var size: UInt64 {
@@ -93,7 +93,7 @@ struct ManifestLine {
         return ObjectID(Digest256(words: (word(0), word(1), word(2), word(3))))
     }
 
-    /// Appends the line of a file, with its end, to the text of a manifest.
+    /// Appends an entry's line, including the newline, to a manifest's text.
     static func append(_ entry: Manifest.Entry, to text: inout [UInt8]) {
         text.append(contentsOf: entry.object.digest.hexadecimal)
         text.append(UInt8(ascii: " "))
@@ -104,7 +104,7 @@ struct ManifestLine {
     }
 }
 
-/// How many of `count` places in a row come before what is searched for, by a binary search.
+/// Binary search: returns the first index in `0..<count` for which `comesBefore` is false, or `count`.
 func partitionPoint(of count: Int, where comesBefore: (Int) -> Bool) -> Int {
     var (low, high) = (0, count)
     while low < high {

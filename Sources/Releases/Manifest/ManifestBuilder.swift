@@ -1,21 +1,20 @@
-/// A manifest in the making, for files that come one by one. It holds nothing but the text that the manifest will hold.
+/// Builds a manifest incrementally, holding only the manifest's encoded text.
 ///
-/// Files may come in any order. When they come in the order of the bytes of their paths, nothing need be sorted and
-/// there is never a second copy: a walk through a directory gets that order if it sorts the names with a slash at the
-/// end of those of directories (`a-b`, `a.html`, `a/`).
+/// Files may be added in any order, but bytewise path order avoids a sort and a second copy of the text. A directory
+/// walk produces that order if it sorts directory names with a trailing slash (`a-b`, `a.html`, `a/`).
 struct ManifestBuilder {
-    /// The lines of the files; the first line, which tells their number, comes at the end.
+    /// The entry lines. `finish()` prepends the header line, which contains their count.
     private var text: [UInt8] = []
     private var lineOffsets: [UInt32] = []
     private var isSorted = true
 
-    /// The first line is shorter than this.
+    /// An upper bound for the length of the header line.
     private static let maxHeaderLength = 64
 
-    /// How many files there are so far.
+    /// The number of files added so far.
     var count: Int { lineOffsets.count }
 
-    /// Adds a file. An error names the line that the file would have if it were the last.
+    /// Adds a file. An error's line number assumes that the file is the manifest's last entry.
     mutating func append(_ entry: Manifest.Entry) throws(ManifestError) {
         guard count < Manifest.maximumEntries else { throw ManifestError(line: 1, reason: .tooManyEntries) }
         if let reason = Manifest.validationError(forPath: entry.path) {
@@ -30,7 +29,7 @@ struct ManifestBuilder {
         lineOffsets.append(UInt32(start))
     }
 
-    /// The manifest of all these files. The builder is empty then.
+    /// Returns the manifest and resets the builder.
     mutating func finish() throws(ManifestError) -> Manifest {
         defer { self = ManifestBuilder() }
         if !isSorted { try sort() }
@@ -43,7 +42,7 @@ struct ManifestBuilder {
         return Manifest(Manifest.Entries(text: text, lineOffsets: lineOffsets))
     }
 
-    /// An array doubles its room when it grows. What is locked in memory should fit more closely.
+    /// Grows the buffer by an eighth instead of letting the array double, because the daemon's memory is locked.
     private mutating func ensureCapacity(for bytes: Int) {
         let needed = text.count + bytes + Self.maxHeaderLength
         if needed > text.capacity { text.reserveCapacity(max(needed + needed / 8, 4096)) }
@@ -70,7 +69,7 @@ struct ManifestBuilder {
         EscapedPath.precedes(ManifestLine(line(at: left)).path, ManifestLine(line(at: right)).path)
     }
 
-    /// The line that begins at `start`, without its end. No path has a line's end in it: they are escaped.
+    /// Returns the line at offset `start`, without its newline. Newlines in paths are escaped.
     private func line(at start: UInt32) -> ArraySlice<UInt8> {
         text[Int(start)...].prefix { $0 != UInt8(ascii: "\n") }
     }

@@ -1,4 +1,4 @@
-/// Checks the text of a manifest to the last byte, and finds the files in it; see ``Manifest`` for the format.
+/// Strictly validates an encoded manifest and locates its entries. See ``Manifest`` for the format.
 struct ManifestDecoder {
     static let magic = "bramble-manifest"
 
@@ -30,6 +30,7 @@ struct ManifestDecoder {
         return Manifest.Entries(text: text, lineOffsets: lineOffsets)
     }
 
+    /// Validates the header line and returns the entry count.
     private mutating func decodeHeader() throws(ManifestError) -> Int {
         let fields = try nextLine().split(separator: UInt8(ascii: " "), omittingEmptySubsequences: false)
         guard let first = fields.first, first.elementsEqual(Self.magic.utf8) else { throw error(.badHeader) }
@@ -41,7 +42,7 @@ struct ManifestDecoder {
         return Int(count)
     }
 
-    /// Checks the next line, and gives the path in it as it is spelt.
+    /// Validates the next entry line and returns its path, still escaped.
     private mutating func decodeEntryLine() throws(ManifestError) -> ArraySlice<UInt8> {
         let fields = try nextLine().split(
             separator: UInt8(ascii: " "), maxSplits: 2, omittingEmptySubsequences: false)
@@ -64,7 +65,7 @@ struct ManifestDecoder {
         return remaining[..<end]
     }
 
-    /// A decimal number in its one spelling: digits only, no leading zero.
+    /// Parses a canonical decimal number: digits only, no leading zero.
     private func parseDecimal(_ digits: ArraySlice<UInt8>) -> UInt64? {
         guard digits.allSatisfy({ (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }) else { return nil }
         guard digits.count == 1 || digits.first != UInt8(ascii: "0") else { return nil }

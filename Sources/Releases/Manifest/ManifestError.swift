@@ -1,26 +1,26 @@
-/// Why a manifest is refused.
+/// An error in decoding or building a manifest.
 public struct ManifestError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// What is wrong.
+    /// The kind of error.
     public enum Reason: Equatable, Sendable {
-        /// The first line is not that of a manifest.
+        /// The first line is not a manifest header.
         case badHeader
-        /// It is a manifest of a version that this program does not know.
+        /// The manifest has an unsupported format version.
         case unknownVersion
         /// The text is longer than ``Manifest/maximumEncodedBytes``.
         case tooLarge
         /// There are more than ``Manifest/maximumEntries`` entries.
         case tooManyEntries
-        /// The header names another number of entries than there are.
+        /// The count in the header doesn't match the number of entries.
         case wrongCount
-        /// The last line does not end, or bytes follow it.
+        /// The last line has no terminating newline.
         case missingFinalNewline
-        /// A line is not a hash, a size and a path with one space between them.
+        /// A line is not a hash, a size and a path separated by single spaces.
         case badLine
         /// The hash is not 64 lower-case hexadecimal digits.
         case badHash
         /// The size is not a plain decimal number below 2^63.
         case badSize
-        /// The path is escaped in another way than the one this format allows.
+        /// The path's escaping is malformed or not canonical.
         case badEscape
         /// The path is not UTF-8.
         case notUTF8
@@ -34,24 +34,24 @@ public struct ManifestError: Error, Equatable, Sendable, CustomStringConvertible
         case dotComponent
         /// The path has a NUL byte.
         case nulByte
-        /// The path does not come after the one before it.
+        /// The path sorts before the previous one.
         case unsorted
         /// The path is the same as the one before it.
         case duplicate
     }
 
-    /// The line, counted from 1. For a manifest made of entries: the line the entry would have.
+    /// The 1-based line number. When building a manifest, the line that the entry would have.
     public let line: Int
-    /// What is wrong there.
+    /// The kind of error on that line.
     public let reason: Reason
 
-    /// The error `reason` at line `line`.
+    /// Creates an error for a line.
     public init(line: Int, reason: Reason) {
         self.line = line
         self.reason = reason
     }
 
-    /// The line and what is wrong there, for people.
+    /// A user-facing message with the line number and the reason.
     public var description: String { "manifest line \(line): \(reason.message)" }
 }
 

@@ -1,11 +1,11 @@
 internal import Glibc
 
-/// Objects on their way into the store: written to `tmp/` one by one, then made durable and put in place together.
+/// A batch of new objects: written to `tmp/` one by one, then synced and renamed into the store together.
 ///
-/// A card takes milliseconds for each sync; an import of a thousand files would take half a minute with two each.
+/// A sync takes milliseconds on an SD card. With two syncs per file, importing 1,000 files would take half a minute.
 struct ObjectBatch {
     private let directory: StoreDirectory
-    /// What is copied comes from the file system of this descriptor.
+    /// A descriptor on the file system that the source files are on.
     private let source: Int32?
     private let pin: ObjectPin?
     private let buffer = ChunkBuffer()
@@ -14,19 +14,19 @@ struct ObjectBatch {
     private var sourceFileCount = 0
     private var hasFailed = false
 
-    /// Up to this many files are synced one by one; for more it pays to have the system write all out first.
+    /// Up to this many files are synced individually. For more, it is faster to sync the whole file system first.
     private static let maxIndividualSyncs = 4
-    /// So many are put in place together, then the next: a batch takes memory.
+    /// The number of staged files at which the batch commits automatically, to bound its memory use.
     static let maxStagedFiles = 8192
 
-    /// `source` stays open for as long as the batch is used. What is added or found to be known is held.
+    /// `source` must stay open while the batch is in use. `pin` protects objects that are added or found to exist.
     init(_ directory: StoreDirectory, source: Int32? = nil, pin: ObjectPin? = nil) {
         self.directory = directory
         self.source = source
         self.pin = pin
     }
 
-    /// Adds these bytes, whose hash the caller knows.
+    /// Stages bytes whose hash the caller has already computed.
     mutating func add(_ bytes: UnsafeRawBufferPointer, as id: ObjectID) throws(StoreError) {
         let file = try directory.createTemporary()
         do throws(StoreError) {
@@ -38,10 +38,10 @@ struct ObjectBatch {
         }
     }
 
-    /// Adds a temporary file that is whole and was checked.
+    /// Stages a temporary file that is complete and verified.
     mutating func add(_ temporary: String, as id: ObjectID) { staged.append((temporary, id)) }
 
-    /// Adds what `descriptor` gives, at most `limit` bytes of it.
+    /// Stages up to `limit` bytes read from `descriptor`.
     mutating func add(contentsOf descriptor: Int32, limit: UInt64) throws(StoreError) -> (id: ObjectID, size: UInt64) {
         if staged.count >= Self.maxStagedFiles { try commit() }
         let file = try directory.createTemporary()
@@ -59,9 +59,11 @@ struct ObjectBatch {
         }
     }
 
-    /// Adds what `read` gives, piece by piece, until it gives nothing. Nil if it gives nil, which is a failure of its own.
+    /// Stages the bytes that `read` produces until it returns 0. Returns nil if `read` reports a failure by returning
+    /// nil.
     ///
-    /// A small file that is known is not written at all: an archive brings all files of a site, also those that are old.
+    /// A small file that is already stored is not written at all, because an archive also contains a site's unchanged
+    /// files.
     mutating func add(
         _ read: (UnsafeMutableRawBufferPointer) -> Int?
     ) throws(StoreError) -> (id: ObjectID, size: UInt64)? {
@@ -101,7 +103,7 @@ struct ObjectBatch {
         }
     }
 
-    /// Fills the room, unless there is no more; says how much there was.
+    /// Reads until `chunk` is full or the input ends. Returns the byte count, or nil if `read` fails.
     private static func fill(
         _ chunk: UnsafeMutableRawBufferPointer, _ read: (UnsafeMutableRawBufferPointer) -> Int?
     ) -> Int? {
@@ -114,22 +116,23 @@ struct ObjectBatch {
         return filled
     }
 
-    /// Has a file of the site last where it is, too, from the commit on: the next start reads it there, and a file that was not
-    /// written out before the power failed is empty. So also one whose content the store has had for long.
+    /// Ensures that a source file is durable by the time of the commit, even if the store already has its content. The
+    /// next start imports the file again, and an unsynced file can be empty after a power failure.
     mutating func makeSourceDurable(_ file: Int32) {
         sourceFileCount += 1
         if sourceFileCount <= Self.maxIndividualSyncs { directory.syncSource(file) }
     }
 
-    /// Whether an object of this size is in the store or in this batch. One of another size is damaged: it is replaced.
+    /// Pins the object and returns whether the store or this batch has it. An object of another size is corrupt and
+    /// counts as missing, so it gets replaced.
     func pinAndCheckExists(_ id: ObjectID, size: UInt64) throws(StoreError) -> Bool {
-        // Before it is looked for: what is found then stays.
+        // Pin before the lookup, so that garbage collection can't remove the object after it is found.
         pin?.add(id)
         if stagedSizes[id] == size { return true }
         return try directory.size(of: ObjectStore.relativePath(of: id)) == size
     }
 
-    /// The hash of what is in a file, at most `limit` bytes of it.
+    /// Hashes up to `limit` bytes of a file.
     func hash(_ file: Int32, limit: UInt64) -> Result<ObjectID, ErrnoError> {
         var hash = StreamingHash()
         var offset: UInt64 = 0
@@ -171,9 +174,9 @@ struct ObjectBatch {
         stagedSizes[id] = size
     }
 
-    /// Makes all of it durable and puts it in place. The batch is empty then.
+    /// Syncs the staged objects and renames them into the store, leaving the batch empty.
     mutating func commit() throws(StoreError) {
-        // An error of the disk is told once: whoever tries again after it would take for durable what is not.
+        // fsync reports a disk error only once, so a retry would mistake lost data for durable data.
         hasFailed = true
         if max(staged.count, sourceFileCount) > Self.maxIndividualSyncs { directory.syncFileSystems(with: source) }
         for (temporary, _) in staged { try directory.sync(temporary) }
@@ -184,26 +187,26 @@ struct ObjectBatch {
         (staged, stagedSizes, sourceFileCount, hasFailed) = ([], [:], 0, false)
     }
 
-    /// Puts in place what is whole, if that goes well, and forgets the rest.
+    /// Tries to commit the staged objects unless a commit has already failed, and discards the rest.
     mutating func abandon() {
         if !hasFailed { try? commit() }
         discard()
     }
 
-    /// Forgets all that is not in place yet. What can't be removed now is removed when the store is next opened.
+    /// Deletes the uncommitted objects. Files that can't be deleted now are removed when the store is next opened.
     mutating func discard() {
         for (temporary, _) in staged { try? directory.remove(temporary) }
         (staged, stagedSizes) = ([], [:])
     }
 }
 
-/// Memory for a piece of a file, used again and again.
+/// A reusable buffer for one chunk of a file.
 private final class ChunkBuffer {
     private let bytes = UnsafeMutableRawBufferPointer.allocate(byteCount: chunkBytes, alignment: 16)
 
     deinit { bytes.deallocate() }
 
-    /// Room for a piece that is not longer than `limit`.
+    /// Returns the buffer, truncated to `limit` bytes.
     func bytes(atMost limit: UInt64) -> UnsafeMutableRawBufferPointer {
         UnsafeMutableRawBufferPointer(rebasing: bytes.prefix(Int(min(limit, UInt64(chunkBytes)))))
     }

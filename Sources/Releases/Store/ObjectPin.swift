@@ -1,7 +1,7 @@
 internal import Synchronization
 
-/// Keeps objects in the store that no manifest names yet, for as long as it lives: those of a site that is still coming in, and
-/// then until somebody has kept its manifest.
+/// Protects objects from garbage collection for as long as the pin lives. It covers a site's objects from the start of
+/// an import until the manifest is saved.
 final class ObjectPin: Sendable {
     private let registry: PinnedObjects
 
@@ -9,13 +9,13 @@ final class ObjectPin: Sendable {
 
     deinit { release() }
 
-    /// Lets go of all that is held by now.
+    /// Unpins all objects added so far.
     func release() { registry.release(ObjectIdentifier(self)) }
 
     func add(_ id: ObjectID) { registry.add(id, for: ObjectIdentifier(self)) }
 }
 
-/// The objects of all holds. Of each hash only the first word is kept, as in the list of those that releases name.
+/// The objects of all pins of a store. As in ``ReferencedObjects``, only the first 64 bits of each hash are kept.
 final class PinnedObjects: Sendable {
     private let prefixesByPin = Mutex<[ObjectIdentifier: Set<UInt64>]>([:])
 
@@ -25,7 +25,8 @@ final class PinnedObjects: Sendable {
 
     fileprivate func release(_ pin: ObjectIdentifier) { prefixesByPin.withLock { $0[pin] = nil } }
 
-    /// Removes an object, unless it is held; says whether it did. Nobody can begin to hold it meanwhile.
+    /// Calls `remove` unless the object is pinned, and returns whether it did. The lock keeps the object from being
+    /// pinned meanwhile.
     func removeUnlessPinned(_ id: ObjectID, _ remove: () throws(StoreError) -> Void) throws(StoreError) -> Bool {
         try prefixesByPin.withLock { prefixesByPin throws(StoreError) in
             if prefixesByPin.values.contains(where: { $0.contains(id.digest.words.0) }) { return false }

@@ -1,6 +1,9 @@
 extension ObjectStore {
-    /// How many bytes of the disk each of these releases takes beside `others` and those before it: so many are free when it goes
-    /// together with all after it. One that is not there takes nothing.
+    /// Returns each release's disk usage in bytes, not counting objects shared with `others` or with earlier releases
+    /// in the list.
+    ///
+    /// That is the space a release frees when it is removed together with all later ones. A missing release uses 0
+    /// bytes.
     public func diskUsage(of releases: [ReleaseID], excluding others: [ReleaseID]) -> [UInt64] {
         var known = ReferencedObjects()
         for id in others { if let manifest = try? manifest(id) { known.add(manifest) } }
@@ -9,7 +12,7 @@ extension ObjectStore {
             defer { known.add(manifest) }
             var new: [UInt64: UInt64] = [:]
             for line in manifest.entries.indices.lazy.map(manifest.entries.line) where !known.contains(line.object) {
-                // A disk gives out whole blocks.
+                // Disk space is allocated in whole blocks.
                 new[line.object.prefix] = line.size / 4096 * 4096 + 4096
             }
             return new.values.reduce(0) { $0.addingReportingOverflow($1).partialValue }

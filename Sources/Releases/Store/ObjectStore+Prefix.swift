@@ -1,5 +1,5 @@
 extension ObjectStore {
-    /// The first `count` bytes of an object, or all if it has fewer. They are not checked against its name.
+    /// Reads up to the first `count` bytes of an object, without verifying its hash.
     public func readPrefix(of id: ObjectID, count: Int) throws(StoreError) -> [UInt8] {
         let object = try open(id)
         switch readBytes(object.descriptor, count: min(count, Int(object.size))) {

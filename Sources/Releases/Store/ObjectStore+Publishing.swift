@@ -1,14 +1,14 @@
 internal import Synchronization
 
 extension ObjectStore {
-    /// Makes a release of a directory, makes it the active one, and removes releases older than the last few, but for `others`.
+    /// Imports a directory as a release, activates it, and removes all releases except the last few and `others`.
     ///
-    /// A crash at any instant leaves the old or the new release active, whole. An unchanged directory costs a look at
-    /// each file and writes nothing. `shouldContinue` is asked again and again, on the thread of the caller: once it says no, the
-    /// import ends with ``ImportError/stopped`` and the release before it stays active.
+    /// A crash at any point leaves either the old or the new release active and complete. An unchanged directory costs
+    /// only a check of each file's metadata and no writes. `shouldContinue` is polled on the caller's thread; if it
+    /// returns false, the import throws ``ImportError/cancelled`` and the previous release stays active.
     ///
-    /// `prepare` is handed the release when all of it is in the store. What can't be prepared doesn't become active. Without
-    /// `compressing`, it has no compressed versions, and is there much sooner.
+    /// `prepare` is called once the whole release is stored; if it throws, the release is not activated. Without
+    /// `compressing`, the release has no compressed variants and is ready much sooner.
     public func importAndActivate(
         _ site: String, keepingPrevious previousCount: Int = 3, and others: [ReleaseID] = [],
         compressing: Bool = true, while shouldContinue: @escaping @Sendable () -> Bool = { true },
@@ -29,7 +29,7 @@ extension ObjectStore {
                     throw .store(error)
                 }
             } catch {
-                // What was written of a site that did not fit must not stay in the way of the next one.
+                // Free the space used by a site that didn't fit, so that it doesn't block the next import.
                 if case .store(.noSpace) = error {
                     _ = try? removeOldReleases(keepingPrevious: previousCount, and: others)
                 }
@@ -38,9 +38,9 @@ extension ObjectStore {
         }
     }
 
-    /// Makes a release of a directory, and keeps it beside the active one.
+    /// Imports a directory as a release and saves it without activating it.
     ///
-    /// `shouldContinue` is asked as by ``importAndActivate(_:keepingPrevious:and:while:prepare:)``.
+    /// `shouldContinue` works as in ``importAndActivate(_:keepingPrevious:and:compressing:while:prepare:)``.
     public func importAndSave(
         _ site: String, while shouldContinue: @escaping @Sendable () -> Bool = { true }
     ) throws(ImportError) -> ImportedSite {
@@ -77,10 +77,10 @@ extension ObjectStore {
         SiteChanges(from: previous.flatMap { try? manifest($0) }, to: new)
     }
 
-    /// Removes all releases but these, the active one and what is on its way in, with the files that no other has.
+    /// Collects garbage, keeping `releases`, the active release, pinned releases and inbound transfers.
     ///
-    /// A release whose list of files is damaged goes, too, and so do the `unwanted` ones, though they came in last. Nil if
-    /// somebody puts a release together just now: that may take minutes, for which nobody should wait.
+    /// Releases with a corrupt manifest are removed too. The `unwanted` releases lose their protection as the last
+    /// completed transfer. Returns nil if an import is running, instead of waiting what could be minutes.
     @discardableResult
     public func removeUnreferencedIfIdle(
         keeping releases: [ReleaseID], evicting unwanted: [ReleaseID] = []
@@ -93,20 +93,20 @@ extension ObjectStore {
         }
     }
 
-    /// Keeps a release from being removed, whoever clears the store, until it is let go.
+    /// Protects a release from garbage collection until ``unpin(_:)`` is called.
     public func pin(_ release: ReleaseID) { directory.pinnedReleases.withLock { _ = $0.insert(release) } }
 
-    /// Lets go of a release.
+    /// Makes a pinned release eligible for garbage collection again.
     public func unpin(_ release: ReleaseID) { directory.pinnedReleases.withLock { _ = $0.remove(release) } }
 
-    /// Removes all but the active release, `kept` before it, and the others that are named.
+    /// Removes all releases except the active one, its `previousCount` predecessors, and `others`.
     private func removeOldReleases(keepingPrevious previousCount: Int, and others: [ReleaseID]) throws(StoreError)
         -> GarbageCollectionStats
     {
         try removeUnreferencedLocked(keeping: try (history.prefix(max(0, previousCount) + 1) + others).filter(isIntact))
     }
 
-    /// Whether a release can be activated again. One whose manifest is damaged or gone never can.
+    /// Returns false if the release's manifest is corrupt, so that it can never be activated again.
     private func isIntact(_ id: ReleaseID) -> Bool {
         do throws(StoreError) { try verifyManifest(id) } catch {
             if case .releaseCorrupt = error { return false }

@@ -2,21 +2,22 @@ internal import CLinux
 internal import Glibc
 internal import Synchronization
 
-// Releases: which there are, which is active, which may go.
+// Saving, listing and activating releases.
 extension ObjectStore {
+    /// The maximum size of the `active` file: 65 bytes per release.
     static let maxActiveFileBytes = UInt64(maxHistoryLength * 65)
 
-    /// Stores a manifest, unless it is there already. Its objects should be in the store by now.
+    /// Saves a manifest unless it is already stored. Store its objects first.
     @discardableResult
     public func save(_ manifest: Manifest) throws(StoreError) -> ReleaseID {
         let file = "releases/\(manifest.id)"
-        // One that can't be read is written anew.
+        // An unreadable or corrupt manifest is rewritten.
         if (try? verifyManifest(manifest.id)) != nil { return manifest.id }
         try directory.writeAtomically(file, in: "releases", with: manifest.encoded)
         return manifest.id
     }
 
-    /// The manifest of a release, checked against its name.
+    /// Loads a release's manifest and verifies it against the release ID.
     public func manifest(_ id: ReleaseID) throws(StoreError) -> Manifest {
         guard let text = try directory.read("releases/\(id)", limit: UInt64(Manifest.maximumEncodedBytes)) else {
             throw .releaseMissing(id)
@@ -25,7 +26,7 @@ extension ObjectStore {
         return manifest
     }
 
-    /// When a release came into the store, in seconds of the wall clock as it was then; nil if it is not there.
+    /// Returns when a release was saved, in Unix seconds by the wall clock at that time; nil if it is not stored.
     public func savedAt(_ id: ReleaseID) throws(StoreError) -> UInt64? {
         let name = "releases/\(id)"
         guard let file = try directory.open(name) else { return nil }
@@ -35,8 +36,7 @@ extension ObjectStore {
         }
     }
 
-    /// Whether the manifest of a release is there and is what its name stands for: an error if not. Nothing of it is kept in
-    /// memory.
+    /// Throws unless the release's manifest exists and hashes to `id`. The file is streamed, not loaded into memory.
     func verifyManifest(_ id: ReleaseID) throws(StoreError) {
         let name = "releases/\(id)"
         guard let file = try directory.open(name) else { throw .releaseMissing(id) }
@@ -51,12 +51,12 @@ extension ObjectStore {
         get throws(StoreError) { try directory.names(in: "releases").compactMap { ReleaseID($0) } }
     }
 
-    /// The active release; nil if there was none yet.
+    /// The active release, or nil if none has been activated yet.
     public var active: ReleaseID? {
         get throws(StoreError) { try history.first }
     }
 
-    /// The active release and those that were active before it, the latest first, each once.
+    /// The active release followed by previously active ones, newest first and without duplicates.
     public var history: [ReleaseID] {
         get throws(StoreError) {
             guard let text = try directory.read("active", limit: Self.maxActiveFileBytes) else { return [] }
@@ -72,7 +72,7 @@ extension ObjectStore {
         }
     }
 
-    /// Makes a release in the store the active one. Does nothing if it is.
+    /// Activates a stored release. Does nothing if it is already active.
     public func activate(_ id: ReleaseID) throws(StoreError) {
         try directory.activationLock.withLock { _ throws(StoreError) in
             try verifyManifest(id)
@@ -83,7 +83,7 @@ extension ObjectStore {
         }
     }
 
-    /// The history; empty if its file is damaged, for then a new activation must repair it.
+    /// Returns the history, or an empty list if its file is corrupt, so that the next activation can repair it.
     func historyOrEmpty() throws(StoreError) -> [ReleaseID] {
         do { return try history } catch {
             if case .fileCorrupt = error { return [] }
@@ -92,31 +92,33 @@ extension ObjectStore {
     }
 }
 
-/// What ``ObjectStore/removeUnreferenced(keeping:)`` removed.
+/// The amount of data that ``ObjectStore/removeUnreferenced(keeping:)`` removed.
 public struct GarbageCollectionStats: Sendable, Equatable {
-    /// How many manifests.
+    /// The number of manifests removed.
     public var releases = 0
-    /// How many objects.
+    /// The number of objects removed.
     public var objects = 0
-    /// How many bytes of objects.
+    /// The total size of the removed objects in bytes.
     public var bytes: UInt64 = 0
 }
 
 // Garbage collection.
 extension ObjectStore {
-    /// Removes all releases but these and the active one, and all objects that none of those that stay names.
+    /// Removes all releases except `releases` and the active one, then all objects that no remaining release
+    /// references.
     ///
-    /// What a ``ReleaseTransfer`` is bringing stays, too, and so does the release that such a one brought last.
+    /// Pinned releases and objects, the objects of an open ``ReleaseTransfer``, and the last transferred release are
+    /// kept too.
     ///
-    /// If the manifest of one that stays is damaged, nothing is removed. Descriptors that are open stay readable.
-    /// Objects that were put but are in no kept manifest yet go, too: keep the manifest first, or use
-    /// ``importAndActivate(_:keepingPrevious:and:while:prepare:)``, which can't meet with this.
+    /// If a kept manifest is corrupt, nothing is removed. Open descriptors stay readable. Objects that no saved
+    /// manifest references yet are removed, so save the manifest first or use
+    /// ``importAndActivate(_:keepingPrevious:and:compressing:while:prepare:)``, which can't race with this method.
     @discardableResult
     public func removeUnreferenced(keeping releases: [ReleaseID]) throws(StoreError) -> GarbageCollectionStats {
         try directory.releasesLock.withLock { _ throws(StoreError) in try removeUnreferencedLocked(keeping: releases) }
     }
 
-    /// The same for a caller that holds the lock on releases.
+    /// Like ``removeUnreferenced(keeping:)``, for callers that hold `releasesLock`.
     func removeUnreferencedLocked(keeping wanted: [ReleaseID]) throws(StoreError) -> GarbageCollectionStats {
         try directory.activationLock.withLock { _ throws(StoreError) in try removeAll(except: wanted) }
     }
@@ -137,7 +139,7 @@ extension ObjectStore {
             return transfers.partialObjects.values
         }
         for object in partialObjects { try directory.remove(object.file.name) }
-        // Manifests first: a crash in between leaves objects too many, never a release with objects missing.
+        // Remove manifests first: a crash then leaves surplus objects, never a release with missing objects.
         for id in present where !kept.contains(id) {
             try directory.remove("releases/\(id)")
             removed.releases += 1
@@ -159,9 +161,9 @@ extension ObjectStore {
     }
 }
 
-/// The objects that some releases name, eight bytes for each: a set of whole hashes takes many times as much.
+/// The set of objects that some releases reference. It stores 8 bytes per object, far less than a `Set` of full hashes.
 struct ReferencedObjects {
-    /// The first words of the hashes, each once, in order.
+    /// The first 64 bits of each hash, sorted and deduplicated.
     private var prefixes: [UInt64] = []
 
     mutating func add(_ manifest: Manifest) {
@@ -175,8 +177,8 @@ struct ReferencedObjects {
         prefixes.removeSubrange(count...)
     }
 
-    /// Whether one of the releases names the object. It may say yes to another object, once in a million million years; that
-    /// one then stays for nothing.
+    /// Whether any added release references the object. A false positive is extremely unlikely and only keeps an unused
+    /// object.
     func contains(_ id: ObjectID) -> Bool {
         let wanted = id.digest.words.0
         let index = partitionPoint(of: prefixes.count) { prefixes[$0] < wanted }

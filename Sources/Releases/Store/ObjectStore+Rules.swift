@@ -1,17 +1,17 @@
 internal import SiteRules
 
 extension ObjectStore {
-    /// The content of a file at the top of a site that has rules for the web server; empty if there is none.
+    /// Reads a site's top-level rules file, such as `_redirects`. Returns no bytes if the file doesn't exist.
     public func readRulesFile(_ name: String, of site: Manifest) throws(StoreError) -> [UInt8] {
         guard let file = site.files[name] else { return [] }
-        // One byte too many tells the reader that there is too much.
+        // Read just past the limit (one byte plus a byte order mark), so that the parser reports the file as too large.
         guard file.size <= RuleProblem.maxFileSize else {
             return try readPrefix(of: file.object, count: Int(RuleProblem.maxFileSize) + 4)
         }
         return try read(file.object)
     }
 
-    /// The lines of a site's rules that have no effect, and the one that would have asked for a password.
+    /// Returns all problems in a site's rules, and separately the first one that disables a Basic-Auth rule.
     func ruleProblems(in site: Manifest) -> (all: [RuleProblem], lostPassword: RuleProblem?) {
         let redirects = RedirectRules((try? readRulesFile("_redirects", of: site)) ?? [])
         let headers = HeaderRules((try? readRulesFile("_headers", of: site)) ?? [])
@@ -19,7 +19,7 @@ extension ObjectStore {
         let shadowed = redirects.shadowedRedirects { path, target in
             switch index.resolve(path) {
             case .file: true
-            // A rule may say what happens anyway: that `/a` is at `/a/`.
+            // Don't report a rule that only repeats the built-in redirect from `/a` to `/a/`.
             case .redirect(let other): other != target
             case .notFound: false
             }
@@ -29,12 +29,12 @@ extension ObjectStore {
         let misnamed = misnamedRules(in: site)
         let brokenPasswordRule = headers.brokenPasswordRule ?? misnamed.first { $0.hasPassword }?.problem
         let all = misnamed.map(\.problem) + redirects.problems + shadowed + broken + headers.problems
-        // Where pages are shown at other addresses, they may have a password there.
+        // With rewrites, a password may protect a URL that matches no file.
         let unused = redirects.hasRewrites ? [] : headers.unusedPasswordRules(in: site.files.lazy.map(\.path))
         return (all + unused, brokenPasswordRule)
     }
 
-    /// Editors add an ending that file managers hide.
+    /// Finds rules files saved with a `.txt` extension, which editors add and file managers hide.
     private func misnamedRules(in site: Manifest) -> [(problem: RuleProblem, hasPassword: Bool)] {
         ["_redirects", "_headers"].compactMap { name in
             guard site.files[name] == nil, let text = try? readRulesFile(name + ".txt", of: site), !text.isEmpty else {

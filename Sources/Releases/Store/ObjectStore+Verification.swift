@@ -1,33 +1,33 @@
 internal import Glibc
 
-// Looking for damage.
+// Detecting corruption (scrubbing).
 extension ObjectStore {
-    /// What came of reading an object.
+    /// The result of verifying a stored object.
     public enum VerificationResult: Hashable, Sendable {
-        /// It is what its name stands for.
+        /// The content matches the object's hash.
         case valid
-        /// It was not, and is removed, so that the next delivery or import brings it anew.
+        /// The content didn't match. The object was removed, so that the next transfer or import restores it.
         case corrupt
-        /// The disk could not read it, which may pass: it stays.
+        /// A read failed. The error may be transient, so the object is kept.
         case unreadable
-        /// There is none.
+        /// The object is not in the store.
         case missing
-        /// Nobody wanted to know any more.
+        /// The caller cancelled the verification.
         case cancelled
     }
 
-    /// The objects whose names begin with this byte, in order.
+    /// Returns the sorted IDs of the objects whose hash starts with `byte`.
     public func objects(inShard byte: UInt8) throws(StoreError) -> [ObjectID] {
         let digits = [hexadecimalDigit(byte >> 4), hexadecimalDigit(byte & 0xF)]
         let shard = String(decoding: digits, as: UTF8.self)
         return try directory.names(in: "objects/" + shard).compactMap { ObjectID(shard + $0) }
     }
 
-    /// Reads an object from the disk itself, and not from memory. After each piece, `shouldContinue` is told how many bytes it had: it may
-    /// take its time, and says whether to read on.
+    /// Verifies an object by reading it from disk, bypassing the page cache. `shouldContinue` receives the size of each
+    /// chunk; it may block to throttle the read, and returns false to cancel.
     public func verify(_ id: ObjectID, while shouldContinue: (Int) -> Bool) throws(StoreError) -> VerificationResult {
         var last = VerificationResult.corrupt
-        // What was read wrongly once may be right on the disk.
+        // Try twice: a bad read doesn't prove that the data on disk is bad.
         for _ in 0..<2 where last == .corrupt || last == .unreadable {
             last = try verifyOnce(id, while: shouldContinue)
         }
@@ -35,14 +35,14 @@ extension ObjectStore {
         return last
     }
 
-    /// Removes an object that can't be read, so that the next delivery or import brings it anew.
+    /// Removes an unreadable object, so that the next transfer or import restores it.
     public func discard(_ id: ObjectID) throws(StoreError) { try directory.remove(Self.relativePath(of: id)) }
 
     private func verifyOnce(_ id: ObjectID, while shouldContinue: (Int) -> Bool) throws(StoreError)
         -> VerificationResult
     {
         guard let file = try directory.open(Self.relativePath(of: id)) else { return .missing }
-        // Not out of the memory, and what visitors ask for stays in there.
+        // Evict the cached pages to force a disk read. The read caches them again for serving.
         _ = posix_fadvise(file.fd, 0, 0, POSIX_FADV_DONTNEED)
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: chunkBytes, alignment: 16)
         defer { buffer.deallocate() }
@@ -58,7 +58,7 @@ extension ObjectStore {
         }
     }
 
-    /// The path of the first file of a release that the store lacks; nil if it has all.
+    /// Returns the path of a file of the release whose object is missing, or nil if the release is complete.
     public func firstMissingPath(in release: ReleaseID) throws(StoreError) -> String? {
         let manifest = try manifest(release)
         guard let object = try missingObjects(of: manifest).first?.id else { return nil }

@@ -1,25 +1,25 @@
 internal import CLinux
 internal import Glibc
 
-/// Releases and the objects they name, in a directory on the node's disk.
+/// The content-addressed store of releases and their objects, in a directory on the node's disk.
 ///
 /// ```
 /// format             the version of this layout
-/// active             the active release's ID; below it those that were active before, the latest first
+/// active             the active release's ID, then the previously active ones, newest first
 /// objects/ab/cdef…   a file's content, by its SHA-256
 /// releases/…         a manifest, by its SHA-256
-/// import-cache       what the files of the site's directory were like when they were last read
-/// tmp/               what is being written; emptied when the store is opened
+/// import-cache       the metadata and hashes of the site folder's files at the last import
+/// tmp/               files being written; emptied when the store is opened
 /// ```
-/// Calls block on the disk: don't make them on an event loop. Any thread may make them.
+/// Calls block on disk I/O, so don't make them on an event loop. They are thread-safe.
 public struct ObjectStore: Sendable {
     let directory: StoreDirectory
 
     static let formatMarker = Array("bramble-store 1\n".utf8)
-    /// How many releases `active` remembers.
+    /// The maximum number of releases listed in the `active` file.
     static let maxHistoryLength = 32
 
-    /// Opens the store in this directory and makes it if need be. What an earlier crash left half-written is removed.
+    /// Opens the store in a directory, creating it if needed. Temporary files left by a crash are removed.
     public init(directory path: String) throws(StoreError) { try self.init(directory: path, faultInjector: nil) }
 
     init(directory path: String, faultInjector: StoreFaultInjector?) throws(StoreError) {
@@ -32,13 +32,13 @@ public struct ObjectStore: Sendable {
         }
     }
 
-    /// A store that is there already, for reading alone: nothing in it changes. Nil where there is none.
+    /// Opens an existing store for reading, without modifying it. Returns nil if the directory can't be opened.
     init?(existing path: String) {
         guard let directory = StoreDirectory(existing: path) else { return nil }
         self.directory = directory
     }
 
-    /// The directory the store is in.
+    /// The path of the store's directory.
     public var path: String { directory.path }
 
     private func checkFormat() throws(StoreError) {
@@ -48,13 +48,13 @@ public struct ObjectStore: Sendable {
     }
 
     private func removeTemporaryFiles() throws(StoreError) {
-        // What can't be removed, on a read-only disk for one, does no harm.
+        // Leftovers that can't be removed, for example on a read-only disk, are harmless.
         for name in try directory.names(in: "tmp") { try? directory.remove("tmp/" + name) }
     }
 
-    /// Reads from the disk itself, past the cache: fails when the disk is gone. For the watchdog.
+    /// Checks that the disk responds by reading past the page cache. Used by the watchdog.
     ///
-    /// It blocks for as long as the disk does.
+    /// The call blocks for as long as the disk hangs.
     public func probe() throws(StoreError) {
         let format = try directory.read("format", limit: 1024, fromDisk: true)
         guard format == Self.formatMarker else { throw .fileCorrupt(path: path + "/format") }
@@ -64,7 +64,7 @@ public struct ObjectStore: Sendable {
 
 // Objects.
 extension ObjectStore {
-    /// Stores these bytes, unless they are there already.
+    /// Stores `content` unless the store already has it.
     @discardableResult
     public func put(_ content: [UInt8]) throws(StoreError) -> ObjectID {
         let id = ObjectID(hashing: content)
@@ -82,9 +82,9 @@ extension ObjectStore {
         return id
     }
 
-    /// Stores what `descriptor` gives from where it stands to its end, in pieces: the size does not matter.
+    /// Stores the data from the descriptor's current offset to its end. It is streamed, so any size works.
     ///
-    /// The ID is the hash of the bytes that were stored, also if the file changes meanwhile.
+    /// The ID is the hash of the stored bytes, even if the file changes meanwhile.
     public func put(contentsOf descriptor: Int32) throws(StoreError) -> (id: ObjectID, size: UInt64) {
         var batch = ObjectBatch(directory)
         do throws(StoreError) {
@@ -105,12 +105,12 @@ extension ObjectStore {
         try directory.size(of: Self.relativePath(of: id))
     }
 
-    /// Where an object lies, for a program that reads it.
+    /// Returns the path of an object's file, for code that opens it directly.
     public func filePath(of id: ObjectID) -> String { path + "/" + Self.relativePath(of: id) }
 
-    /// Opens an object for sending. The file stays readable until the descriptor is closed, also when it is removed.
+    /// Opens an object for sending. It stays readable until the descriptor is closed, even if the object is removed.
     ///
-    /// The bytes are not checked against the hash; the size should be compared with the manifest's.
+    /// The content is not verified against the hash; compare the size with the manifest's.
     public func open(_ id: ObjectID) throws(StoreError) -> OpenObject {
         let file = Self.relativePath(of: id)
         guard let descriptor = try directory.open(file) else { throw .objectMissing(id) }
@@ -120,12 +120,12 @@ extension ObjectStore {
         }
     }
 
-    /// All bytes of an object, checked against its name.
+    /// Reads a whole object and verifies its hash.
     ///
-    /// A damaged object is removed, so that the next import of its file restores it.
+    /// A corrupt object is removed, so that the next import of its file restores it.
     public func read(_ id: ObjectID) throws(StoreError) -> [UInt8] {
         let file = Self.relativePath(of: id)
-        // What is wrong in memory may be right on the disk: only the disk's word condemns an object.
+        // The page cache may be corrupt while the disk is fine, so only a mismatch on disk removes the object.
         for fromDisk in [false, true] {
             guard let bytes = try directory.read(file, limit: UInt64(Int32.max), fromDisk: fromDisk) else {
                 throw .objectMissing(id)
@@ -144,7 +144,7 @@ extension ObjectStore {
     }
 }
 
-/// An object that is open for reading. Its descriptor is closed at the end of its life.
+/// An object that is open for reading. Its descriptor is closed when the value is destroyed.
 public struct OpenObject: ~Copyable, Sendable {
     private let file: OwnedFile
     /// The size in bytes.
@@ -155,9 +155,9 @@ public struct OpenObject: ~Copyable, Sendable {
         self.size = size
     }
 
-    /// The descriptor, which still belongs to this value.
+    /// The file descriptor, which this value still owns.
     public var descriptor: Int32 { file.fd }
 
-    /// Hands the descriptor over: from here on the caller closes it.
+    /// Transfers ownership of the descriptor to the caller, who must close it.
     public consuming func takeDescriptor() -> Int32 { file.takeDescriptor() }
 }

@@ -2,35 +2,34 @@ internal import CLinux
 internal import Glibc
 internal import Synchronization
 
-/// A step of a write. A test may make any of them fail.
+/// A file system operation of the store. Tests can make any of them fail.
 enum StoreOperation: Equatable, Sendable {
     case create, write, sync, rename, syncDirectory, remove, makeDirectory, read, syncSource, writeOut
 }
 
-/// Answers with the number of the error that a step on a path is to fail with; nil lets it happen.
+/// A test hook that returns the `errno` with which an operation on a path should fail, or nil to let it run.
 typealias StoreFaultInjector = @Sendable (StoreOperation, String) -> Int32?
 
-/// The store's directory, held open, and the few ways in which files in it change. Paths are relative to it.
+/// The store's open directory and its crash-safe file operations. All paths are relative to it.
 ///
-/// A file comes to be in one way only: written under a name in `tmp/`, synced, renamed to where it belongs, and that
-/// directory synced. So at any instant, and after any crash, a file is there whole or not at all.
+/// Every file is written in `tmp/`, synced and renamed into place, and then its directory is synced. A file is
+/// therefore either complete or absent, even after a crash.
 final class StoreDirectory: Sendable {
     let path: String
     private let root: Int32
     private let faultInjector: StoreFaultInjector?
-    /// Held by whoever puts together or removes a release, so that one does not remove what another builds upon.
+    /// Serializes imports and garbage collection, so that objects are not removed while an import relies on them.
     let releasesLock = Mutex<Void>(())
-    /// Held while the active release is chosen, so that none is removed in the moment in which it becomes active. Whoever
-    /// holds both locks took `releasesLock` first.
+    /// Keeps a release from being removed while it is being activated. Lock order: `releasesLock` first, then this one.
     let activationLock = Mutex<Void>(())
-    /// Releases that stay although nobody has listed them yet: somebody is about to publish them.
+    /// Releases that garbage collection must keep because they are about to be published.
     let pinnedReleases = Mutex<Set<ReleaseID>>([])
-    /// What must not be removed, although no release names it yet.
+    /// Objects that garbage collection must keep although no release references them yet.
     let pinnedObjects = PinnedObjects()
-    /// What is on its way in from other nodes.
+    /// The inbound transfers from other nodes.
     let transfers = Mutex(TransferRegistry())
 
-    /// Several stores of one process may be open on one directory.
+    /// Numbers temporary files. Static, because one process may open the same directory several times.
     private static let temporaryFileCounter = Atomic<UInt64>(0)
 
     init(_ path: String, faultInjector: StoreFaultInjector?) throws(StoreError) {
@@ -41,7 +40,7 @@ final class StoreDirectory: Sendable {
         guard root >= 0 else { throw StoreError("open", path, code: errno) }
     }
 
-    /// Opens the directory of a store for reading alone; nil where there is none.
+    /// Opens an existing directory for reading; nil if it can't be opened.
     init?(existing path: String) {
         self.path = path
         faultInjector = nil
@@ -50,7 +49,7 @@ final class StoreDirectory: Sendable {
     }
 
     deinit {
-        // Else a child of this very process has the lock, too, until it runs its program.
+        // Unlock explicitly, because a forked child shares the lock until it calls exec.
         _ = flock(root, LOCK_UN)
         close(root)
     }
@@ -60,17 +59,17 @@ final class StoreDirectory: Sendable {
         for component in path.split(separator: "/") {
             partialPath += "/" + component
             if mkdir(partialPath, 0o755) != 0, errno != EEXIST {
-                // An existing parent may refuse: only the last component decides.
+                // mkdir can fail with other errors on a directory that exists, so only fail if it is really missing.
                 let code = errno
                 if access(partialPath, F_OK) != 0 { throw StoreError("create the directory", partialPath, code: code) }
             }
         }
     }
 
-    /// Whether no one else has this store open. From now on, we have.
+    /// Takes a shared `flock` on the store, and returns whether nobody else had the store open.
     func lockAndCheckSoleUser() -> Bool {
         let isSoleUser = flock(root, LOCK_EX | LOCK_NB) == 0
-        // Whoever has it for himself has it for a moment.
+        // This blocks only briefly: others hold the exclusive lock just for this check.
         _ = flock(root, LOCK_SH)
         return isSoleUser
     }
@@ -98,7 +97,7 @@ extension StoreDirectory {
     /// The size of a regular file in bytes; nil when there is none.
     func size(of name: String) throws(StoreError) -> UInt64? { try size(ofFile: Array(name.utf8CString)) }
 
-    /// The same for a path that ends with a zero byte.
+    /// Like `size(of:)`, for a NUL-terminated path.
     func size(ofFile name: [CChar]) throws(StoreError) -> UInt64? {
         var status = stat()
         if fstatat(root, name, &status, AT_SYMLINK_NOFOLLOW) == 0 {
@@ -109,7 +108,8 @@ extension StoreDirectory {
         throw error("check", String(decoding: name.dropLast().map(UInt8.init(bitPattern:)), as: UTF8.self), code)
     }
 
-    /// All bytes of a file; nil when there is none. A file of more than `limit` bytes is damaged.
+    /// Reads a whole file; nil if it doesn't exist. A file larger than `limit` is corrupt. `fromDisk` bypasses the page
+    /// cache.
     func read(_ name: String, limit: UInt64, fromDisk: Bool = false) throws(StoreError) -> [UInt8]? {
         guard let file = try open(name) else { return nil }
         let size: UInt64
@@ -125,7 +125,7 @@ extension StoreDirectory {
         }
     }
 
-    /// The names in a directory, in order; empty when there is no such directory.
+    /// Returns the sorted names in a directory; empty if the directory doesn't exist.
     func names(in directory: String) throws(StoreError) -> [String] {
         let fd = openat(root, directory, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
         guard fd >= 0 else {
@@ -134,7 +134,7 @@ extension StoreDirectory {
         }
         let opened = OwnedFile(fd)
         switch DirectoryListing.read(opened) {
-        // Whatever is not UTF-8 is not ours.
+        // The store never creates names that are not UTF-8.
         case .success(let names): return (0..<names.count).compactMap { names[$0] }
         case .failure(let code): throw error("list", directory, code)
         }
@@ -143,14 +143,14 @@ extension StoreDirectory {
 
 // Writing.
 extension StoreDirectory {
-    /// Makes a directory of the store, durably. Does nothing if it is there.
+    /// Creates a directory durably. Does nothing if it exists.
     func makeDirectory(_ name: String, in parent: String) throws(StoreError) {
         try injectFault(.makeDirectory, name)
         if mkdirat(root, name, 0o755) == 0 { return try syncDirectory(parent) }
         if errno != EEXIST { throw error("create the directory", name, ErrnoError(errno)) }
     }
 
-    /// Makes an empty temporary file.
+    /// Creates an empty temporary file.
     func createTemporary() throws(StoreError) -> TemporaryFile {
         let number = Self.temporaryFileCounter.add(1, ordering: .relaxed).newValue
         let name = "tmp/\(getpid())-\(number)"
@@ -165,7 +165,7 @@ extension StoreDirectory {
         if case .failure(let code) = writeAll(file.descriptor.fd, bytes) { throw error("write", file.name, code) }
     }
 
-    /// Writes at this place of a file that is written in parts, in any order.
+    /// Writes at `offset`, for files whose parts arrive in any order.
     func write(_ bytes: UnsafeRawBufferPointer, to file: borrowing TemporaryFile, at offset: UInt64) throws(StoreError)
     {
         try injectFault(.write, file.name)
@@ -174,16 +174,17 @@ extension StoreDirectory {
         }
     }
 
-    /// Makes a temporary file's bytes durable, also when it is closed by now.
+    /// Syncs a temporary file by name, so it also works after the file was closed.
     func sync(_ name: String) throws(StoreError) {
         guard let file = try open(name) else { throw error("sync", name, ErrnoError(ENOENT)) }
         try injectFault(.sync, name)
         guard fsync(file.fd) == 0 else { throw error("sync", name, ErrnoError(errno)) }
     }
 
-    /// Has the system write out all that it holds back for the store's file system, in the order it likes best, and for that
-    /// of `source`. Others are left alone: somebody else may be writing gigabytes there. Each file is to be synced by itself
-    /// after that, for only so are errors reported, but then has nothing left to write.
+    /// Flushes the file systems of the store and of `source` with `syncfs`, which lets the kernel order the writes.
+    ///
+    /// Other file systems are left alone, because they may have gigabytes pending. Each file still needs its own
+    /// `fsync` to report errors, but that call then has nothing left to write.
     func syncFileSystems(with source: Int32?) {
         _ = faultInjector?(.writeOut, ".")
         _ = bramble_sync_file_system(root)
@@ -193,13 +194,13 @@ extension StoreDirectory {
         }
     }
 
-    /// Makes a file durable that is not the store's own. That some file systems can't is no reason not to read it.
+    /// Syncs a source file outside the store. Errors are ignored, because some file systems don't support `fsync`.
     func syncSource(_ file: Int32) {
         _ = faultInjector?(.syncSource, "")
         fsync(file)
     }
 
-    /// Moves a synced temporary file to where it belongs. The directory is still to be synced.
+    /// Renames a synced temporary file into place. The caller must still sync the directory.
     func rename(_ temporary: String, to name: String) throws(StoreError) {
         try injectFault(.rename, name)
         guard renameat(root, temporary, root, name) == 0 else { throw error("rename", name, ErrnoError(errno)) }
@@ -219,7 +220,7 @@ extension StoreDirectory {
         if unlinkat(root, name, 0) != 0, errno != ENOENT { throw error("remove", name, ErrnoError(errno)) }
     }
 
-    /// Writes a whole file in place of an earlier one, if any; old or new, never a mixture.
+    /// Creates or replaces a file atomically and durably.
     func writeAtomically(_ name: String, in directory: String, with bytes: [UInt8]) throws(StoreError) {
         let file = try createTemporary()
         do throws(StoreError) {

@@ -1,37 +1,37 @@
 internal import Glibc
 
-/// Why the store could not do something. Whatever it was, what the store held before it still holds, whole.
+/// A failed operation of the object store. Previously stored data stays intact.
 ///
-/// The texts say what happened, what still works and what to do.
+/// The description says what happened, what to do, and what still works.
 public enum StoreError: Error, Equatable, Sendable {
-    /// The disk or its quota is full. `path` is what was to be written.
+    /// The disk or quota is full. `path` is the file being written.
     case noSpace(path: String)
-    /// The file system is mounted read-only, which Linux also does by itself after errors of the disk.
+    /// The file system is read-only. Linux also remounts it read-only after disk errors.
     case readOnly(path: String)
-    /// The file may not be read or written by this user.
+    /// The user lacks permission to read or write the file.
     case permissionDenied(path: String)
     /// The disk failed to read or write.
     case diskFailing(path: String)
-    /// The file is larger than the file system or a limit of the process allows.
+    /// The file exceeds a size limit of the file system or the process.
     case tooLarge(path: String)
-    /// The store has no object of this name.
+    /// The store has no object with this ID.
     case objectMissing(ObjectID)
-    /// The object's bytes are not those that its name stands for.
+    /// The object's content doesn't match its hash.
     case objectCorrupt(ObjectID)
-    /// The store has no release of this name.
+    /// The store has no release with this ID.
     case releaseMissing(ReleaseID)
-    /// The release's manifest is not the one that its name stands for.
+    /// The release's manifest doesn't match its hash.
     case releaseCorrupt(ReleaseID)
-    /// A file of the store has content that the store never wrote.
+    /// A file in the store has invalid content.
     case fileCorrupt(path: String)
     /// The directory was made by a newer version of Bramble.
     case unknownFormat(path: String)
-    /// What was to be put into the store could not be read; `code` is the number of the system's error.
+    /// The data to be stored could not be read; `code` is the `errno` value.
     case sourceUnreadable(code: Int32)
-    /// Another error of the system: what was tried, on which file, and the number of the error.
+    /// Any other system error, with the operation, the path and the `errno` value.
     case system(operation: String, path: String, code: Int32)
 
-    /// The error for a failed call of the system.
+    /// Maps the `errno` of a failed system call to an error.
     init(_ operation: String, _ path: String, code: Int32) {
         self =
             switch code {
@@ -46,15 +46,15 @@ public enum StoreError: Error, Equatable, Sendable {
 }
 
 extension StoreError: CustomStringConvertible {
-    /// What happened, what still works and what to do, for people.
+    /// A user-facing message with the problem, its remedy, and what still works.
     public var description: String { message(impactNote) }
 
-    /// The same, with what still works in these words.
+    /// Builds the message with a custom note on what still works.
     func message(_ impactNote: String?) -> String {
         "\(summary). \(remedy)\(impactNote.map { " " + $0 } ?? "")"
     }
 
-    /// What happened, without what to do.
+    /// The problem alone, without the remedy.
     package var summary: String {
         switch self {
         case .noSpace(let path): "there's no space left on the disk to write \(path)"
@@ -100,7 +100,7 @@ extension StoreError: CustomStringConvertible {
     private static let reloadHint = "run `sudo systemctl reload bramble`"
 }
 
-/// The system's words for the error of this number.
+/// Returns the `strerror` text for an `errno` value.
 func errnoDescription(_ code: Int32) -> String {
     guard let text = strerror(code) else { return "error \(code)" }
     return String(cString: text)

@@ -1,9 +1,10 @@
 internal import CLinux
 internal import Glibc
 
-/// The names in a directory in one block of memory: a folder may have a hundred thousand.
+/// The names in a directory, packed into one buffer because there may be 100,000.
 ///
-/// Their order is that of the paths below them: by bytes, with a slash at the end of the names that lead to directories.
+/// Names are sorted bytewise, with a trailing slash on directories, so that a depth-first walk yields paths in manifest
+/// order.
 struct DirectoryListing {
     private struct Item {
         var start: UInt32
@@ -13,12 +14,11 @@ struct DirectoryListing {
     private var bytes: [UInt8] = []
     private var items: [Item] = []
 
-    /// How many there are.
     var count: Int { items.count }
 
-    /// Reads a directory; `.` and `..` are left out.
+    /// Lists a directory, omitting `.` and `..`.
     static func read(_ directory: borrowing OwnedFile) -> Result<DirectoryListing, ErrnoError> {
-        // A descriptor of its own: fdopendir takes it over, and where it stands is its own.
+        // Open a separate descriptor: fdopendir takes ownership of it, and it needs its own read position.
         let copy = openat(directory.fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard copy >= 0 else { return .failure(ErrnoError(errno)) }
         guard let stream = fdopendir(copy) else {
@@ -39,10 +39,10 @@ struct DirectoryListing {
         }
     }
 
-    /// The name at this place, without a slash; nil if it is not UTF-8.
+    /// The name at `index`, without a trailing slash; nil if it is not valid UTF-8.
     subscript(index: Int) -> String? { String(validating: name(at: index), as: UTF8.self) }
 
-    /// The name at this place for people: what is not UTF-8 is shown as �.
+    /// Returns the name at `index` for display, with invalid UTF-8 replaced by �.
     func displayName(at index: Int) -> String { String(decoding: name(at: index), as: UTF8.self) }
 
     private func name(at index: Int) -> ArraySlice<UInt8> {
@@ -63,7 +63,8 @@ struct DirectoryListing {
         items.append(Item(start: UInt32(start), count: UInt16(bytes.count - start)))
     }
 
-    /// What a link leads to decides where its paths belong in the order. Some file systems don't tell the type.
+    /// Follows symbolic links, because the target's type decides the sort order. Also handles file systems that report
+    /// no type.
     private static func resolvesToDirectory(_ name: UnsafePointer<CChar>, type: Int, in directory: Int32) -> Bool {
         guard type == Int(DT_LNK) || type == Int(DT_UNKNOWN) else { return type == Int(DT_DIR) }
         var status = stat()
@@ -71,7 +72,7 @@ struct DirectoryListing {
     }
 
     private mutating func sort() {
-        // The closure must not hold the list while it is sorted: it would be copied.
+        // The closure must not capture `self` during the sort, which would copy the listing.
         let bytes = bytes
         items.sort { left, right in
             bytes.withUnsafeBytes { all in

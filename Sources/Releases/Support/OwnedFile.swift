@@ -1,7 +1,7 @@
 internal import CLinux
 internal import Glibc
 
-/// A file descriptor that is closed at the end of its life.
+/// A file descriptor that is closed when the value is destroyed.
 struct OwnedFile: ~Copyable, Sendable {
     let fd: Int32
 
@@ -9,31 +9,31 @@ struct OwnedFile: ~Copyable, Sendable {
 
     deinit { close(fd) }
 
-    /// Hands the descriptor over: from here on the caller closes it.
+    /// Transfers ownership of the descriptor to the caller, who must close it.
     consuming func takeDescriptor() -> Int32 {
         let fd = fd
         discard self
         return fd
     }
 
-    /// The file's description, or the number of the error.
+    /// Calls `fstat`.
     borrowing func status() -> Result<stat, ErrnoError> {
         var status = stat()
         return fstat(fd, &status) == 0 ? .success(status) : .failure(ErrnoError(errno))
     }
 }
 
-/// The number of an error of the system.
+/// An `errno` value as an error.
 struct ErrnoError: Error, Equatable {
     let rawValue: Int32
 
     init(_ rawValue: Int32) { self.rawValue = rawValue }
 }
 
-/// How much of a file is held in memory while it is copied or hashed.
+/// The buffer size for copying and hashing files.
 let chunkBytes = 128 << 10
 
-/// Calls until the call is not interrupted by a signal; gives what it returned, or the error.
+/// Retries a system call while it fails with `EINTR`, and returns its result or error.
 func retryingOnEINTR<Count: SignedInteger>(_ call: () -> Count) -> Result<Count, ErrnoError> {
     while true {
         let result = call()
@@ -43,12 +43,12 @@ func retryingOnEINTR<Count: SignedInteger>(_ call: () -> Count) -> Result<Count,
     }
 }
 
-/// Reads up to `buffer.count` bytes from where the descriptor stands; 0 at the end.
+/// Reads up to `buffer.count` bytes at the current file offset. Returns 0 at end of file.
 func readChunk(_ descriptor: Int32, into buffer: UnsafeMutableRawBufferPointer) -> Result<Int, ErrnoError> {
     retryingOnEINTR { read(descriptor, buffer.baseAddress, buffer.count) }
 }
 
-/// Reads `count` bytes from where the descriptor stands; fewer if it ends before.
+/// Reads `count` bytes at the current file offset, or fewer at end of file.
 func readBytes(_ descriptor: Int32, count: Int) -> Result<[UInt8], ErrnoError> {
     var failure: ErrnoError?
     let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
@@ -79,7 +79,7 @@ func writeAll(_ descriptor: Int32, _ bytes: UnsafeRawBufferPointer) -> Result<Vo
     return .success(())
 }
 
-/// Writes all of `bytes` from this place of the file on.
+/// Writes all of `bytes` at `offset`.
 func writeAll(_ descriptor: Int32, _ bytes: UnsafeRawBufferPointer, at offset: UInt64) -> Result<Void, ErrnoError> {
     var written = 0
     while written < bytes.count {

@@ -1,24 +1,25 @@
 internal import Wire
 
-/// What turns one manifest into another: for a site of ten thousand files of which one changed, a few hundred bytes.
+/// A line-based delta between two manifests: a few hundred bytes if one of 10,000 files changed.
 ///
-/// It is a row of steps over the lines of the earlier text: take so many, leave out so many, then put in these bytes.
+/// The delta is a sequence of steps over the old text. Each step copies some lines, skips some lines, and inserts new
+/// bytes:
 /// ```
-/// lines to take (4)   lines to leave out (4)   count of new bytes (4)   new bytes
+/// lines to copy (4)   lines to skip (4)   count of new bytes (4)   new bytes
 /// ```
 public struct ManifestDelta: Sendable, Equatable {
-    /// The steps, encoded.
+    /// The encoded steps.
     public let bytes: [UInt8]
 
     private static let stepBytes = 12
 
-    /// A difference that came from elsewhere.
+    /// Wraps an encoded delta, such as one received from a peer.
     public init(bytes: [UInt8]) { self.bytes = bytes }
 
-    /// What turns `old` into `new`. It is never much longer than the text of `new`.
+    /// Computes the delta from `old` to `new`. It is never much larger than the encoding of `new`.
     public init(from old: Manifest, to new: Manifest) {
         var steps = StepEncoder()
-        // The first line tells the number of files.
+        // Always replace the header line, which contains the entry count.
         steps.skipLine()
         steps.insert(new.encoded.prefix(through: new.encoded.firstIndex(of: Self.newline) ?? 0))
         var position = 0
@@ -38,7 +39,8 @@ public struct ManifestDelta: Sendable, Equatable {
         bytes = steps.finish()
     }
 
-    /// The manifest that comes of `old`; nil if it is none, or if the steps lead past the end of the old one.
+    /// Applies the delta to `old`. Returns nil if the result is not a valid manifest or a step runs past the end of
+    /// `old`.
     public func applied(to old: Manifest) -> Manifest? {
         let (source, limit) = (old.encoded, Manifest.maximumEncodedBytes)
         var text: [UInt8] = []
@@ -62,7 +64,7 @@ public struct ManifestDelta: Sendable, Equatable {
 
     private static let newline = UInt8(ascii: "\n")
 
-    /// Where the next `count` lines end.
+    /// Returns the offset just past the next `count` lines.
     private static func endOffset(of count: UInt32, linesFrom start: Int, in text: [UInt8]) throws(DecodeError) -> Int {
         var offset = start
         for _ in 0..<count {
@@ -72,7 +74,7 @@ public struct ManifestDelta: Sendable, Equatable {
         return offset
     }
 
-    /// Steps in the making: as few as there can be.
+    /// Encodes steps, merging consecutive operations into as few steps as possible.
     private struct StepEncoder {
         private var writer = ByteWriter()
         private var (copiedLines, skippedLines): (UInt32, UInt32) = (0, 0)
@@ -104,10 +106,10 @@ public struct ManifestDelta: Sendable, Equatable {
 }
 
 extension ObjectStore {
-    /// The manifest of a release, to compare another one with.
+    /// Loads a manifest without validating each line, for use in comparisons.
     ///
-    /// Its text has the hash that is its name, so it is the one that was checked before it was kept. Not to check each line of it
-    /// again takes a tenth of the time.
+    /// The text is still checked against the release ID, so it is the text that was validated before it was saved. This
+    /// is about ten times faster than ``manifest(_:)``.
     public func manifestSkippingValidation(_ id: ReleaseID) throws(StoreError) -> Manifest {
         guard let text = try directory.read("releases/\(id)", limit: UInt64(Manifest.maximumEncodedBytes)) else {
             throw .releaseMissing(id)
@@ -117,7 +119,7 @@ extension ObjectStore {
         text.withUnsafeBufferPointer { text in
             for index in text.indices where text[index] == UInt8(ascii: "\n") { lineOffsets.append(UInt32(index + 1)) }
         }
-        // No file begins after the last line.
+        // Drop the offset after the last newline, where no entry starts.
         return Manifest(Manifest.Entries(text: text, lineOffsets: Array(lineOffsets.dropLast())))
     }
 }

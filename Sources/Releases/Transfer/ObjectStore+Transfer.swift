@@ -3,21 +3,22 @@ internal import Glibc
 internal import Synchronization
 
 extension ObjectID {
-    /// The first eight bytes as a big-endian number: as good as random.
+    /// The first eight bytes as a big-endian integer, which is uniformly distributed.
     public var prefix: UInt64 { digest.words.0 }
 }
 
 extension ObjectStore {
     init(_ directory: StoreDirectory) { self.directory = directory }
 
-    /// Begins to bring a release into the store: finds out what of it is missing, and holds on to what is there.
+    /// Starts an inbound transfer: determines the release's missing objects and protects the existing ones from
+    /// removal.
     ///
-    /// ``ReleaseTransfer/close(keepingObjects:)`` must be called in the end. Throws ``StoreError/noSpace(path:)`` if the disk has less
-    /// room than is needed, or more than `limit` bytes are.
+    /// The caller must call ``ReleaseTransfer/close(keepingObjects:)``. Throws ``StoreError/noSpace(path:)`` if the
+    /// missing objects need more than the free disk space or more than `limit` bytes.
     public func startTransfer(of manifest: Manifest, maxBytes limit: UInt64 = .max) throws(StoreError)
         -> ReleaseTransfer
     {
-        // Under this lock nothing is removed: what is seen to be there stays.
+        // This lock blocks garbage collection, so objects found here stay in the store.
         try directory.activationLock.withLock { _ throws(StoreError) in
             let missing = try missingObjects(of: manifest)
             return try directory.transfers.withLock { transfers throws(StoreError) in
@@ -38,7 +39,8 @@ extension ObjectStore {
 
     func missingObjects(of manifest: Manifest) throws(StoreError) -> [ReleaseTransfer.MissingObject] {
         var missing: [ReleaseTransfer.MissingObject] = []
-        // The digits are copied from the text into one path: there may be a hundred thousand files, and most are here.
+        // Reuse one path buffer and copy the hex digits into it: there may be 100,000 files, and most are already
+        // stored.
         var file = Array("objects/00/".utf8CString.dropLast()) + Array(repeating: 0, count: 63)
         for line in manifest.entries.indices.lazy.map(manifest.entries.line) {
             for (index, digit) in line.text.prefix(64).enumerated() {
@@ -61,7 +63,7 @@ extension ObjectStore {
     private static func canFit(_ items: [ReleaseTransfer.MissingObject], into free: UInt64) -> Bool {
         var remaining = free
         for item in items {
-            // A disk gives out whole blocks, and a name for each file.
+            // Round up to whole blocks, plus one block for the file's directory entry.
             let needed = item.size.addingReportingOverflow(2 * 4096 - 1)
             let blocks = needed.overflow ? .max : needed.partialValue / 4096 * 4096
             guard blocks <= remaining else { return false }
@@ -70,26 +72,27 @@ extension ObjectStore {
         return true
     }
 
-    /// How much room the disk has for this user's files; nil if it does not tell.
+    /// The disk space available to this user; nil if `statvfs` fails.
     private var freeBytes: UInt64? {
         var status = statvfs()
         guard statvfs(path, &status) == 0 else { return nil }
         return UInt64(status.f_bavail) * UInt64(status.f_frsize)
     }
 
-    /// What came of reading a part of an object.
+    /// The result of reading a byte range of an object.
     public enum ReadResult: Sendable {
-        /// The part was read.
+        /// The range was read into the buffer.
         case success
-        /// It is not here, but it is being brought.
+        /// The range has not arrived yet, but a transfer is fetching it.
         case pending
-        /// It is not here.
+        /// The range is neither stored nor being fetched.
         case missing
     }
 
-    /// Reads a part of an object that is in the store or has just come: as many bytes as the buffer has room for.
+    /// Fills `buffer` with a byte range of an object that is stored or has just been received.
     ///
-    /// The bytes are not checked against the object's name. An object of another size is damaged, and as good as absent.
+    /// The bytes are not verified against the hash. An object whose size differs from `size` is corrupt and reported as
+    /// missing.
     public func read(
         _ id: ObjectID, size: UInt64, at offset: UInt64, into buffer: UnsafeMutableRawBufferPointer
     ) throws(StoreError) -> ReadResult {
@@ -104,9 +107,9 @@ extension ObjectStore {
             case .temporaryFile(let temporary): name = temporary
             }
         }
-        // No look at the disk for what is known to be on its way: it is asked for again and again.
+        // Skip the disk access for pending data, because it is polled repeatedly.
         if isPending, !isStored, name.hasPrefix("objects/") { return .pending }
-        // A temporary file that is gone has just been put in its place.
+        // If the temporary file is gone, it has just been renamed into the store.
         if name.hasPrefix("tmp/"), let file = try directory.open(name) {
             return try read(file, at: offset, into: buffer) ? .success : .missing
         }

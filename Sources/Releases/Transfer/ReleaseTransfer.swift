@@ -1,56 +1,56 @@
 internal import Synchronization
 
-/// What this store lacks of a release, and what of it has come from other nodes by now.
+/// An inbound transfer of a release: tracks which objects the store is missing and which have arrived from peers.
 ///
-/// While there is a delivery, nothing that its release names is removed from the store. What has come can be read at once by
-/// ``ObjectStore/read(_:size:at:into:)``, also while it is not durable yet, so that others need not wait for this node's disk.
-/// Large files come in parts, in any order. Calls block on the disk; any thread may make them.
+/// While the transfer is open, garbage collection spares all objects of its release. Received data is readable at once
+/// through ``ObjectStore/read(_:size:at:into:)``, even before it is durable, so peers don't wait for this node's disk.
+/// Large objects arrive in parts, in any order. Calls block on disk I/O and are thread-safe.
 public final class ReleaseTransfer: Sendable {
-    /// An object that the store lacks.
+    /// An object that the store is missing.
     public struct MissingObject: Hashable, Sendable {
-        /// Its name.
+        /// The object's content hash.
         public let id: ObjectID
-        /// Its size in bytes.
+        /// The object's size in bytes.
         public let size: UInt64
 
-        /// The object `id` of `size` bytes.
+        /// Creates an entry for the object `id` of `size` bytes.
         public init(id: ObjectID, size: UInt64) {
             self.id = id
             self.size = size
         }
     }
 
-    /// The release that is brought.
+    /// The manifest of the release being transferred.
     public let manifest: Manifest
-    /// What the store lacked when the delivery began, each object once, in the order of their names.
+    /// The objects that were missing when the transfer started, deduplicated and sorted by ID.
     public let missing: [MissingObject]
     let directory: StoreDirectory
     private let state: Mutex<State>
 
-    /// What has become of an object.
+    /// The state of an object within this transfer.
     enum ObjectStatus: Equatable {
-        /// This delivery does not bring it.
+        /// The object is not part of this transfer.
         case notIncluded
-        /// It, or this part of it, has not come yet.
+        /// The object, or the requested range of it, has not arrived yet.
         case pending
-        /// It can be read from this temporary file.
+        /// The data is readable from the temporary file with this name.
         case temporaryFile(String)
-        /// It is in the store.
+        /// The object is committed to the store.
         case stored
     }
 
     private struct State {
-        /// Which of the missing objects are in the store by now.
+        /// For each index in `missing`, whether the object is committed to the store.
         var stored: [Bool]
-        /// Whole and checked, but not durable yet: the temporary files by the objects' places in the list.
+        /// The temporary files of objects that are complete and verified but not yet durable, by index in `missing`.
         var staged: [Int: String] = [:]
-        /// Those of them that no commit is about yet, and their size.
+        /// The indices of the staged objects that no commit has picked up yet.
         var uncommitted: [Int] = []
         var uncommittedBytes: UInt64 = 0
         var partial: [Int: PartialObject] = [:]
     }
 
-    /// `begun` are objects of which an earlier delivery has brought parts.
+    /// `partialObjects` are the partly received objects of earlier transfers, which this one resumes.
     init(
         _ manifest: Manifest, missing: [MissingObject], partialObjects: [ObjectID: PartialObject],
         directory: StoreDirectory
@@ -63,18 +63,19 @@ public final class ReleaseTransfer: Sendable {
         self.state = Mutex(state)
     }
 
-    /// Whether this part of an object that comes in parts is here already.
+    /// Whether this part of a multi-part object has already been received.
     public func hasPart(of id: ObjectID, at offset: UInt64, count: UInt64) -> Bool {
         guard let index = index(of: id) else { return false }
         return state.withLock { $0.partial[index] }?.hasReceived(offset..<(offset + count)) ?? false
     }
 
-    /// How much has come that no commit is about yet.
+    /// The number and total size of the staged objects that no commit has picked up yet.
     public var uncommitted: (objects: Int, bytes: UInt64) {
         state.withLock { ($0.uncommitted.count, $0.uncommittedBytes) }
     }
 
-    /// Takes a whole object. False if these are not the bytes that the name stands for: then nothing is kept.
+    /// Verifies and stages a complete object. Returns false and stores nothing if the bytes don't hash to `id` or the
+    /// object is not part of this transfer.
     public func add(_ bytes: UnsafeRawBufferPointer, as id: ObjectID) throws(StoreError) -> Bool {
         var hash = StreamingHash()
         hash.update(bytes)
@@ -88,13 +89,13 @@ public final class ReleaseTransfer: Sendable {
         return true
     }
 
-    /// Takes some bytes of an object that comes in parts. Those of one that is whole by now are dropped.
+    /// Writes bytes of a multi-part object. They are dropped if the object is already complete.
     public func write(_ bytes: UnsafeRawBufferPointer, of id: ObjectID, at offset: UInt64) throws(StoreError) {
         guard let index = index(of: id), offset + UInt64(bytes.count) <= missing[index].size else { return }
         try partialObject(at: index)?.write(bytes, at: offset, in: directory)
     }
 
-    /// The object at this place of the list, begun if need be; nil if it is whole.
+    /// Returns the partial object at this index of `missing`, creating it if needed; nil if the object is complete.
     private func partialObject(at index: Int) throws(StoreError) -> PartialObject? {
         let known = state.withLock { ($0.partial[index], isWhole: $0.stored[index] || $0.staged[index] != nil) }
         if known.0 != nil || known.isWhole { return known.0 }
@@ -109,23 +110,23 @@ public final class ReleaseTransfer: Sendable {
         return object
     }
 
-    /// All of this part has been written: others may have it. Nobody can check a part, only the whole.
+    /// Marks a part as fully written, so that peers can read it. Only the complete object can be verified, not a part.
     public func finishPart(of id: ObjectID, at offset: UInt64, count: UInt64) {
         guard let index = index(of: id) else { return }
         state.withLock { $0.partial[index] }?.markReceived(offset..<(offset + count))
     }
 
-    /// What came of checking an object that came in parts.
+    /// The result of verifying a multi-part object.
     public enum VerificationResult: Sendable {
-        /// It is what its name stands for.
+        /// The content matches the object's hash.
         case valid
-        /// It is not, and nothing of it is kept.
+        /// The content doesn't match the hash and was discarded.
         case corrupt
-        /// Another call checks it, or did.
+        /// Another call is verifying the object or already has.
         case alreadyHandled
     }
 
-    /// All parts of an object have come: checks it.
+    /// Verifies an object after its last part has arrived, and stages it if it is valid.
     public func finishObject(_ id: ObjectID) throws(StoreError) -> VerificationResult {
         guard let index = index(of: id), let object = state.withLock({ $0.partial[index] }), object.close() else {
             return .alreadyHandled
@@ -156,7 +157,7 @@ public final class ReleaseTransfer: Sendable {
         if !isFirst { try directory.remove(name) }
     }
 
-    /// Makes durable what is whole, and puts it in its place.
+    /// Makes all staged objects durable and moves them into the store.
     public func commit() throws(StoreError) {
         let staged = state.withLock { state in
             defer { (state.uncommitted, state.uncommittedBytes) = ([], 0) }
@@ -176,21 +177,24 @@ public final class ReleaseTransfer: Sendable {
         }
     }
 
-    /// Makes all of it durable and keeps the release. Everything must have come.
+    /// Commits the remaining objects and saves the manifest. Throws if an object is still missing.
     public func complete() throws(StoreError) {
         try commit()
         if let firstMissing = state.withLock({ $0.stored.firstIndex(of: false) }) {
             throw .objectMissing(missing[firstMissing].id)
         }
-        // Who removes releases has this lock, too: it sees this one as a delivery or as the latest.
+        // Garbage collection takes this lock too, so it sees the release either as an open transfer or as the last
+        // completed one.
         try directory.activationLock.withLock { _ throws(StoreError) in
             directory.transfers.withLock { $0.lastCompleted = manifest.id }
             try ObjectStore(directory).save(manifest)
         }
     }
 
-    /// Ends the delivery, complete or not. What has come stays, so that it need not come again, unless the disk is full: the parts of
-    /// large objects until the next delivery, or until old releases are removed.
+    /// Closes the transfer, whether or not it is complete.
+    ///
+    /// With `keepingObjects`, received objects are committed so that they need not be fetched again; pass false when
+    /// the disk is full. Partial objects are kept until the next transfer or garbage collection.
     public func close(keepingObjects: Bool = true) {
         if keepingObjects { try? commit() }
         let (staged, partial) = state.withLock { state in
@@ -212,7 +216,7 @@ public final class ReleaseTransfer: Sendable {
         for name in obsoleteFiles { try? directory.remove(name) }
     }
 
-    /// What has become of a part of an object, or of all of it.
+    /// Returns the status of a byte range of an object.
     func status(of id: ObjectID, _ range: Range<UInt64>) -> ObjectStatus {
         guard let index = index(of: id) else { return .notIncluded }
         return state.withLock { state in
@@ -229,7 +233,7 @@ public final class ReleaseTransfer: Sendable {
     }
 }
 
-/// An object of which parts have come.
+/// A partly received object, backed by a temporary file.
 final class PartialObject: Sendable {
     private struct State {
         var parts: [Range<UInt64>] = []
@@ -241,7 +245,7 @@ final class PartialObject: Sendable {
 
     init(_ file: consuming TemporaryFile) { self.file = file }
 
-    /// Under the lock, so that nothing changes in a file that is being checked.
+    /// Writes under the lock, so that the file can't change while it is being verified.
     func write(
         _ bytes: UnsafeRawBufferPointer, at offset: UInt64, in directory: StoreDirectory
     ) throws(StoreError) {
@@ -250,7 +254,7 @@ final class PartialObject: Sendable {
         }
     }
 
-    /// Nothing is written from now on. False if that was so before.
+    /// Stops all further writes. Returns false if the object was already closed.
     func close() -> Bool {
         state.withLock { state in
             defer { state.isClosed = true }
@@ -260,23 +264,23 @@ final class PartialObject: Sendable {
 
     func markReceived(_ part: Range<UInt64>) { state.withLock { $0.parts.append(part) } }
 
-    /// How many bytes of it have come, in whole parts.
+    /// The total size of the completed parts.
     var receivedBytes: UInt64 { state.withLock { $0.parts.reduce(0) { $0 + UInt64($1.count) } } }
 
-    /// Whether some of its bytes are here, and others can be added.
+    /// Whether some but not all bytes have arrived and the object is still open for writes.
     func isResumable(totalSize size: UInt64) -> Bool {
         state.withLock { !$0.isClosed } && (1..<size).contains(receivedBytes)
     }
 
-    /// Whether this is all in one part that has come.
+    /// Whether `range` lies entirely within one received part.
     func hasReceived(_ range: Range<UInt64>) -> Bool { state.withLock { $0.parts.contains { $0.contains(range) } } }
 }
 
-/// What is on its way into a store.
+/// A store's inbound transfers, and the data that they protect from garbage collection.
 struct TransferRegistry {
     var active: [ReleaseTransfer] = []
-    /// The release that came last: it is about to become the active one.
+    /// The most recently transferred release, which is about to become active.
     var lastCompleted: ReleaseID?
-    /// Large objects of which deliveries that broke off have brought parts.
+    /// Partly received large objects that interrupted transfers left behind.
     var partialObjects: [ObjectID: PartialObject] = [:]
 }

@@ -1,18 +1,18 @@
-/// Why a site looks like half of one, compared with the release before it.
+/// The reason why a new site looks incomplete compared with the previous release.
 ///
-/// Half a copy, a build that failed or the wrong folder should not take pages away from visitors. Whoever means it says so.
+/// A partial copy, a failed build or the wrong folder should not take pages offline. `--force` overrides the check.
 public enum IncompleteSiteReason: Hashable, Sendable, CustomStringConvertible {
-    /// It has no first page, and the release before it has one.
+    /// The site has no index page, but the previous release has one.
     case indexPageRemoved
-    /// It has no first page, and there is no release before it.
+    /// The site has no index page, and there is no previous release.
     case indexPageMissing
-    /// It has less than half as many files as the release before it.
+    /// The site has fewer than half as many files as the previous release.
     case fewerFiles(now: Int, before: Int)
 
-    /// A site with fewer files than this may shrink as it likes.
+    /// Sites with fewer files than this may shrink by any amount.
     static let minFilesForShrinkCheck = 20
 
-    /// What is odd about `new` after `previous`; nil if nothing is.
+    /// Returns the reason why `new` looks incomplete after `previous`, or nil if it looks fine.
     public static func detect(in new: Manifest, after previous: Manifest?) -> IncompleteSiteReason? {
         guard let previous else { return nil }
         if hasIndexPage(previous), !hasIndexPage(new) { return .indexPageRemoved }
@@ -20,17 +20,17 @@ public enum IncompleteSiteReason: Hashable, Sendable, CustomStringConvertible {
         return before >= minFilesForShrinkCheck && now < (before + 1) / 2 ? .fewerFiles(now: now, before: before) : nil
     }
 
-    /// What is odd about the first site of all.
+    /// Returns the reason why the very first site looks incomplete, or nil if it looks fine.
     public static func detect(inFirst new: Manifest) -> IncompleteSiteReason? {
         hasIndexPage(new) ? nil : .indexPageMissing
     }
 
-    /// Whether visitors of the site's address see a page.
+    /// Whether the site has a top-level index page.
     public static func hasIndexPage(_ site: Manifest) -> Bool {
         SiteImporter.indexPageNames.contains { site.files[$0] != nil }
     }
 
-    /// What was found and how to publish it anyway, for people.
+    /// A user-facing message with the finding and how to publish anyway.
     public var description: String {
         let found =
             switch self {

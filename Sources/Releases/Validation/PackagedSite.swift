@@ -1,6 +1,7 @@
-/// The page that comes with Bramble, which every new node has in its site folder. Any site that a person has made goes before it.
+/// The placeholder site that ships with Bramble in every new node's site folder. Any user-made site takes precedence
+/// over it.
 public enum PackagedSite {
-    /// The first page's content in every version that cards were made with.
+    /// The hashes of the placeholder's `index.html` in every version that was shipped in an image.
     public static let indexPageHashes = Set(
         [
             "7997205f603523c5c1664bab0b898046ed293616529e438dd72d38cd0fe7ad42",
@@ -13,16 +14,16 @@ public enum PackagedSite {
             "a7aa5924ed4f12294bdbd1879ed1ff8980c7d034a5dfe0d038e24f27c0d76b5d",
         ].compactMap { ObjectID($0) })
 
-    /// The files that belong to it.
+    /// The names of the placeholder's files.
     public static let files: Set = ["404.html", "bramble.svg", "index.html", "live.js", "style.css"]
 
-    /// Whether a release is nothing but that page.
+    /// Whether a release consists only of the placeholder site.
     public static func isEntireContent(of manifest: Manifest) -> Bool {
         matchesIndexPage(manifest) && manifest.files.count <= files.count
             && manifest.files.allSatisfy { files.contains($0.path) }
     }
 
-    /// Whether that page is the first one of a release.
+    /// Whether a release's `index.html` is the placeholder page.
     public static func matchesIndexPage(_ manifest: Manifest) -> Bool {
         manifest.files["index.html"].map { indexPageHashes.contains($0.object) } ?? false
     }

@@ -1,12 +1,13 @@
-/// A program that builds a site from sources. Published as they are, the sources show visitors templates and settings.
+/// A static site generator. Used to detect unbuilt sources, which would expose templates and settings if published.
 public struct SiteGenerator: Hashable, Sendable {
-    /// Its name.
+    /// The generator's name.
     public let name: String
-    /// The usual command, and the folder that it makes.
+    /// The usual build command and the folder that it writes.
     public let command: String, outputFolder: String
-    /// Its settings file is one of these. A built site may contain that, too, so one of `evidence` must also be there.
+    /// The possible names of the configuration file. A built site may contain it too, so one of `markers` must also
+    /// exist.
     private let configFiles: [String]
-    /// Files, or folders with a slash at the end.
+    /// Files, or folders with a trailing slash, that are typical of the sources.
     private let markers: [String]
 
     private init(_ name: String, _ command: String, _ outputFolder: String, configFiles: [String], markers: [String]) {
@@ -45,7 +46,7 @@ public struct SiteGenerator: Hashable, Sendable {
         .init(npm: "Astro", "dist", config: "astro.config"),
         .init(npm: "Docusaurus", "build", config: "docusaurus.config"),
         .init(npm: "Eleventy", "_site", config: "eleventy.config"),
-        // Its older settings file is hidden, and so never part of a site.
+        // Eleventy's older configuration file is hidden, so it is never part of a site.
         .init(
             "Eleventy", "npm run build", "_site", configFiles: ["package.json"],
             markers: ["_includes/", "src/_includes/", "index.njk", "src/index.njk"]),
@@ -55,20 +56,21 @@ public struct SiteGenerator: Hashable, Sendable {
         .init(npm: "Vite", "dist", config: "vite.config"),
     ]
 
-    /// The generator whose sources a site clearly is; nil for any other site. `store` has the site's files.
+    /// Returns the generator whose unbuilt sources `site` clearly contains, or nil. `store` must hold the site's files.
     public static func detect(_ site: Manifest, in store: ObjectStore) -> SiteGenerator? {
         let has = { ServedPaths.contains($0, in: site.files) }
         if let found = all.first(where: { $0.configFiles.contains(where: has) && $0.markers.contains(where: has) }) {
             return found
         }
-        // Jekyll needs neither a settings file nor layouts of its own. Then the front matter of the first page shows it.
+        // Jekyll needs neither a configuration file nor its own layouts. Front matter in the index page then identifies
+        // it.
         guard (jekyll.configFiles + jekyll.markers).contains(where: has), let page = site.files["index.html"],
             let prefix = try? store.readPrefix(of: page.object, count: 6)
         else { return nil }
         return prefix.drop { $0 >= 0x80 }.starts(with: "---".utf8) ? jekyll : nil
     }
 
-    /// Why such a site isn't published, and what to do, for people.
+    /// A user-facing message that explains why the sources were not published and how to build them.
     public var rejectionMessage: String {
         "this looks like the sources of a site that \(name) builds, so it wasn't published: visitors would see the templates "
             + "and settings. Run `\(command)`, and publish the folder \(outputFolder). To publish these files as they are, use --force."
