@@ -4,14 +4,14 @@ public import Releases
 internal import Synchronization
 public import Wire
 
-/// Gives releases to other nodes of the cluster, and gets them from others, over TLS.
+/// The peer-to-peer TLS service that transfers releases and visit statistics, and tunnels connections to apps.
 ///
-/// Both sides prove that they have a key of the cluster. Nodes that fetch the same release at the same time share the work: see
+/// Both sides authenticate with a cluster key. Nodes that fetch the same release at the same time share the work: see
 /// ``fetch(_:from:with:known:atMost:progress:)``.
 public final class Exchange: Sendable {
-    /// What tests need otherwise than nodes do.
+    /// Settings that tests override.
     struct Settings: Sendable {
-        /// Where to listen; nil: everywhere.
+        /// The address to listen on; nil for all addresses.
         var address: IPAddress?
         var connectionLimits = PeerAuthenticator.Limits()
         var fetching = FetchSettings()
@@ -31,11 +31,11 @@ public final class Exchange: Sendable {
     private let pool: ExchangeConnectionPool
     private let boundPort = Mutex<UInt16?>(nil)
 
-    /// An exchange of this store on a TCP port; 0 lets the system choose one.
+    /// Creates an exchange for `store` on a TCP port; 0 lets the system choose one.
     ///
-    /// `own` and `keys` are asked whenever they are needed: a key that was dropped gets nobody in. Whoever else removes releases
-    /// from the store must do it with this very value of it, or with a copy: it knows what is being fetched. `visits` is what it
-    /// tells other nodes of its visitors. `apps` gives the port of an app on this node, to which other nodes may lead theirs.
+    /// `localNode` and `keys` are called at each use, so a dropped key stops working at once. Code that removes
+    /// releases must use this same `store` value or a copy of it, because it tracks running fetches. `visitStatistics`
+    /// provides the statistics that peers query. `appPort` returns the local port of an app that peers may tunnel to.
     public convenience init(
         port: UInt16, localNode: @escaping @Sendable () -> NodeID, keys: @escaping @Sendable () -> SealingKeys,
         store: ObjectStore, logger: Logger, visitStatistics: @escaping @Sendable () -> [UInt8] = { [] },
@@ -62,16 +62,17 @@ public final class Exchange: Sendable {
         pool = ExchangeConnectionPool(keys: keys)
     }
 
-    /// The port that it listens on; nil while it does not.
+    /// The bound port; nil while the exchange is not listening.
     public var listeningPort: UInt16? { boundPort.withLock { $0 } }
 
-    /// How many bytes of files it has sent to other nodes.
+    /// The number of object bytes sent to peers.
     public var sentBytes: UInt64 { sentCounter.value }
 
-    /// How many connections other nodes have to an app on this one, or to any. To a copy that rests, they keep none that is idle.
+    /// Returns the number of tunnels from peers to a local app, or to all apps for nil. Peers keep no idle tunnel to an
+    /// instance that is out of service.
     public func tunnelCount(to app: String? = nil) -> Int { tunnels.count(to: app) }
 
-    /// Listens and answers other nodes until the task is cancelled. Throws a ``ListenError`` when the port can't be had.
+    /// Listens and serves peers until the task is cancelled. Throws a ``ListenError`` if the port can't be bound.
     public func run() async throws {
         let (accepted, continuation) = AsyncStream.makeStream(of: PeerConnection.self)
         let authenticator = PeerAuthenticator(
@@ -89,7 +90,7 @@ public final class Exchange: Sendable {
         authenticator.closeAll()
     }
 
-    /// What another node tells of its visitors; nil if it can't be reached, or is of a version that tells nothing.
+    /// Fetches a peer's visit statistics; nil if the peer is unreachable or its version has none.
     public func fetchVisitStatistics(from peer: Peer) async -> [UInt8]? {
         guard var connection = try? await pool.checkOut(to: peer.address) else { return nil }
         do {
@@ -102,13 +103,14 @@ public final class Exchange: Sendable {
         }
     }
 
-    /// Brings everything of a release into the store, durably, and gives its manifest. A release that is there whole already
-    /// costs a look at each of its files.
+    /// Fetches a release durably into the store and returns its manifest.
     ///
-    /// `sources` have all of it. `receivers` are fetching it too (this node is not among them): each takes a share from the
-    /// sources and gets the rest from the others. `known` are releases that this node has, the most similar ones first, so that
-    /// only the difference of the list of files travels. If more than `limit` bytes are missing, it fails as if the disk were full.
-    /// What has come when it fails or is cancelled stays in the store.
+    /// `sources` have the complete release. `receivers` are the other nodes fetching it: each takes a share from the
+    /// sources and gets the rest from the others. `known` are local releases, most similar first, so that only a
+    /// manifest diff is transferred. If more than `limit` bytes are missing, the fetch fails as if the disk were full.
+    ///
+    /// A release that is already stored costs one check per file. Objects received before a cancellation or a failure
+    /// stay in the store, unless the store itself failed.
     public func fetch(
         _ release: ReleaseID, from sources: [Peer], with receivers: [Peer], known: [ReleaseID],
         atMost limit: UInt64 = .max, progress: @escaping @Sendable (FetchProgress) -> Void

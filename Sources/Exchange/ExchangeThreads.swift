@@ -1,9 +1,10 @@
 internal import NIOCore
 internal import NIOPosix
 
-/// The threads of all exchanges of the process, which are there as long as it is. Few: a Pi has other things to do.
+/// The threads that all exchanges share for the life of the process. There are few, to leave a Pi's cores for other
+/// work.
 enum ExchangeThreads {
-    /// One event loop is enough for what a Pi's network gives.
+    /// One event loop is enough for a Pi's network bandwidth.
     static let network = MultiThreadedEventLoopGroup(numberOfThreads: 1)
 
     private static let disk: NIOThreadPool = {
@@ -12,8 +13,7 @@ enum ExchangeThreads {
         return pool
     }()
 
-    /// Works on the disk, which may block for long, apart from the event loop. It runs to its end also when the task is
-    /// cancelled meanwhile.
+    /// Runs blocking disk work on the thread pool. The work runs to completion even if the task is cancelled.
     static func runBlocking<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value) async throws -> Value {
         try await disk.runIfActive(eventLoop: network.next(), work).get()
     }

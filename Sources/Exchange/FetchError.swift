@@ -1,12 +1,12 @@
 public import Releases
 
-/// Why a release could not be fetched. What has come of it stays in the store, so that another attempt goes on from there.
+/// Why a release could not be fetched. Except after a store error, received objects are kept so that a retry resumes.
 public enum FetchError: Error, Equatable, Sendable {
     /// None of the nodes that should have the release could be reached, or all of them stopped answering.
     case unreachable
     /// Nodes answered, but none of them has the release any more.
     case missing(ReleaseID)
-    /// No node has this file of the release undamaged.
+    /// No node has an intact copy of this object.
     case damaged(ObjectID)
     /// This node's disk is full or fails.
     case store(StoreError)
@@ -15,7 +15,7 @@ public enum FetchError: Error, Equatable, Sendable {
 }
 
 extension FetchError: CustomStringConvertible {
-    /// What happened, what still works and what to do, for people.
+    /// A message for users: what happened, what still works and what to do.
     public var description: String {
         switch self {
         case .unreachable:

@@ -1,13 +1,13 @@
 public import Wire
 
-/// Another node, and where its exchange listens.
+/// Another node and the address of its exchange.
 public struct Peer: Hashable, Sendable {
-    /// Which node it is.
+    /// The peer's node ID.
     public let node: NodeID
-    /// Its address and the TCP port of its exchange.
+    /// The peer's IP address and the TCP port of its exchange.
     public let address: SocketAddress
 
-    /// The node `node`, whose exchange listens at `address`.
+    /// Creates a peer.
     public init(node: NodeID, address: SocketAddress) {
         self.node = node
         self.address = address
@@ -16,12 +16,12 @@ public struct Peer: Hashable, Sendable {
 
 /// How much of a release is still to come.
 public struct FetchProgress: Hashable, Sendable {
-    /// How many bytes of files.
+    /// The number of object bytes still to fetch.
     public var missingBytes: UInt64
-    /// How many files, each content counted once.
+    /// The number of files still to fetch, counting identical contents once.
     public var missingFiles: Int
 
-    /// So many bytes in so many files.
+    /// Creates a progress value.
     public init(missingBytes: UInt64, missingFiles: Int) {
         self.missingBytes = missingBytes
         self.missingFiles = missingFiles

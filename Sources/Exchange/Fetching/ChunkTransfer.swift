@@ -4,28 +4,29 @@ internal import Releases
 internal import Synchronization
 internal import Wire
 
-/// One release on its way into the store: asks every peer for what the plan says, all at the same time.
+/// Downloads the missing chunks of one release from all peers concurrently, as a `FetchPlan` directs.
 final class ChunkTransfer: Sendable {
     private enum Outcome: Sendable {
-        /// There is nothing more to do, for nobody.
+        /// The transfer is complete, or an object is unavailable.
         case finished
-        /// This peer is of no more use.
+        /// This peer was dropped, or its task was cancelled.
         case peerGone
         /// This node's disk failed.
         case diskFailed(StoreError)
     }
 
-    /// A request is to take about half a second: then work moves quickly from a slow peer to a fast one.
+    /// The minimum, initial and maximum bytes per request. Requests aim at half a second, so work shifts quickly to
+    /// fast peers.
     private static let budgets = (least: 64 << 10 as UInt64, first: 1 << 20 as UInt64, most: 16 << 20 as UInt64)
-    /// How long a receiver may take until it has something to pass on, in one request.
+    /// How long a relay may hold a request while it waits for the chunks itself.
     private static let maxRelayWait = TimeAmount.seconds(1)
-    /// When there is nothing to ask for at the moment, it is looked again after this time.
+    /// How often to poll the plan while there is nothing to request.
     private static let pollInterval = Duration.milliseconds(20)
-    /// When a peer had nothing, it is asked again after this time.
+    /// The delay before the next request to a peer that delivered nothing.
     private static let retryDelay = Duration.milliseconds(100)
-    /// How often in a row a peer may fail without having sent anything.
+    /// The number of consecutive failed requests after which a peer is dropped.
     private static let maxFailures = 3
-    /// Without sources, others have so long to send something.
+    /// How long a receiver may deliver nothing once no source is left.
     private static let noSourceTimeout: Duration = .seconds(5)
 
     private let downloader: ReleaseDownloader
@@ -43,7 +44,7 @@ final class ChunkTransfer: Sendable {
         self.progress = progress
     }
 
-    /// Returns when everything is here.
+    /// Runs the transfer, and returns when all objects have arrived.
     func run(with peers: [Peer]) async throws(FetchError) {
         reportProgress()
         let error = await withTaskGroup(of: Outcome.self) { group in
@@ -110,7 +111,7 @@ final class ChunkTransfer: Sendable {
         return time > .seconds(1) ? max(budget / 2, budgets.least) : budget
     }
 
-    /// One question and its answers. Tells how many pieces came.
+    /// Sends one chunk request and reads its responses. Returns the number of chunks received.
     private func requestChunks(_ peer: Peer, at indices: [Int]) async throws -> Int {
         let chunks = plan.withLock { plan in indices.map { plan.chunks[$0] } }
         var connection = try await downloader.pool.checkOut(to: peer.address)
@@ -130,7 +131,7 @@ final class ChunkTransfer: Sendable {
             }
         } catch {
             connection.stream.close()
-            // What came before is as good as ever.
+            // Chunks received before the connection failed are still valid.
             if received > 0, error is StreamError { return received }
             throw error
         }
@@ -139,12 +140,12 @@ final class ChunkTransfer: Sendable {
     }
 }
 
-// What comes.
+// Receiving chunks.
 extension ChunkTransfer {
-    /// Up to this size, an object is held in memory until it is whole. Of a larger one, so much at a time.
+    /// Objects up to this size are buffered whole in memory. Larger ones are written in blocks of this size.
     private static let bufferBytes = 256 << 10
 
-    /// Takes a piece off the stream. False if it is damaged.
+    /// Reads a chunk from the stream and stores it. Returns false if it is corrupt.
     private func receive(
         _ chunk: FetchChunk, _ index: Int, from peer: Peer, on stream: inout ByteStream
     ) async throws -> Bool {
@@ -184,7 +185,7 @@ extension ChunkTransfer {
         delivery.finishPart(of: chunk.object, at: chunk.offset, count: UInt64(chunk.count))
     }
 
-    /// Checks an object if all of it is here. False if this piece is known to be damaged.
+    /// Verifies the chunk's object if it is complete. Returns false if this chunk is known to be corrupt.
     private func verifyIfComplete(_ chunk: FetchChunk, _ index: Int) async throws -> Bool {
         guard chunk.isWholeObject || plan.withLock({ $0.markReceived(index) }) else { return true }
         switch try await ExchangeThreads.runBlocking({ [delivery] in try delivery.finishObject(chunk.object) }) {

@@ -3,10 +3,10 @@ internal import Publishing
 internal import Releases
 internal import Wire
 
-// What one node asks another.
+// The client side of the exchange protocol.
 extension ExchangeConnection {
-    /// Asks for the manifest of a release; nil if the other node does not have it. `known` are releases whose manifests are in
-    /// the store.
+    /// Requests a release's manifest; nil if the peer does not have it. `known` are stored releases that a diff may be
+    /// based on.
     mutating func fetchManifest(
         of release: ReleaseID, known: [ReleaseID], store: ObjectStore
     ) async throws -> Manifest? {
@@ -34,14 +34,16 @@ extension ExchangeConnection {
         return (try? store.manifestSkippingValidation(old)).flatMap(difference.applied)
     }
 
-    /// Asks for pieces. After that, ``readChunkHeader(of:)`` has to be called once for each of them.
+    /// Requests chunks. Call ``readChunkHeader(of:)`` once for each of them afterwards.
+    ///
+    /// The peer waits up to `maxWait` for chunks that it is still fetching itself.
     func sendRequest(for chunks: [FetchChunk], maxWait: TimeAmount) async throws {
         let milliseconds = UInt16(clamping: maxWait.nanoseconds / 1_000_000)
         try await sendRequest(.chunks, ChunkRequest(maxWaitMilliseconds: milliseconds, chunks: chunks).bytes)
     }
 
-    /// The next answer: the place of a piece among those that were asked for, and whether its bytes follow. Then all of them
-    /// must be read.
+    /// Reads the next chunk's index in the request, and whether its bytes follow. If they do, the caller must read all
+    /// of them.
     mutating func readChunkHeader(of chunks: [FetchChunk]) async throws -> (place: Int, isHere: Bool) {
         let (kind, count) = try await readResponseHeader()
         guard count >= 2, kind == .chunk || kind == .absent else { throw StreamError.malformed }
@@ -53,7 +55,7 @@ extension ExchangeConnection {
         return (index, kind == .chunk)
     }
 
-    /// Asks for what visitors did there.
+    /// Requests the peer's visit statistics.
     mutating func fetchVisitStatistics() async throws -> [UInt8] {
         try await sendRequest(.visits, [])
         let (kind, count) = try await readResponseHeader()

@@ -3,17 +3,18 @@ internal import NIOPosix
 internal import Synchronization
 internal import Wire
 
-/// A connection to another node, for questions.
+/// An outbound connection to a peer's exchange, for sending requests.
 struct ExchangeConnection: Sendable {
     fileprivate let peer: Wire.SocketAddress
     fileprivate let key: ClusterKey
     var stream: ByteStream
 }
 
-/// The connections to other nodes. Each is kept for a while after its use: the next release often comes soon.
+/// A pool of outbound connections to peers. Idle ones stay open for a while, because the next release often follows
+/// soon.
 final class ExchangeConnectionPool: Sendable {
     private static let connectTimeout = TimeAmount.seconds(2)
-    /// How long another node may say nothing. Its disk may take a while.
+    /// How long to wait for bytes from a peer, whose disk may be slow.
     private static let readTimeout = TimeAmount.seconds(5)
     private static let idleTimeout = TimeAmount.seconds(30)
 
@@ -29,18 +30,18 @@ final class ExchangeConnectionPool: Sendable {
 
     deinit { for idle in idle.withLock({ $0 }) { idle.connection.stream.close() } }
 
-    /// A connection to the exchange that listens there. It is the caller's until it is given back or closed.
+    /// Returns a pooled or new connection to a peer. The caller must check it in or close it.
     func checkOut(to peer: Wire.SocketAddress) async throws -> ExchangeConnection {
         let sealingKeys = keys()
         if let connection = takeIdle(to: peer, sealingKeys) { return connection }
-        // The other node may not have the newest key yet.
+        // Try each key, because the peer may not have the newest one yet.
         for key in sealingKeys.keys.dropLast() {
             do { return try await open(to: peer, with: key) } catch StreamError.keyRefused {}
         }
         return try await open(to: peer, with: sealingKeys.keys.last ?? sealingKeys.newest)
     }
 
-    /// All that was asked on it has been answered: it can be used again.
+    /// Returns a connection to the pool. All its responses must have been read.
     func checkIn(_ connection: ExchangeConnection) {
         let closeTask = connection.stream.close(in: Self.idleTimeout)
         idle.withLock { idle in
@@ -79,7 +80,7 @@ final class ExchangeConnectionPool: Sendable {
             throw StreamError.closed
         }
         do {
-            // Whether it succeeds shows in the answer.
+            // A failed write surfaces in the read that follows.
             _ = stream.write(ByteBuffer(bytes: Frames.preamble))
             guard try await stream.read(Frames.preamble.count).elements == Frames.preamble else {
                 throw StreamError.malformed
@@ -93,10 +94,10 @@ final class ExchangeConnectionPool: Sendable {
 }
 
 extension NIOCore.SocketAddress {
-    /// The same address for NIO, with the interface that a link-local one belongs to.
+    /// Converts an address for NIO, keeping the interface of a link-local address.
     init(_ address: Wire.SocketAddress) throws {
         let scope = address.interface == 0 ? "" : "%\(address.interface)"
-        // It is a number, so nobody is asked for a name.
+        // The host is numeric, so no DNS lookup happens.
         self = try .makeAddressResolvingHost("\(address.ip)\(scope)", port: Int(address.port))
     }
 }

@@ -5,16 +5,16 @@ internal import Releases
 internal import Synchronization
 internal import Wire
 
-/// How a release is fetched.
+/// The limits for fetching a release.
 struct FetchSettings: Sendable {
     var plan = FetchPlan.Settings()
-    /// So many sources are asked at the same time at most: a new node in a large cluster need not trouble everybody.
+    /// The maximum number of sources used at once, so that a new node doesn't load every peer of a large cluster.
     var maxSources = 6
-    /// After so many objects or bytes, what has come is made durable. A power cut costs no more than this.
+    /// The number of objects or bytes after which received data is made durable. A power cut loses at most this much.
     var maxUncommitted = (objects: 4096, bytes: 128 << 20 as UInt64)
 }
 
-/// Brings releases into the store.
+/// Downloads a release's manifest and its missing objects from peers into the store.
 struct ReleaseDownloader: Sendable {
     let pool: ExchangeConnectionPool
     let store: ObjectStore
@@ -35,7 +35,7 @@ struct ReleaseDownloader: Sendable {
                 var plan = FetchPlan(
                     missing: delivery.missing, localNode: localNode, sources: sources.map(\.node),
                     receivers: receivers.map(\.node), settings: settings.plan, at: .now)
-                // Of a large file that broke off, the rest is enough.
+                // Resume interrupted large objects by skipping the chunks that are already on disk.
                 for (index, chunk) in plan.chunks.enumerated() where !chunk.isWholeObject {
                     let isOnDisk = delivery.hasPart(of: chunk.object, at: chunk.offset, count: UInt64(chunk.count))
                     if isOnDisk { _ = plan.markReceived(index) }
@@ -46,7 +46,7 @@ struct ReleaseDownloader: Sendable {
         } catch {
             failure = error
         }
-        // A full disk needs room more than what has come of this release.
+        // After a store error such as a full disk, free space matters more than the partial download.
         let keepsObjects = if case .store = failure { false } else { true }
         try? await onDisk { delivery.close(keepingObjects: keepsObjects) }
         arrivals.notify()
@@ -71,7 +71,7 @@ struct ReleaseDownloader: Sendable {
         throw Task.isCancelled ? .cancelled : isAbsent ? .missing(release) : .unreachable
     }
 
-    /// Nil if the other node does not have it.
+    /// Fetches a manifest from one source; nil if the source does not have it.
     private func fetchManifest(of release: ReleaseID, from source: Peer, known: [ReleaseID]) async throws -> Manifest? {
         var connection = try await pool.checkOut(to: source.address)
         do {
@@ -80,7 +80,7 @@ struct ReleaseDownloader: Sendable {
             return manifest
         } catch {
             connection.stream.close()
-            // A known list that is damaged on this disk must not stand in the way of a new one.
+            // A corrupt local manifest breaks the diff, so retry with a request for the full manifest.
             guard case StreamError.malformed = error, !known.isEmpty else { throw error }
             return try await self.fetchManifest(of: release, from: source, known: [])
         }

@@ -1,7 +1,7 @@
 internal import NIOCore
 internal import Synchronization
 
-/// Rings when something has come that others may be waiting for.
+/// Wakes pending chunk requests when this node receives a chunk that it can relay.
 final class ArrivalNotifier: Sendable {
     private struct State {
         var generation: UInt64 = 0
@@ -10,7 +10,7 @@ final class ArrivalNotifier: Sendable {
 
     private let state = Mutex(State())
 
-    /// How often it has rung.
+    /// The number of notifications so far.
     var generation: UInt64 { state.withLock { $0.generation } }
 
     func notify() {
@@ -22,7 +22,7 @@ final class ArrivalNotifier: Sendable {
         for promise in waiters { promise.succeed() }
     }
 
-    /// Waits until it has rung more often than this, but not past the limit.
+    /// Returns a future that succeeds at the first notification after `generation`, or when `limit` has passed.
     func wait(after generation: UInt64, within limit: TimeAmount, on eventLoop: any EventLoop) -> EventLoopFuture<Void>
     {
         let promise = eventLoop.makePromise(of: Void.self)
@@ -33,7 +33,7 @@ final class ArrivalNotifier: Sendable {
         if wasNotified {
             promise.succeed()
         } else {
-            // What is decided already stays as it is.
+            // Completing a promise a second time has no effect.
             let timeout = eventLoop.scheduleTask(in: limit) { promise.succeed() }
             promise.futureResult.whenComplete { _ in timeout.cancel() }
         }

@@ -2,20 +2,20 @@ internal import NIOCore
 internal import Publishing
 internal import Releases
 
-/// Puts the pieces that somebody asked for into frames, some at a time: what is here first, whatever the order.
+/// Reads requested chunks from the store into batches of response frames. Available chunks go first, in any order.
 struct ChunkReader: Sendable {
-    /// About so much is read before it is sent: no more of a large object is ever in memory.
+    /// The approximate size of a batch, which bounds how much of a large object is in memory.
     private static let batchBytes = 256 << 10
 
     private let store: ObjectStore
     private let chunks: [FetchChunk]
-    /// The places of the pieces that are still to be looked at in this round.
+    /// The indices of the chunks still to be tried in this pass.
     private var remaining: ArraySlice<Int>
-    /// Those that are on their way to this node.
+    /// The indices of the chunks that this node is still fetching itself.
     private var expected: [Int] = []
-    /// How much of the first piece ahead has been read.
+    /// How many bytes of the first remaining chunk have been read.
     private var chunkOffset: UInt32 = 0
-    /// How many bytes of objects have been read in all.
+    /// The total number of object bytes read.
     private(set) var totalBytes = 0
 
     init(_ chunks: [FetchChunk], from store: ObjectStore) {
@@ -24,18 +24,18 @@ struct ChunkReader: Sendable {
         remaining = Array(chunks.indices)[...]
     }
 
-    /// Whether all that is here has been read, and something is still to come.
+    /// Whether all available chunks have been read and others are still expected.
     var isWaiting: Bool { remaining.isEmpty && !expected.isEmpty }
-    /// Whether all pieces have been answered for.
+    /// Whether every chunk has a response.
     var isDone: Bool { remaining.isEmpty && expected.isEmpty }
 
-    /// Looks again at what was not here yet.
+    /// Starts another pass over the chunks that had not arrived yet.
     mutating func retryExpected() {
         remaining = expected[...]
         expected = []
     }
 
-    /// Answers that what has not come by now is not here.
+    /// Returns `absent` frames for the chunks that have still not arrived.
     mutating func abandonExpected() -> ByteBuffer {
         var frames = ByteBuffer()
         for index in expected { Self.writeHeader(.absent, index, count: 0, to: &frames) }
@@ -43,7 +43,8 @@ struct ChunkReader: Sendable {
         return frames
     }
 
-    /// The next frames. Blocks on the disk. Throws if a piece of which the beginning was sent can't be read to its end.
+    /// Returns the next batch of frames. Blocks on the disk, and throws if a partly sent chunk can't be read to its
+    /// end.
     mutating func nextBatch() throws -> ByteBuffer {
         var frames = ByteBuffer()
         while let index = remaining.first, frames.readableBytes < Self.batchBytes {
@@ -71,7 +72,7 @@ struct ChunkReader: Sendable {
         return frames
     }
 
-    /// What this disk can't read, another node may have.
+    /// Reads part of a chunk into `frames`. A read error counts as absent, because another node may have the chunk.
     private func load(_ chunk: FetchChunk, _ count: Int, into frames: inout ByteBuffer) -> ObjectStore.ReadResult {
         var result = ObjectStore.ReadResult.missing
         frames.writeWithUnsafeMutableBytes(minimumWritableBytes: count) { writable in

@@ -3,12 +3,12 @@ internal import NIOCore
 internal import NIOPosix
 internal import Wire
 
-/// Why the exchange does not listen.
+/// The exchange could not bind its port.
 public struct ListenError: Error, Sendable, CustomStringConvertible {
     let port: UInt16
     let code: Int32
 
-    /// What happened, what still works and what to do, for people.
+    /// A message for users: what happened and what still works.
     public var description: String {
         let reason = code == EADDRINUSE ? "another program uses it" : String(cString: strerror(code))
         return "couldn't listen on TCP port \(port): \(reason). The site is still served, but other nodes can't get "
@@ -16,9 +16,9 @@ public struct ListenError: Error, Sendable, CustomStringConvertible {
     }
 }
 
-/// The exchange's listening socket.
+/// Opens the exchange's listening socket.
 enum ExchangeListener {
-    /// Listens on one address, or on all of both families: those of IPv4 alone where the system has no IPv6.
+    /// Listens on `address`, or for nil on all addresses: dual-stack, or IPv4 only if the system has no IPv6.
     static func open(_ address: IPAddress?, port: UInt16, to authenticator: PeerAuthenticator) async throws(ListenError)
         -> any Channel
     {
@@ -37,7 +37,7 @@ enum ExchangeListener {
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.autoRead, value: false)
-            // A node that loses power says nothing, and an app may wait for ever.
+            // Keepalive detects a peer that lost power, for which an app might otherwise wait forever.
             .childChannelOption(.socketOption(.so_keepalive), value: 1)
             .childChannelOption(KeepAlive.idle, value: 30)
             .childChannelOption(KeepAlive.interval, value: 10)

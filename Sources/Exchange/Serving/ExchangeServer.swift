@@ -3,7 +3,7 @@ internal import Releases
 internal import Synchronization
 internal import Wire
 
-/// Answers what other nodes ask, each connection on a task of its own.
+/// The server side of the exchange protocol. Each connection is served by its own task.
 struct ExchangeServer: Sendable {
     let store: ObjectStore
     let keys: @Sendable () -> SealingKeys
@@ -11,19 +11,19 @@ struct ExchangeServer: Sendable {
     let sentCounter: SentByteCounter
     let visitStatistics: @Sendable () -> [UInt8]
 
-    /// Answers on this connection until it ends.
+    /// Responds to requests until the connection closes.
     func serve(_ connection: PeerConnection) async {
         var stream = connection.stream
         defer { stream.close() }
         do {
             let preamble = try await stream.read(Frames.preamble.count).elements
             try await stream.closingWhenCancelled(stream.write(ByteBuffer(bytes: Frames.preamble)))
-            // A node of another version has been told by now which one is spoken here.
+            // Send the preamble before checking the peer's, so that a peer of another version learns this one.
             guard preamble == Frames.preamble else { return }
             while true {
                 var header = try await stream.read(Frames.headerBytes)
                 let (kind, count) = (header.readInteger() ?? 0 as UInt8, header.readInteger() ?? 0 as UInt32)
-                // A key that was dropped meanwhile is good for nothing more.
+                // Check the key for each request, because it may have been dropped since the handshake.
                 guard count <= UInt32(Frames.maxRequestBytes), connection.key.isAmong(keys()) else { return }
                 let request = try await stream.read(Int(count)).elements
                 switch Frames.RequestKind(rawValue: kind) {
@@ -34,7 +34,7 @@ struct ExchangeServer: Sendable {
                 }
             }
         } catch {
-            // Whoever asked goes on elsewhere, or asks again.
+            // The peer retries or uses another source.
         }
     }
 
@@ -76,7 +76,7 @@ struct ExchangeServer: Sendable {
             }
             sentCounter.add(after.totalBytes - reader.totalBytes)
             reader = after
-            // The disk reads the next bytes while the network takes these.
+            // Reading the next bytes from disk overlaps with sending these.
             try await stream.closingWhenCancelled(written)
             if frames.readableBytes > 0 { written = stream.write(frames) }
             guard reader.isWaiting else { continue }
@@ -92,7 +92,7 @@ struct ExchangeServer: Sendable {
     }
 }
 
-/// How many bytes of files were sent to other nodes.
+/// Counts the object bytes sent to peers.
 final class SentByteCounter: Sendable {
     private let count = Atomic<UInt64>(0)
 

@@ -3,32 +3,34 @@ internal import NIOPosix
 internal import Synchronization
 internal import Wire
 
-/// A connection from a node that has proven to have a cluster key.
+/// An inbound connection from a peer that has authenticated with a cluster key.
 struct PeerConnection: Sendable {
     let stream: ByteStream
     let key: AuthenticatedKey
 }
 
-/// Lets in who has a cluster key. Whoever has none costs little: there are few places for the unproven, each for a short time,
-/// and a newcomer takes the place of the one who has dawdled longest.
+/// Authenticates inbound connections with the cluster key and enforces connection limits.
+///
+/// Unauthenticated connections cost little: only a few are allowed, each for a short time, and a new one evicts the
+/// oldest.
 final class PeerAuthenticator: Sendable {
-    /// How many may come in, and for how long they may stay.
+    /// The connection limits and timeouts.
     struct Limits: Sendable {
         var maxUnauthenticated = 32
         var maxConnections = 256
-        /// How many may lead to apps, beside those.
+        /// The limit for tunnels to apps, which don't count against `maxConnections`.
         var maxTunnels = 1024
-        /// From the first packet to the first bytes that only somebody with a key can send.
+        /// The time from accepting a connection to its first authenticated bytes.
         var authenticationTimeout: TimeAmount = .seconds(5)
-        /// Between two questions.
+        /// The time allowed between two requests.
         var idleTimeout: TimeAmount = .seconds(60)
     }
 
     private struct State {
         var connections: [ObjectIdentifier: any Channel] = [:]
-        /// Those without proof yet, the one who came first at the front.
+        /// The connections that have not authenticated yet, oldest first.
         var unauthenticated: [any Channel] = []
-        /// Those that lead to apps: they are not among those inside.
+        /// The tunnels to apps, which are not in `connections`.
         var tunnels: [ObjectIdentifier: any Channel] = [:]
     }
 
@@ -51,17 +53,17 @@ final class PeerAuthenticator: Sendable {
         self.tunnels = tunnels
     }
 
-    /// How many are inside, proven or not.
+    /// The number of open connections, authenticated or not, without tunnels.
     var connectionCount: Int { state.withLock { $0.connections.count } }
 
-    /// Sends everybody away.
+    /// Closes all connections and tunnels.
     func closeAll() {
         for channel in state.withLock({ Array($0.connections.values) + Array($0.tunnels.values) }) {
             channel.close(promise: nil)
         }
     }
 
-    /// Sets up a connection that has just come in; on its event loop.
+    /// Sets up the pipeline of a newly accepted connection. Must be called on its event loop.
     func configure(_ channel: any Channel) throws {
         guard register(channel) else { throw StreamError.closed }
         let key = AuthenticatedKey()
@@ -87,7 +89,7 @@ final class PeerAuthenticator: Sendable {
             PeerTLS.makeServerHandler(keys(), authenticatedKey: key), negotiation, readBuffer)
     }
 
-    /// Whether there is room for one more that leads to an app.
+    /// Counts a connection as a tunnel from now on. Returns false if the tunnel limit is reached.
     private func registerTunnel(_ channel: any Channel) -> Bool {
         state.withLock { state in
             state.connections[ObjectIdentifier(channel)] = nil
@@ -98,6 +100,8 @@ final class PeerAuthenticator: Sendable {
         }
     }
 
+    /// Tracks a new connection, evicting the oldest unauthenticated one if needed. Returns false at the connection
+    /// limit.
     private func register(_ channel: any Channel) -> Bool {
         let (isAdmitted, evicted) = state.withLock { state -> (Bool, (any Channel)?) in
             guard state.connections.count < limits.maxConnections else { return (false, nil) }

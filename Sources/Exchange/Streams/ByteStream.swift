@@ -1,14 +1,14 @@
 internal import NIOCore
 
-/// A connection to another node, read and written by one task at a time.
+/// An async byte stream over a connection to a peer, used by one task at a time.
 ///
-/// Cancelling the task that waits for it closes it.
+/// Cancelling a task that is waiting on the stream closes the connection.
 struct ByteStream: Sendable {
-    /// How long to wait for the other side.
+    /// The stream's timeouts.
     struct Timeouts: Sendable {
-        /// For the next bytes.
+        /// How long to wait for the next bytes.
         var read: TimeAmount
-        /// Until it has taken what was written.
+        /// How long a write may take to complete.
         var write: TimeAmount = .seconds(30)
     }
 
@@ -17,7 +17,7 @@ struct ByteStream: Sendable {
     private let timeouts: Timeouts
     private var buffer = ByteBuffer()
 
-    /// On the channel's event loop.
+    /// Creates a stream. Must be called on the channel's event loop.
     init(_ channel: any Channel, _ readBuffer: ReadBufferHandler, _ timeouts: Timeouts) {
         self.channel = channel
         self.timeouts = timeouts
@@ -26,17 +26,17 @@ struct ByteStream: Sendable {
 
     var eventLoop: any EventLoop { channel.eventLoop }
 
-    /// Whether it can still be used, as far as is known.
+    /// Whether the channel is still active.
     var isOpen: Bool { channel.isActive }
 
-    /// Reads exactly so many bytes.
+    /// Reads exactly `count` bytes.
     mutating func read(_ count: Int) async throws -> ByteBuffer {
         while buffer.readableBytes < count {
             var more = try await readMore()
             if buffer.readableBytes == 0 {
                 buffer = more
             } else {
-                // Else the buffer grows by all that was ever read.
+                // Otherwise the buffer would grow by everything ever read.
                 buffer.discardReadBytes()
                 buffer.writeBuffer(&more)
             }
@@ -51,7 +51,7 @@ struct ByteStream: Sendable {
         return try await closingWhenCancelled(promise.futureResult)
     }
 
-    /// Begins to write. The future succeeds when the other side's system has taken it, nearly.
+    /// Starts a write. The future succeeds when the socket has accepted the bytes; a timeout closes the connection.
     func write(_ bytes: ByteBuffer) -> EventLoopFuture<Void> {
         let written = channel.writeAndFlush(bytes)
         let timeout = eventLoop.scheduleTask(in: timeouts.write) { [channel] in channel.close(promise: nil) }
@@ -59,7 +59,7 @@ struct ByteStream: Sendable {
         return written
     }
 
-    /// Waits for something that happens to this connection.
+    /// Awaits a future of this connection, and closes the connection if the task is cancelled.
     func closingWhenCancelled<Value: Sendable>(_ future: EventLoopFuture<Value>) async throws -> Value {
         try await withTaskCancellationHandler {
             try await future.get()
@@ -68,7 +68,7 @@ struct ByteStream: Sendable {
         }
     }
 
-    /// Closes it after a while, unless the result is cancelled.
+    /// Schedules closing the connection. Cancel the returned task to keep it open.
     func close(in time: TimeAmount) -> Scheduled<Void> {
         eventLoop.scheduleTask(in: time) { [channel] in channel.close(promise: nil) }
     }

@@ -3,40 +3,40 @@ internal import Publishing
 internal import Releases
 internal import Wire
 
-/// What two nodes say to each other on a stream.
+/// The wire format of the exchange protocol.
 ///
-/// Both begin with a greeting of four bytes, the one who connected first. After it come frames: a kind (1 byte), the count of the
-/// bytes that follow (4), and those. The one who connected asks; each question has its answers before the next one is read. A
-/// question of an unknown kind is answered with ``ResponseKind/unsupported``, so that a newer node can go on in another way.
+/// Both sides start with a four-byte preamble, the client first. Frames follow: a kind (1 byte), a payload length (4
+/// bytes) and the payload. The client sends requests, and the server responds fully to each before it reads the next.
+/// An unknown request gets ``ResponseKind/unsupported``, so that a newer node can fall back.
 enum Frames {
     /// "BRX" and the version.
     static let preamble = Array("BRX".utf8) + [1]
     static let headerBytes = 5
-    /// No question is longer.
+    /// The maximum payload of a request.
     static let maxRequestBytes = 64 << 10
-    /// Nobody says more of visitors.
+    /// The maximum payload of a response with visit statistics.
     static let maxVisitsBytes = 1 << 20
 
     enum RequestKind: UInt8 {
         /// The manifest of a release: ``ManifestRequest``.
         case manifest = 1
-        /// Pieces of objects: ``ChunkRequest``.
+        /// Chunks of objects: ``ChunkRequest``.
         case chunks = 2
-        /// What visitors did on the other node in the last day; nothing follows.
+        /// The peer's visit statistics for the last day. The request has no payload.
         case visits = 16
     }
 
     enum ResponseKind: UInt8 {
         case unsupported = 0
-        /// The text of a manifest.
+        /// An encoded manifest.
         case manifest = 1
-        /// The ID of a release that both have (32), and the ``ManifestDelta`` to it.
+        /// The ID of a release that both nodes have (32 bytes), and the `ManifestDelta` from it.
         case difference = 2
-        /// The place of a piece in the question (2), and its bytes. Pieces come in any order.
+        /// The chunk's index in the request (2 bytes), and its bytes. Chunks come in any order.
         case chunk = 3
-        /// What was asked for is not here; for a piece, its place in the question (2).
+        /// The peer lacks the manifest or chunk. For a chunk, the payload is its index in the request (2 bytes).
         case absent = 4
-        /// What visitors did, as JSON.
+        /// Visit statistics, as JSON.
         case visits = 16
     }
 
@@ -48,7 +48,7 @@ enum Frames {
     }
 }
 
-/// Asks for the manifest of a release. The one who asks has the manifests of `known`, the most similar ones first.
+/// A request for a release's manifest. The client has the manifests of `known`, most similar first.
 struct ManifestRequest: Equatable {
     static let maxKnown = 16
 
@@ -72,7 +72,7 @@ struct ManifestRequest: Equatable {
     }
 }
 
-/// Asks for pieces of objects, and says how long to wait for those that the other node is about to get itself.
+/// A request for chunks, with how long the server may wait for those that it is still fetching itself.
 struct ChunkRequest: Equatable {
     static let maxChunks = 512
     static let waitLimitMilliseconds = 5000

@@ -1,11 +1,11 @@
 internal import Glibc
 internal import NIOCore
 
-/// How the system finds out that the other end is gone without a word, as a node that loses power is.
+/// TCP keepalive options, which detect a peer that vanished without closing, such as after a power cut.
 enum KeepAlive {
-    /// So many seconds without a word, and it asks.
+    /// The idle time before the first probe, in seconds.
     static let idle = option(TCP_KEEPIDLE)
-    /// So many seconds between two questions; after nine without an answer, the connection ends.
+    /// The interval between probes, in seconds. The connection closes after nine unanswered probes.
     static let interval = option(TCP_KEEPINTVL)
 
     private static func option(_ name: Int32) -> ChannelOptions.Types.SocketOption {

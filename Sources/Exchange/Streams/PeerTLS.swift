@@ -3,12 +3,13 @@ internal import NIOSSL
 internal import Synchronization
 internal import Wire
 
-/// TLS in which both sides prove that they have a cluster key, without certificates.
+/// TLS with a cluster key as the pre-shared key, which authenticates both sides without certificates.
 enum PeerTLS {
-    /// For a connection that came in: any of the keys will do. `proven` learns which one it was.
+    /// Makes the handler for an inbound connection. It accepts any of the keys and stores the one used in
+    /// `authenticatedKey`.
     ///
-    /// The context is made anew for each connection: one that is shared hands out session tickets, with which a client gets in
-    /// again for two hours, whatever became of its key.
+    /// Each connection gets a new context. A shared one would issue session tickets, which let a client resume for two
+    /// hours even after its key was dropped.
     static func makeServerHandler(_ sealingKeys: SealingKeys, authenticatedKey: AuthenticatedKey) throws
         -> NIOSSLServerHandler
     {
@@ -24,7 +25,7 @@ enum PeerTLS {
         return NIOSSLServerHandler(context: try NIOSSLContext(configuration: configuration))
     }
 
-    /// For a connection to another node, with one of the keys. `isTunnel`: it is to become one to an app there.
+    /// Makes the handler for an outbound connection. `isTunnel` requests a tunnel to an app through ALPN.
     static func makeClientHandler(_ key: ClusterKey, isTunnel: Bool = false) throws -> NIOSSLClientHandler {
         var configuration = configuration
         if isTunnel { configuration.applicationProtocols = [tunnelProtocol] }
@@ -34,7 +35,7 @@ enum PeerTLS {
         return try NIOSSLClientHandler(context: NIOSSLContext(configuration: configuration), serverHostname: nil)
     }
 
-    /// What a connection that leads to an app calls itself. A version without apps has never heard of it.
+    /// The ALPN identifier of a tunnel to an app. Versions without apps don't negotiate it.
     static let tunnelProtocol = "bramble-app/1"
 
     private static var configuration: TLSConfiguration {
@@ -48,12 +49,12 @@ enum PeerTLS {
     }
 }
 
-/// The key that the other side of a connection has proven to have.
+/// Holds the cluster key with which a connection's peer authenticated.
 final class AuthenticatedKey: Sendable {
     private let key = Mutex<ClusterKey?>(nil)
 
     func set(_ key: ClusterKey) { self.key.withLock { $0 = key } }
 
-    /// Whether it is still one of these.
+    /// Whether the key is still one of the valid keys.
     func isAmong(_ sealingKeys: SealingKeys) -> Bool { key.withLock { $0 }.map(sealingKeys.keys.contains) ?? false }
 }

@@ -1,11 +1,12 @@
 internal import NIOCore
 internal import NIOSSL
 
-/// The end of a connection's pipeline: holds what came until it is asked for, and stops reading when it holds much.
+/// The last handler of a pipeline: buffers inbound bytes for `ByteStream`, and applies backpressure when the buffer is
+/// full.
 final class ReadBufferHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
 
-    /// So much is held at most, and one read more.
+    /// Reading pauses at this many buffered bytes. One read may exceed the limit.
     private static let highWatermark = 256 << 10
 
     private var buffer = ByteBuffer()
@@ -13,12 +14,12 @@ final class ReadBufferHandler: ChannelInboundHandler, RemovableChannelHandler {
     private var timeout: Scheduled<Void>?
     private var error: StreamError?
     private var context: ChannelHandlerContext?
-    /// Called when the first bytes come: only who has a key can send some.
+    /// Called when the first decrypted bytes arrive, which proves that the peer has a cluster key.
     private var onAuthenticated: (() -> Void)?
 
     init(onAuthenticated: (() -> Void)? = nil) { self.onAuthenticated = onAuthenticated }
 
-    /// Hands over what has come and was not asked for before. If there is nothing, it comes as soon as there is.
+    /// Completes the promise with the buffered bytes, or with the next ones that arrive within `limit`.
     func read(within limit: TimeAmount, to promise: EventLoopPromise<ByteBuffer>) {
         if buffer.readableBytes > 0 {
             let isFull = buffer.readableBytes >= Self.highWatermark
@@ -69,7 +70,7 @@ final class ReadBufferHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     func channelInactive(context: ChannelHandlerContext) { fail(.closed) }
 
-    /// The first reason is the one that counts.
+    /// Fails the pending read and closes the connection. Only the first error is kept.
     private func fail(_ reason: StreamError) {
         if error == nil { error = reason }
         takePendingRead()?.fail(error ?? reason)

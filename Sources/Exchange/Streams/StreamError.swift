@@ -1,11 +1,11 @@
-/// Why a connection to another node came to its end.
+/// Why a connection to a peer ended.
 enum StreamError: Error, Equatable {
-    /// The other side ended it, or could not be reached.
+    /// The peer closed the connection or could not be reached.
     case closed
-    /// Nothing came, or nothing was taken, for too long.
+    /// The peer did not respond in time.
     case timedOut
-    /// The two have no key in common.
+    /// The two nodes have no cluster key in common.
     case keyRefused
-    /// What came is not as the protocol says, or of a version that this program does not know.
+    /// The peer violated the protocol or speaks an unknown version of it.
     case malformed
 }

@@ -4,25 +4,26 @@ internal import NIOSSL
 internal import NIOTLS
 package import Wire
 
-/// Why another node's app can't be reached.
+/// Why a tunnel to an app on a peer could not be opened.
 package enum TunnelError: Error {
     /// The node can't be reached, or it has no such app.
     case unreachable
-    /// The app doesn't listen.
+    /// The app is not listening.
     case refused
-    /// The node or the app doesn't answer.
+    /// The node or the app did not respond in time.
     case timedOut
 }
 
 extension Exchange {
-    /// Connects to an app on another node, whose exchange listens at `peer`. At the other end of the channel is the app.
+    /// Opens a tunnel to an app on the node whose exchange listens at `peer`. The returned channel carries the app's
+    /// bytes.
     package func openTunnel(
         to peer: Wire.SocketAddress, app: String, within timeout: TimeAmount, on eventLoop: any EventLoop
     ) -> EventLoopFuture<any Channel> {
         openTunnel(to: peer, app, timeout, eventLoop, keys().keys[...])
     }
 
-    /// The other node may not have the newest key yet.
+    /// Tries each key in turn, because the peer may not have the newest one yet.
     private func openTunnel(
         to peer: Wire.SocketAddress, _ app: String, _ timeout: TimeAmount, _ eventLoop: any EventLoop,
         _ keys: ArraySlice<ClusterKey>
@@ -69,7 +70,7 @@ extension Exchange {
     }
 }
 
-/// The beginning of a connection to another node's app: names it, and waits until it has been reached.
+/// The client side of the tunnel handshake: sends the app's name and waits for the `TunnelStatus`.
 private final class TunnelClientHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer

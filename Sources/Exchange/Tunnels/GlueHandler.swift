@@ -1,6 +1,7 @@
 internal import NIOCore
 
-/// One of two ends between which bytes are passed on. Each is read no faster than the other takes what comes.
+/// One of a pair of handlers that relay bytes between two channels. Each reads only while its partner's channel is
+/// writable.
 final class GlueHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
@@ -12,7 +13,7 @@ final class GlueHandler: ChannelInboundHandler {
 
     private init(isEncrypted: Bool) { self.isEncrypted = isEncrypted }
 
-    /// Both ends, for two connections on one event loop.
+    /// Creates a matched pair for two channels on the same event loop.
     static func pair(isEncrypted: (Bool, Bool)) -> (GlueHandler, GlueHandler) {
         let pair = (GlueHandler(isEncrypted: isEncrypted.0), GlueHandler(isEncrypted: isEncrypted.1))
         (pair.0.partner, pair.1.partner) = (pair.1, pair.0)
@@ -36,7 +37,7 @@ final class GlueHandler: ChannelInboundHandler {
         readIfPartnerWritable()
     }
 
-    /// Reads on if the other end takes what comes.
+    /// Reads if the partner's channel is writable, and otherwise defers the read.
     private func readIfPartnerWritable() {
         guard let context, let partnerContext = partner?.context else {
             hasPendingRead = true
@@ -61,7 +62,7 @@ final class GlueHandler: ChannelInboundHandler {
     func channelInactive(context: ChannelHandlerContext) {
         let partner = partner
         self.partner = nil
-        // All that was passed on goes out before the end.
+        // Flush all relayed bytes before closing the partner's channel.
         if let partnerContext = partner?.context {
             let sent = partnerContext.eventLoop.makePromise(of: Void.self)
             sent.futureResult.assumeIsolated().whenComplete { _ in partnerContext.close(promise: nil) }

@@ -1,14 +1,16 @@
 internal import Glibc
 package import NIOCore
 
-/// When the system tells the other end of a connection that bytes have come.
+/// Turns off delayed TCP acknowledgements with `TCP_QUICKACK`.
 package enum QuickAck {
-    /// At once, for what has come just now. Else it waits up to 40 ms for something that goes the same way, and a program that sends its
-    /// answer in two parts waits with it.
+    /// Acknowledges the bytes just received at once.
+    ///
+    /// Otherwise the kernel delays the ACK by up to 40 ms, which stalls a program that writes its response in two
+    /// parts.
     package static func enable(_ channel: any Channel) {
         let option = ChannelOptions.Types.SocketOption(
             level: .tcp, name: NIOBSDSocket.Option(rawValue: TCP_QUICKACK))
-        // It fails on a connection that has just ended, where nothing depends on it.
+        // This fails on a connection that has just closed, where it doesn't matter.
         try? channel.syncOptions?.setOption(option, value: 1)
     }
 }

@@ -1,19 +1,19 @@
 internal import NIOCore
 internal import Synchronization
 
-/// Counts the connections that other nodes have to apps on this one.
+/// Counts the open tunnels from peers to apps on this node.
 final class TunnelCounter: Sendable {
     private let byApp = Mutex<[String: Int]>([:])
-    /// For the node thread, which waits for no lock.
+    /// The total is atomic because the node thread reads it and must not wait for a lock.
     private let total = Atomic(0)
 
-    /// Counts a connection until it ends.
+    /// Counts a tunnel until its channel closes.
     func add(_ channel: any Channel, to app: String) {
         change(app, by: 1)
         channel.closeFuture.whenComplete { _ in self.change(app, by: -1) }
     }
 
-    /// How many lead to this app, or to any.
+    /// Returns the number of tunnels to an app, or to all apps for nil.
     func count(to app: String?) -> Int {
         guard let app else { return total.load(ordering: .relaxed) }
         return byApp.withLock { $0[app] ?? 0 }

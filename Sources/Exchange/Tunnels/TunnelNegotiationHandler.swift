@@ -2,11 +2,12 @@ internal import NIOCore
 internal import NIOSSL
 internal import NIOTLS
 
-/// Learns, when both sides have agreed on keys, whether a connection is to lead to an app. Any other goes on as it is.
+/// Switches the pipeline to a tunnel if the TLS handshake negotiated one through ALPN. Other connections stay
+/// unchanged.
 final class TunnelNegotiationHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
 
-    /// Gives the handler for a connection to an app; nil if there are too many.
+    /// Makes the handler for a tunnel; nil if the tunnel limit is reached.
     private let makeTunnelHandler: () -> TunnelServerHandler?
 
     init(_ makeTunnelHandler: @escaping () -> TunnelServerHandler?) { self.makeTunnelHandler = makeTunnelHandler }

@@ -4,15 +4,15 @@ internal import NIOPosix
 internal import NIOSSL
 internal import NIOTLS
 
-/// Leads another node's connection to an app on this one.
+/// The server side of the tunnel handshake: connects a peer to an app on this node.
 ///
-/// The other side begins with the app's name, which has its length in the byte before it. When the app has been reached, one byte says so
-/// (``TunnelStatus``); from then on, all bytes are the app's and the other side's.
+/// The peer sends a length byte and the app's name. This handler connects to the app and responds with one
+/// ``TunnelStatus`` byte. After that, bytes are relayed unchanged in both directions.
 final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
-    /// The port of an app on this node; nil if there is none with that name.
+    /// Returns the port of a local app; nil if there is no app with that name.
     typealias PortLookup = @Sendable (String) -> UInt16?
 
     private let appPort: PortLookup
@@ -82,14 +82,14 @@ final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler 
     func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 }
 
-/// What a node says to one that wants to get to an app.
+/// The one-byte response to a tunnel request.
 enum TunnelStatus: UInt8 {
     case open = 0
     /// There is no such app here.
     case unknownApp = 1
-    /// It doesn't listen.
+    /// The app is not listening.
     case refused = 2
-    /// It doesn't answer.
+    /// Connecting to the app timed out.
     case timedOut = 3
 
     init(_ error: any Error) {

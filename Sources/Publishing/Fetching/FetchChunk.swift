@@ -1,18 +1,18 @@
 public import Releases
 internal import Wire
 
-/// What travels in one go: an object, or a range of a large one.
+/// The unit of transfer: a whole object, or a byte range of a large one.
 public struct FetchChunk: Hashable, Sendable {
-    /// The object that it is of.
+    /// The object that the chunk belongs to.
     public let object: ObjectID
     /// The size of the whole object in bytes.
     public let size: UInt64
-    /// Where in the object the piece begins.
+    /// The chunk's byte offset in the object.
     public let offset: UInt64
-    /// How many bytes it has.
+    /// The chunk's length in bytes.
     public let count: UInt32
 
-    /// `count` bytes from `offset` on of an object of `size` bytes.
+    /// Creates a chunk of `count` bytes at `offset` in an object of `size` bytes.
     public init(object: ObjectID, size: UInt64, offset: UInt64, count: UInt32) {
         self.object = object
         self.size = size
@@ -20,10 +20,10 @@ public struct FetchChunk: Hashable, Sendable {
         self.count = count
     }
 
-    /// Whether it is all of its object.
+    /// Whether the chunk is the entire object.
     public var isWholeObject: Bool { UInt64(count) == size }
 
-    /// Cuts objects into pieces of at most `limit` bytes. An empty object is one piece.
+    /// Splits objects into chunks of at most `limit` bytes. An empty object is one chunk.
     static func split(_ items: [ReleaseTransfer.MissingObject], atMost limit: UInt32) -> [FetchChunk] {
         var chunks: [FetchChunk] = []
         chunks.reserveCapacity(items.count)
@@ -38,10 +38,10 @@ public struct FetchChunk: Hashable, Sendable {
         return chunks
     }
 
-    /// Which of these nodes gets the piece from those that have the release, and passes it on to the others.
+    /// Returns the index of the node that fetches this chunk from a source and relays it to the others.
     ///
-    /// All nodes that compute it agree, and when one comes or goes, only its own pieces change hands: each node has a number
-    /// for each piece, and the highest one wins (rendezvous hashing).
+    /// This is rendezvous hashing: the node with the highest score for the chunk wins. All nodes compute the same
+    /// result, and when a node joins or leaves, only its own chunks are reassigned.
     func relayIndex(among nodes: [NodeID]) -> Int {
         var best = (score: 0 as UInt64, index: 0)
         let chunkHash = Self.mix(object.prefix ^ Self.mix(offset))

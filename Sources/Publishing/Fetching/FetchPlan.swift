@@ -1,64 +1,64 @@
 public import Releases
 public import Wire
 
-/// Which piece of a release to ask whom for.
+/// Decides which chunks of a release to request from which peer.
 ///
-/// Sources have all of the release; receivers fetch it at the same time as this node. Each piece has one first receiver, which
-/// gets it from a source and passes it on. So a source sends each byte about once, however many want it. Who does not pass on in
-/// time is passed over: its pieces then come from the sources, too.
+/// *Sources* have the complete release; *receivers* are fetching it at the same time as this node. One receiver is each
+/// chunk's *relay*: it gets the chunk from a source and passes it on, so the sources send each byte about once. If a
+/// relay is too slow, its chunks are requested from the sources instead.
 public struct FetchPlan: Sendable {
-    /// The sizes and times that a plan goes by.
+    /// The size limits and timeouts of a plan.
     public struct Settings: Sendable {
-        /// Larger objects travel in pieces of this size.
+        /// The size of the chunks into which larger objects are split.
         public var chunkBytes: UInt32 = 4 << 20
-        /// If no more than this is missing, all of it comes from the sources: that is quicker than to wait for others.
+        /// If at most this many bytes are missing, all come from the sources, which is faster than waiting for relays.
         public var relayThresholdBytes: UInt64 = 256 << 10
-        /// How long after its own pieces a node waits for those of others at least.
+        /// The minimum time to wait for relayed chunks after this node's own chunks are done.
         public var minRelayTimeout: Duration = .milliseconds(300)
-        /// No request names more pieces.
+        /// The maximum number of chunks in one request.
         public var maxChunksPerRequest = 256
 
-        /// The values for real nodes.
+        /// Creates the production settings.
         public init() {}
     }
 
-    /// Pieces that a node was asked for and has not given yet.
+    /// An outstanding request to a peer.
     private struct Request {
         var chunks: [Int]
-        /// When it was made, or when the last piece came.
+        /// When the request was made, or when its latest chunk arrived.
         var lastActivity: Instant
     }
 
-    /// All that was missing at the beginning. Others name a piece by its place here.
+    /// All chunks that were missing at the start. The other members identify a chunk by its index in this array.
     public let chunks: [FetchChunk]
     private let settings: Settings
     private let startedAt: Instant
-    /// This node first.
+    /// The nodes that fetch the release, this node first.
     private let receivers: [NodeID]
-    /// The place of each piece's first receiver in `receivers`.
+    /// For each chunk, the index of its relay in `receivers`. 0 means that this node gets it from a source.
     private var relays: [UInt16]
-    /// The sources that still answer.
+    /// The sources that still respond.
     private var sources: [NodeID]
 
     private var isReceived: [Bool]
-    /// How many nodes each piece is asked of now.
+    /// For each chunk, the number of outstanding requests that include it.
     private var requestCounts: [UInt8]
     private var requests: [NodeID: Request] = [:]
-    /// Sources that do not have a piece, or have it damaged. Hardly ever is there one.
+    /// By chunk index, the sources that lack the chunk or sent it corrupt. Almost always empty.
     private var badSources: [Int: Set<NodeID>] = [:]
-    /// Objects whose pieces did not fit together: the source that is asked for all of them now, and those asked before.
+    /// For each object whose assembled chunks failed verification: the only source to use now, and those tried before.
     private var pinnedSources: [ObjectID: (now: NodeID, before: Set<NodeID>)] = [:]
-    /// When all pieces that this node is to get from the sources had come or been asked for.
+    /// When the last chunk that this node gets directly from the sources was received or requested.
     private var ownChunksDoneAt: Instant?
 
     /// How many bytes are still to come.
     public private(set) var missingBytes: UInt64
-    /// How many objects are still to come, or to be checked.
+    /// How many objects are still to be received or verified.
     public private(set) var missingObjects: Int
-    /// An object that none of the sources has undamaged: the release can't be had.
+    /// An object that no source has intact, which makes the release unavailable.
     public private(set) var unavailableObject: ObjectID?
 
-    /// A plan to get what is `missing`. `receivers` are the others that fetch the release now.
+    /// Creates a plan to fetch the `missing` objects. `receivers` are the other nodes that are fetching the release.
     public init(
         missing: [ReleaseTransfer.MissingObject], localNode: NodeID, sources: [NodeID], receivers: [NodeID],
         settings: Settings = Settings(),
@@ -75,21 +75,22 @@ public struct FetchPlan: Sendable {
         (missingBytes, missingObjects) = (bytes, missing.count)
     }
 
-    /// Whether all objects are here and checked.
+    /// Whether all objects are received and verified.
     public var isComplete: Bool { missingObjects == 0 }
 
     /// Whether there is still a node that has all of the release.
     public var hasSources: Bool { !sources.isEmpty }
 
-    /// Whether a piece has come.
+    /// Whether the chunk at this index has been received.
     public func has(_ chunk: Int) -> Bool { isReceived[chunk] }
 }
 
-// What to ask for.
+// Choosing chunks to request.
 extension FetchPlan {
-    /// The pieces to ask a node for now, of about `budget` bytes together; empty if there is nothing at the moment.
+    /// Starts a request to a peer and returns its chunk indices, for about `budget` bytes; empty if there is nothing to
+    /// request now.
     ///
-    /// It is one request: ``settle(_:)`` ends it.
+    /// Call ``finishRequest(_:)`` when the request ends.
     public mutating func startRequest(to node: NodeID, budget: UInt64, at now: Instant) -> [Int] {
         let isSource = sources.contains(node)
         var chosen = isSource ? ownChunks(from: node, budget) : relayedChunks(from: node, budget)
@@ -105,18 +106,18 @@ extension FetchPlan {
     }
 
     private func relayedChunks(from node: NodeID, _ budget: UInt64) -> [Int] {
-        // Without sources, whoever has something is welcome.
+        // With no source left, any peer may be asked for any chunk.
         guard !sources.isEmpty else { return choose(chunks.indices, budget) { requestCounts[$0] == 0 } }
         guard let index = receivers.firstIndex(of: node), index > 0 else { return [] }
         return choose(chunks.indices, budget) { relays[$0] == UInt16(index) && requestCounts[$0] == 0 }
     }
 
-    /// What others should have passed on by now, or another source should have sent. The last ones first: who is at work on them
-    /// begins with the first.
+    /// Returns chunks that a relay or another source should have sent by now, last first, because that peer works from
+    /// the front.
     private mutating func overdueChunks(from source: NodeID, _ budget: UInt64, at now: Instant) -> [Int] {
         let done = ownChunksDoneAt ?? now
         ownChunksDoneAt = done
-        // Who needed long for its own pieces gives the others more time for theirs.
+        // A node that was slow with its own chunks gives the relays more time for theirs.
         let timeout = max(settings.minRelayTimeout, startedAt.duration(to: done) / 4)
         guard done.duration(to: now) >= timeout else { return [] }
         let recent = Set(requests.values.lazy.filter { $0.lastActivity.duration(to: now) < timeout }.flatMap(\.chunks))
@@ -142,13 +143,15 @@ extension FetchPlan {
     }
 }
 
-// What came of it.
+// Recording results.
 extension FetchPlan {
-    /// A node is sending what it was asked for: it need not be passed over.
+    /// Records that a peer is responding to its request, so that its chunks are not overdue.
     public mutating func recordActivity(from node: NodeID, at now: Instant) { requests[node]?.lastActivity = now }
 
-    /// A piece has come. True if it was the last one of an object that comes in several: that is to be checked now, and then
-    /// ``checked(_:)`` or ``reject(objectOf:)`` tells the result. An object in one piece was checked before.
+    /// Records a received chunk, and returns true if it completes an object of several chunks.
+    ///
+    /// The caller must then verify the object and call ``markVerified(_:)`` or ``reject(objectOf:)``. An object of one
+    /// chunk must be verified before this call.
     public mutating func markReceived(_ chunk: Int) -> Bool {
         guard !isReceived[chunk] else { return false }
         isReceived[chunk] = true
@@ -160,11 +163,12 @@ extension FetchPlan {
         return chunkRange(ofObjectOf: chunk).allSatisfy { isReceived[$0] }
     }
 
-    /// The object that this piece belongs to is whole and right.
+    /// Records that the object this chunk belongs to is complete and matches its hash.
     public mutating func markVerified(_ chunk: Int) { missingObjects -= 1 }
 
-    /// The object that this piece belongs to came in several, and they are not what its name stands for. Nobody can say whose
-    /// piece was wrong, so one source after the other is asked for all of them.
+    /// Discards an object of several chunks that does not match its hash.
+    ///
+    /// The bad chunk can't be identified, so the whole object is requested from one source after another.
     public mutating func reject(objectOf chunk: Int) {
         let object = chunks[chunk].object
         var tried = pinnedSources[object]?.before ?? []
@@ -180,12 +184,13 @@ extension FetchPlan {
         pinnedSources[object] = (next, tried)
     }
 
-    /// A node does not have a piece. A receiver may get it yet.
+    /// Records that a peer lacks a chunk. This only counts against a source, because a receiver may still get the
+    /// chunk.
     public mutating func markAbsent(_ chunk: Int, at node: NodeID) {
         if sources.contains(node) { markFailed(chunk, by: node) }
     }
 
-    /// What a node gave is damaged, or it is a source and has nothing to give.
+    /// Records that a peer sent a corrupt chunk, or that a source lacks it.
     public mutating func markFailed(_ chunk: Int, by node: NodeID) {
         relays[chunk] = 0
         guard sources.contains(node) else { return }
@@ -194,12 +199,12 @@ extension FetchPlan {
         updateUnavailableObject()
     }
 
-    /// The request to a node is over. What it has not given can be asked of others.
+    /// Ends the request to a peer, so that its undelivered chunks can be requested from others.
     public mutating func finishRequest(_ node: NodeID) {
         for chunk in requests.removeValue(forKey: node)?.chunks ?? [] { requestCounts[chunk] -= 1 }
     }
 
-    /// A node does not answer any more: the sources do its part.
+    /// Drops an unresponsive peer. Its chunks are requested from the sources instead.
     public mutating func removePeer(_ node: NodeID) {
         finishRequest(node)
         sources.removeAll { $0 == node }
@@ -218,7 +223,7 @@ extension FetchPlan {
         if let chunk = everywhere.keys.min() { unavailableObject = chunks[chunk].object }
     }
 
-    /// The pieces of one object lie side by side.
+    /// Returns the indices of all chunks of the same object, which are adjacent.
     private func chunkRange(ofObjectOf chunk: Int) -> Range<Int> {
         let object = chunks[chunk].object
         var (first, end) = (chunk, chunk + 1)

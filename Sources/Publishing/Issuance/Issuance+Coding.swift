@@ -1,10 +1,11 @@
 internal import Wire
 
-/// How the records of certificates are written. A newer version may add something at the end of each.
+/// The encoding of the certificate records. A newer version may append fields to each.
 extension ByteWriter {
-    /// A text of up to 65,535 bytes: names are shorter, addresses may be longer than `string` allows.
+    /// Writes a string of up to 65,535 bytes. URLs can be longer than `string` allows.
     private mutating func text(_ text: String) { blob(Array(text.utf8)) }
 
+    /// Writes bytes after a 16-bit length, truncating them to 65,535.
     private mutating func blob(_ bytes: [UInt8]) {
         let truncated = bytes.prefix(Int(UInt16.max))
         writeInteger(UInt16(truncated.count))
@@ -115,14 +116,14 @@ extension ByteReader {
     mutating func issuanceHistory() throws(DecodeError) -> IssuanceHistory {
         var history = IssuanceHistory(spec: try spec())
         history.failure = try optional { (reader) throws(DecodeError) in
-            // A reason of a newer version is one, too.
+            // An unknown reason from a newer version still counts as a failure.
             let reason = IssuanceFailure(rawValue: try reader.readInteger()) ?? .other
             return IssuanceHistory.Failure(
                 reason: reason, detail: try reader.text(), time: try reader.time(), retryAt: try reader.time(),
                 count: Int(try reader.readInteger(UInt16.self)))
         }
         for _ in 0..<(try readInteger(UInt8.self)) { history.successes.append(try time()) }
-        // Earlier versions write no more.
+        // Records from older versions end here.
         guard readableBytes > 0 else { return history }
         for _ in 0..<(try readInteger(UInt16.self)) {
             history.failedNames.append(

@@ -1,40 +1,40 @@
 internal import Wire
 
-/// What the nodes share of the certificates that an issuer on the Internet gives them (ACME, RFC 8555).
+/// The cluster's replicated ACME state (RFC 8555): account, pending order, certificates and history.
 ///
-/// It reads the records when it is asked: reports are made many times a second, and hardly any has a use for this.
+/// Records are decoded on access, because reports are built many times a second and few of them need this state.
 public struct Issuance: Hashable, Sendable {
-    /// Who the cluster is for an issuer.
+    /// The cluster's account with an ACME server.
     public struct Account: Hashable, Sendable {
-        /// The issuer's directory.
+        /// The ACME server's directory URL.
         public var directoryURL: String
         /// The private key (P-256).
         public var key: [UInt8]
-        /// The account's own address; empty as long as the issuer doesn't know it.
+        /// The account URL; empty until the account is registered.
         public var url: String
 
-        /// An account.
+        /// Creates an account.
         public init(directoryURL: String, key: [UInt8], url: String) {
             (self.directoryURL, self.key, self.url) = (directoryURL, key, url)
         }
     }
 
-    /// A certificate that was asked for.
+    /// A pending ACME order.
     public struct Order: Hashable, Sendable {
-        /// From whom, and for which names.
+        /// The ACME server and the configured names.
         public var spec: CertificateSpec
-        /// Where the issuer says how it stands.
+        /// The order URL, where the ACME server reports the order's status.
         public var url: String
         /// The private key that the certificate is for (P-256).
         public var key: [UInt8]
-        /// What the issuer asks the names for, to see whose they are.
+        /// The challenge tokens with which the ACME server validates the names.
         public var tokens: [String]
-        /// What follows a token in each answer, behind a full stop: it shows which account has asked.
+        /// The account key's thumbprint, which follows the token and a dot in each key authorization.
         public var thumbprint: String
-        /// The names that were ordered: all of `wish`, or those that haven't just failed.
+        /// The ordered names: all of `spec`, or those that did not just fail.
         public var names: [String]
 
-        /// An order. Without `names`, it's for all of `wish`.
+        /// Creates an order. `names` defaults to all names of `spec`.
         public init(
             spec: CertificateSpec, url: String, key: [UInt8], tokens: [String], thumbprint: String,
             names: [String]? = nil
@@ -44,33 +44,33 @@ public struct Issuance: Hashable, Sendable {
             (self.tokens, self.thumbprint) = (tokens, thumbprint)
         }
 
-        /// What a node answers to whoever asks for this token; nil if it belongs to another order.
+        /// Returns the response to a challenge, or nil if the token is not part of this order.
         public func keyAuthorization(forToken token: some StringProtocol) -> String? {
             tokens.contains { $0 == token } ? "\(token).\(thumbprint)" : nil
         }
     }
 
-    /// A certificate that was given, with its key.
+    /// An issued certificate with its private key.
     public struct IssuedCertificate: Hashable, Sendable {
-        /// Who gave it, and which names the settings had.
+        /// The ACME server that issued the certificate, and the names that were configured then.
         public var spec: CertificateSpec
-        /// From when to when it is valid, in seconds since 1970.
+        /// The validity period, in seconds since 1970.
         public var validity: Range<Int64>
-        /// The certificate and those that lead from it to one that browsers know, as PEM.
+        /// The certificate and its intermediates, as PEM.
         public var chain: [UInt8]
         /// Its private key (P-256).
         public var key: [UInt8]
-        /// The names that it's valid for: those of `wish` that passed validation.
+        /// The names that the certificate covers: those of `spec` that passed validation.
         public var names: [String]
 
-        /// A certificate. Without `names`, it's for all of `wish`.
+        /// Creates a certificate. `names` defaults to all names of `spec`.
         public init(spec: CertificateSpec, validity: Range<Int64>, chain: [UInt8], key: [UInt8], names: [String]? = nil)
         {
             (self.spec, self.validity, self.chain, self.key) = (spec, validity, chain, key)
             self.names = names ?? spec.names
         }
 
-        /// Tells it from other certificates.
+        /// A checksum of the chain, which identifies the certificate.
         public var checksum: UInt64 { Checksum64.of(chain) }
 
         /// Whether it's valid for all these names.
@@ -81,11 +81,12 @@ public struct Issuance: Hashable, Sendable {
 
     init(_ records: SharedRecords) { self.records = records }
 
-    /// What a node had on its disk when it stopped, as `SiteReplication.Action.store` has kept it.
+    /// Reads the ACME state from the bytes that `SiteReplication.Action.persist` saved.
     public init(persisted: [UInt8]?) {
         records = persisted.flatMap { PersistedSiteState(decoding: $0) }?.records ?? SharedRecords()
     }
 
+    /// The names under which the values are stored in the shared records.
     static let (accountRecord, orderRecord, issuedRecord, historyRecord) = (
         "acme account", "acme order", "acme certificate", "acme history"
     )
@@ -93,27 +94,27 @@ public struct Issuance: Hashable, Sendable {
 
     /// The account; nil if there is none yet.
     public var account: Account? { read(Self.accountRecord) { (reader) throws(DecodeError) in try reader.account() } }
-    /// The certificate that is being got.
+    /// The order in progress, if any.
     public var order: Order? { read(Self.orderRecord) { (reader) throws(DecodeError) in try reader.order() } }
-    /// The last certificate.
+    /// The most recently issued certificate.
     public var issued: IssuedCertificate? {
         read(Self.issuedRecord) { (reader) throws(DecodeError) in try reader.issued() }
     }
-    /// An earlier certificate. It's kept for names that failed at a renewal, so that they work until it expires.
+    /// An earlier certificate, kept so that names that failed at renewal work until it expires.
     public var previous: IssuedCertificate? {
         read(Self.previousRecord) { (reader) throws(DecodeError) in try reader.issued() }
     }
-    /// How the last tries went.
+    /// The outcome of recent attempts.
     public var history: IssuanceHistory? {
         read(Self.historyRecord) { (reader) throws(DecodeError) in try reader.issuanceHistory() }
     }
 
-    /// The history for these settings: a new one if the last tries were for others.
+    /// Returns the history for `spec`, or an empty one if the recent attempts were for another spec.
     public func history(for spec: CertificateSpec) -> IssuanceHistory {
         history.flatMap { $0.spec == spec ? $0 : nil } ?? IssuanceHistory(spec: spec)
     }
 
-    /// Whether there are remains of a certificate or an order that two nodes wrote at once.
+    /// Whether concurrent writes by two nodes left unused parts of a certificate or an order.
     public var hasOrphanedParts: Bool {
         [Self.orderRecord, Self.issuedRecord, Self.previousRecord].contains(where: records.hasOrphanedParts)
     }
@@ -121,19 +122,19 @@ public struct Issuance: Hashable, Sendable {
     private func read<Value>(_ name: String, _ read: (inout ByteReader) throws(DecodeError) -> Value) -> Value? {
         guard let bytes = records.multipartValue(name) else { return nil }
         var reader = ByteReader(bytes)
-        // Bytes behind it are a newer version's.
+        // Trailing bytes come from a newer version and are ignored.
         return try? read(&reader)
     }
 }
 
-/// A certificate that people want.
+/// The certificate that the settings ask for: an ACME server and a set of domain names.
 public struct CertificateSpec: Hashable, Sendable {
-    /// The issuer's directory.
+    /// The ACME server's directory URL.
     public let directoryURL: String
     /// The names, sorted.
     public let names: [String]
 
-    /// One for these names, in whatever order the settings have them.
+    /// Creates a spec, sorting the names and removing duplicates.
     public init(directoryURL: String, names: [String]) {
         self.directoryURL = directoryURL
         self.names = Set(names).sorted()
@@ -141,6 +142,6 @@ public struct CertificateSpec: Hashable, Sendable {
 }
 
 extension SiteReport {
-    /// What the nodes share of the certificates for public names.
+    /// The replicated ACME state.
     public var issuance: Issuance { Issuance(records) }
 }

@@ -1,19 +1,21 @@
-/// How the last tries to get a certificate went. All nodes know it, so that one that takes over doesn't begin anew.
+/// The outcome of recent attempts to get a certificate.
+///
+/// The history is replicated, so a node that takes over keeps the backoff and the rate limit.
 public struct IssuanceHistory: Hashable, Sendable {
-    /// Why there is no new certificate.
+    /// A failed attempt.
     public struct Failure: Hashable, Sendable {
         /// What kind of failure it is.
         public var reason: IssuanceFailure
-        /// What the issuer or the system says of it, made fit for people.
+        /// The error from the ACME server or the system, worded for users.
         public var detail: String
-        /// When, in seconds since 1970.
+        /// The time of the failure, in seconds since 1970.
         public var time: Int64
         /// When to try again.
         public var retryAt: Int64
-        /// How many there were in a row.
+        /// The number of consecutive failures.
         public var count: Int
 
-        /// A failure.
+        /// Creates a failure.
         public init(reason: IssuanceFailure, detail: String, time: Int64, retryAt: Int64, count: Int) {
             (self.reason, self.detail, self.time, self.retryAt, self.count) = (reason, detail, time, retryAt, count)
         }
@@ -23,41 +25,41 @@ public struct IssuanceHistory: Hashable, Sendable {
     public enum NextOrder: UInt8, Hashable, Sendable {
         /// When the certificate is due, and the backoff is over.
         case whenDue = 0
-        /// At once, for all names: somebody has asked for it.
+        /// At once, for all names, because a user requested it.
         case requested = 1
         /// At once, without ``IssuanceHistory/failedNames``.
         case withoutFailedNames = 2
     }
 
-    /// What the issuer has said about renewing a certificate (ARI, RFC 9773).
+    /// The CA's advice on when to renew a certificate (ARI, RFC 9773).
     public struct RenewalInfo: Hashable, Sendable {
         /// The certificate's checksum.
         public var certificateChecksum: UInt64
-        /// When to renew it, in seconds since 1970; nil if the issuer hasn't said.
+        /// When to renew, in seconds since 1970; nil if the CA gave no advice.
         public var renewAt: Int64?
-        /// When to ask again.
+        /// When to query the CA again.
         public var nextCheck: Int64
 
-        /// What was said.
+        /// Creates renewal information.
         public init(certificateChecksum: UInt64, renewAt: Int64?, nextCheck: Int64) {
             (self.certificateChecksum, self.renewAt, self.nextCheck) = (certificateChecksum, renewAt, nextCheck)
         }
     }
 
-    /// What was wanted. Tries for something else say nothing of it.
+    /// The spec that this history applies to. Attempts for another spec don't count.
     public var spec: CertificateSpec
     /// The last try, if it failed.
     public var failure: Failure?
-    /// When certificates were given for it, in seconds since 1970: the last ones.
+    /// The times of the most recent issuances, in seconds since 1970.
     public var successes: [Int64]
     /// The names that failed at the last try.
     public var failedNames: [FailedName] = []
     /// When the next order is placed.
     public var nextOrder = NextOrder.whenDue
-    /// The issuer's last advice on renewal.
+    /// The CA's latest renewal advice.
     public var renewalInfo: RenewalInfo?
 
-    /// A history.
+    /// Creates a history.
     public init(spec: CertificateSpec, failure: Failure? = nil, successes: [Int64] = []) {
         (self.spec, self.failure, self.successes) = (spec, failure, successes)
     }
@@ -65,17 +67,19 @@ public struct IssuanceHistory: Hashable, Sendable {
 
 extension IssuanceHistory {
     private static let week: Int64 = 7 * 86400
-    /// So many certificates a week are enough for the same names. Let's Encrypt gives five.
+    /// The weekly limit of certificates for the same names. Let's Encrypt allows five.
     private static let maxIssuancesPerWeek = 3
-    /// How long to wait after each failure in a row: the first may be over soon, and nobody should ask for ever in vain.
+    /// The backoff after each consecutive failure, in seconds: short for transient errors, long for lasting ones.
     private static let backoffs: [Int64] = [300, 900, 3600, 4 * 3600, 12 * 3600, 86400]
-    /// No issuer can make a node wait longer.
+    /// The cap on a delay that the ACME server asks for, in seconds.
     private static let maxRetryAfter: Int64 = 14 * 86400
-    /// What lies further ahead was noted by a node whose clock was wrong.
+    /// Timestamps further in the future than this come from a node with a wrong clock and are ignored.
     private static let maxClockSkew: Int64 = 3600
 
-    /// When something may be wanted again of the issuer, in seconds since 1970. Certificates that hold for less than a week are wanted more
-    /// often; `lifetime` is that of the last one. A renewal that became `due` after the last failure doesn't wait for its backoff.
+    /// Returns the earliest time for the next order, in seconds since 1970.
+    ///
+    /// `lifetime` is that of the last certificate; if it is under a week, the rate limit's window shrinks to it. A
+    /// renewal that became `due` after the last failure doesn't wait for that failure's backoff.
     public func nextTry(at time: Int64, lifetime: Int64? = nil, due: Int64? = nil) -> Int64 {
         let week = min(Self.week, lifetime ?? Self.week)
         let recent = successes.filter { $0 > time - week && $0 <= time + Self.maxClockSkew }.sorted()
@@ -86,7 +90,8 @@ extension IssuanceHistory {
         return max(rateLimitEnd, min(failure.retryAt, due))
     }
 
-    /// The history after one more failure. `pause`: how many seconds the issuer wants to be left alone, if it says so.
+    /// Returns the history with one more failure. `retryAfter` is the delay in seconds that the ACME server asked for,
+    /// if any.
     public func recordingFailure(_ reason: IssuanceFailure, _ detail: String, retryAfter: Int64?, at time: Int64)
         -> IssuanceHistory
     {
@@ -100,7 +105,8 @@ extension IssuanceHistory {
         return next
     }
 
-    /// The history after a certificate was given. If it lacks names, those are tried again as after a failure.
+    /// Returns the history after an issuance. Names that the certificate lacks are retried with backoff, as after a
+    /// failure.
     public func recordingSuccess(at time: Int64, names: [String]? = nil) -> IssuanceHistory {
         var next = IssuanceHistory(spec: spec, successes: successes.suffix(Self.maxIssuancesPerWeek - 1) + [time])
         guard let names, names != spec.names else { return next }
@@ -108,46 +114,46 @@ extension IssuanceHistory {
         return next.recordingFailedNames(retryAfter: nil, at: time)
     }
 
-    /// The history after a try that has ended with ``failedNames``.
+    /// Returns the history after an attempt that ended with ``failedNames``.
     public func recordingFailedNames(retryAfter: Int64?, at time: Int64) -> IssuanceHistory {
         let details = failedNames.prefix(3).map(\.detail).joined(separator: "; ")
         return recordingFailure(failedNames.first?.reason ?? .other, details, retryAfter: retryAfter, at: time)
     }
 
-    /// The names of ``wish`` that haven't failed.
+    /// The names of ``spec`` that haven't failed.
     public var workingNames: [String] { spec.names.filter { name in !failedNames.contains { $0.name == name } } }
 
     /// The names for the next order.
     public var namesToOrder: [String] { nextOrder == .withoutFailedNames ? workingNames : spec.names }
 }
 
-/// A name for which an issuer gives no certificate.
+/// A domain name for which the CA did not issue a certificate.
 public struct FailedName: Hashable, Sendable {
-    /// The name.
+    /// The domain name.
     public var name: String
     /// What kind of failure it is.
     public var reason: IssuanceFailure
-    /// What the issuer says of it, made fit for people. It has the name in it.
+    /// The ACME server's error, worded for users. The text includes the domain name.
     public var detail: String
 
-    /// A name that has failed.
+    /// Creates a failed name.
     public init(_ name: String, _ reason: IssuanceFailure, detail: String) {
         (self.name, self.reason, self.detail) = (name, reason, detail)
     }
 }
 
-/// Why an issuer has given no certificate, by what people can do about it.
+/// Why no certificate was issued, grouped by what the user can do about it.
 public enum IssuanceFailure: UInt8, Hashable, Sendable, CaseIterable {
     /// Something else went wrong.
     case other = 0
-    /// There is no connection to the issuer.
+    /// The ACME server could not be reached.
     case unreachable = 1
-    /// The issuer has not found this cluster under a name.
+    /// The CA could not reach this cluster under one of the names.
     case validationFailed = 2
-    /// The issuer was asked too often.
+    /// The CA's rate limit was exceeded.
     case rateLimited = 3
-    /// The issuer gives no certificate for these names.
+    /// The CA refuses to issue certificates for these names.
     case refused = 4
-    /// The issuer wants an account that people have to make with it.
+    /// The CA requires an account that the user must create first.
     case needsAccount = 5
 }

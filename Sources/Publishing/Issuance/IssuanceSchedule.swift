@@ -4,27 +4,28 @@ public struct IssuanceSchedule: Sendable {
     private let issued: Issuance.IssuedCertificate?
     private let history: IssuanceHistory
 
-    /// The usual time between two questions about renewal, and its bounds (RFC 9773 §4.3.2).
+    /// The default interval between two ARI queries, and its bounds (RFC 9773 §4.3.2).
     private static let checkInterval: (usual: Int64, min: Int64, max: Int64) = (6 * 3600, 60, 86400)
-    /// So many names keep their details: the history has to fit into the shared records.
+    /// How many failed names keep their error text. The history has to fit into the shared records.
     private static let maxDetails = 20
 
-    /// The schedule for these settings.
+    /// Creates the schedule for `spec`.
     public init(_ issuance: Issuance, for spec: CertificateSpec) {
         (self.spec, history) = (spec, issuance.history(for: spec))
         issued = issuance.issued.flatMap { $0.spec.directoryURL == spec.directoryURL ? $0 : nil }
     }
 
+    /// The CA's renewal advice, if it is about the current certificate.
     private var renewalInfo: IssuanceHistory.RenewalInfo? {
         history.renewalInfo.flatMap { $0.certificateChecksum == issued?.checksum ? $0 : nil }
     }
 
-    /// When the certificate is renewed: when the issuer says, or else when a third of its time is left.
+    /// When to renew: at the time the CA advises, or else when a third of the lifetime is left.
     private var renewalTime: Int64? {
         guard let validity = issued?.validity else { return nil }
         let lifetime = validity.upperBound - validity.lowerBound
         guard let advised = renewalInfo?.renewAt else { return validity.upperBound - lifetime / 3 }
-        // Some time must be left for retries, whatever the issuer says.
+        // Leave time for retries, whatever the CA advises.
         return min(advised, validity.upperBound - lifetime / 10)
     }
 
@@ -33,27 +34,27 @@ public struct IssuanceSchedule: Sendable {
         guard history.nextOrder == .whenDue else { return 0 }
         let lifetime = issued.map { $0.validity.upperBound - $0.validity.lowerBound }
         let allowed = history.nextTry(at: time, lifetime: lifetime, due: renewalTime)
-        // A renewal that somebody has asked for is retried like any other.
+        // A renewal that a user requested is retried like any other.
         guard let issued, let renewalTime, issued.spec == spec, issued.covers(spec.names), history.failure == nil else {
             return allowed
         }
         return max(allowed, renewalTime)
     }
 
-    /// When to ask the issuer about renewal; nil if there is nothing to renew.
+    /// Returns when to query the CA for renewal advice; nil if there is nothing to renew.
     public func nextCheck(at time: Int64) -> Int64? {
         guard let issued, issued.validity.upperBound > time else { return nil }
-        // What lies further ahead was noted by a node whose clock was wrong.
+        // A time beyond the maximum interval comes from a node with a wrong clock.
         return renewalInfo.flatMap { $0.nextCheck <= time + Self.checkInterval.max ? $0.nextCheck : nil }
             ?? issued.validity.lowerBound
     }
 
-    /// The advice after the issuer was asked. `window` is nil if it hasn't answered, or has no ARI.
+    /// Returns the renewal information after an ARI query. `window` is nil if the CA did not respond or has no ARI.
     public func updatedRenewalInfo(window: Range<Int64>?, retryAfter: Int64?, at time: Int64) -> IssuanceHistory
         .RenewalInfo?
     {
         guard let certificate = issued?.checksum else { return nil }
-        // As good as random, and the same at each check.
+        // The checksum picks a pseudorandom time in the window that is the same at every check.
         let chosen = window.map { $0.lowerBound + Int64(certificate % UInt64($0.upperBound - $0.lowerBound)) }
         let interval = min(max(retryAfter ?? Self.checkInterval.usual, Self.checkInterval.min), Self.checkInterval.max)
         // A window in the past means "now". Its time must not move with each check, or it would end every backoff.
@@ -63,7 +64,9 @@ public struct IssuanceSchedule: Sendable {
             certificateChecksum: certificate, renewAt: due ?? known, nextCheck: time + interval)
     }
 
-    /// The history after these names have failed. The others get a certificate at once, unless they have one that isn't due.
+    /// Returns the history after these names failed.
+    ///
+    /// The remaining names are ordered at once, unless they have a certificate that isn't due for renewal.
     public func history(after failed: [FailedName], retryAfter: Int64?, at time: Int64) -> IssuanceHistory {
         var next = history
         let earlier = history.nextOrder == .withoutFailedNames ? history.failedNames : []

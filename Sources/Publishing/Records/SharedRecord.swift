@@ -1,42 +1,42 @@
 public import Wire
 
-/// Something small that every node of a cluster is to have the same: a line of the list of releases, a token.
+/// A small value that is replicated to every node, such as a release list entry or a token.
 ///
-/// A later version takes the place of an earlier one, wherever they meet, and so does a removal. So nodes may be told in any
-/// order and however often, and one that was off cannot bring back what was removed.
+/// A record is a last-writer-wins register, and a deletion is a tombstone with its own version. So updates may arrive
+/// in any order and repeatedly, and a node that was offline cannot resurrect a deleted value.
 public struct SharedRecord: Hashable, Sendable {
-    /// Orders the versions of a record: by how many came before, then by who made it.
+    /// A logical timestamp that orders the writes of a record: by count, then by the writer's node ID.
     public struct Version: Hashable, Comparable, Sendable {
-        /// One more than that of the version before.
+        /// The write counter, higher than that of the previous version.
         public let count: UInt64
-        /// The node that made it.
+        /// The node that wrote this version.
         public let node: NodeID
 
-        /// A version.
+        /// Creates a version.
         public init(count: UInt64, node: NodeID) {
             self.count = count
             self.node = node
         }
 
-        /// Whether `right` takes the place of `left`.
+        /// Whether `right` wins over `left`.
         public static func < (left: Version, right: Version) -> Bool {
             (left.count, left.node) < (right.count, right.node)
         }
     }
 
-    /// What it is about, and unique: the kind of record, a blank, and which one.
+    /// The unique key: the kind of record, a space, and an identifier.
     public let name: String
-    /// Which version it is.
+    /// The version of this write.
     public let version: Version
-    /// Its content; nil if it was removed.
+    /// The value; nil for a tombstone.
     public let value: [UInt8]?
 
-    /// The longest name and value, in bytes: a record travels in one datagram.
+    /// The maximum name length in bytes. A record must fit into one datagram.
     public static let maxNameLength = 80
-    /// The longest value, in bytes.
+    /// The maximum value length in bytes.
     public static let maxValueLength = 900
 
-    /// A record; nil if it is too long for a datagram.
+    /// Creates a record; nil if the name is empty or the record is too long for a datagram.
     public init?(_ name: String, _ version: Version, _ value: [UInt8]?) {
         guard !name.isEmpty, name.utf8.count <= Self.maxNameLength, (value?.count ?? 0) <= Self.maxValueLength else {
             return nil
@@ -44,15 +44,17 @@ public struct SharedRecord: Hashable, Sendable {
         (self.name, self.version, self.value) = (name, version, value)
     }
 
-    /// Whether it takes the place of `other`, which has the same name. Where two differ in nothing but their content, which
-    /// no node makes, all take the same.
+    /// Whether this record wins over `other`, which has the same name.
+    ///
+    /// Equal versions with different values shouldn't occur; the values then break the tie, so that all nodes still
+    /// converge.
     func supersedes(_ other: SharedRecord) -> Bool {
         if version != other.version { return other.version < version }
         guard let value, let theirs = other.value else { return value == nil && other.value != nil }
         return theirs.lexicographicallyPrecedes(value)
     }
 
-    /// A number that follows from all of it: equal sets of records have equal sums of these.
+    /// A hash of the whole record. The digest of a set of records is the XOR of these hashes.
     var digest: UInt64 {
         var writer = ByteWriter(capacity: 256)
         writer.record(self)
@@ -85,8 +87,8 @@ extension ByteReader {
     }
 }
 
-/// A sum that tells whether bytes are the same (FNV-1a, with its bits mixed once more). It is no protection against a forger:
-/// what it is made of came sealed.
+/// A non-cryptographic 64-bit checksum (FNV-1a with a final mixing step). Its input is already authenticated by the
+/// seal.
 enum Checksum64 {
     static func of(_ bytes: some Sequence<UInt8>) -> UInt64 {
         var sum: UInt64 = 0xCBF2_9CE4_8422_2325

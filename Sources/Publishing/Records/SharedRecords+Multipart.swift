@@ -1,17 +1,19 @@
 internal import Wire
 
-/// Values that are too long for one record. They are in parts, each in a record of its own: `certificate 0`, `certificate 1` and so on.
+/// Multipart values, which are too long for one record and are split into `certificate 0`, `certificate 1` and so on.
 ///
-/// Each part says of which value it is, and how many parts that has. So a value counts only when all of it is there, in whatever order the
-/// parts come. All parts of a value have the same version: where two nodes write at once, all nodes end up with one of the two.
+/// Each part starts with the value's checksum and part count, so a value is visible only when it is complete, in
+/// whatever order the parts arrive. All parts of a value have the same version, so after concurrent writes all nodes
+/// converge on one of the values.
 extension SharedRecords {
-    /// No value has more parts.
+    /// The maximum number of parts of one value.
     static let maxParts = 40
+    /// The payload of one part, after the header of checksum (8 bytes) and part count (1).
     private static let partPayloadBytes = SharedRecord.maxValueLength - 9
 
     private static func name(_ name: String, _ index: Int) -> String { "\(name) \(index)" }
 
-    /// The value under this name; nil if there is none, or if some of it hasn't come yet.
+    /// Returns the reassembled value; nil if there is none or a part is still missing.
     func multipartValue(_ name: String) -> [UInt8]? {
         guard let first = self[Self.name(name, 0)], first.count >= 9, (1...Self.maxParts).contains(Int(first[8]))
         else { return nil }
@@ -24,8 +26,10 @@ extension SharedRecords {
         return (try? sum.readInteger(UInt64.self)) == Checksum64.of(value) ? value : nil
     }
 
-    /// Whether there are parts of which no value has any use: another node wrote a longer one at the same time. What is newer than the value
-    /// belongs to the next one, whose other parts are on their way.
+    /// Whether parts of a longer, concurrently written value are left over.
+    ///
+    /// Parts that are newer than the current value don't count: they belong to the next value, whose other parts are in
+    /// flight.
     func hasOrphanedParts(of name: String) -> Bool {
         guard multipartValue(name) != nil, let count = self[Self.name(name, 0)]?[8],
             let current = version(of: Self.name(name, 0))
@@ -34,8 +38,8 @@ extension SharedRecords {
         return !others.isEmpty && others.allSatisfy { version(of: $0).map { $0 < current } ?? false }
     }
 
-    /// Puts a value under a name, or removes what is there. No part of an earlier one stays.
-    /// - Returns: what to tell the others; nothing if it is there already, or too long.
+    /// Writes a multipart value, or deletes it if `value` is nil. No part of the previous value remains.
+    /// - Returns: The records to broadcast; empty if nothing changed or the value is too long.
     mutating func set(_ name: String, toMultipart value: [UInt8]?, by node: NodeID) -> [SharedRecord] {
         if value == multipartValue(name), value != nil, !hasOrphanedParts(of: name) { return [] }
         let parts = value.map(Self.parts) ?? []

@@ -1,30 +1,30 @@
 public import Wire
 
-/// All shared records that a node knows.
+/// A node's replica of the shared records: a last-writer-wins map with tombstones.
 public struct SharedRecords: Hashable, Sendable {
-    /// More are not taken in: a cluster has some dozens.
+    /// The maximum number of records; further ones are rejected. A cluster usually has a few dozen.
     public static let maxCount = 2000
 
     private var byName: [String: SharedRecord] = [:]
-    /// Two nodes whose marks are equal have the same records.
+    /// An order-independent hash of all records, for anti-entropy. Replicas with equal digests have the same records.
     public private(set) var digest: UInt64 = 0
 
-    /// None.
+    /// Creates an empty replica.
     public init() {}
 
-    /// The records in the order of their names, the removed ones included.
+    /// All records, including tombstones, sorted by name.
     public var all: [SharedRecord] { byName.values.sorted { $0.name < $1.name } }
 
-    /// How many there are, the removed ones included.
+    /// The number of records, including tombstones.
     public var count: Int { byName.count }
 
-    /// The content under this name; nil if there is none, or not any more.
+    /// The value with this name; nil if there is none or it was deleted.
     public subscript(name: String) -> [UInt8]? { byName[name]?.value }
 
-    /// The version of what is under this name, or was removed.
+    /// Returns the version of the record or tombstone with this name.
     func version(of name: String) -> SharedRecord.Version? { byName[name]?.version }
 
-    /// The contents of this kind that are there, in the order of their names.
+    /// Returns the values of one kind, without tombstones, sorted by name.
     public func values(of kind: String) -> [(name: String, value: [UInt8])] {
         byName.values.compactMap { record in
             guard record.name.utf8.starts(with: (kind + " ").utf8), let value = record.value else { return nil }
@@ -32,20 +32,20 @@ public struct SharedRecords: Hashable, Sendable {
         }.sorted { $0.name < $1.name }
     }
 
-    /// The names of this kind whose content was removed.
+    /// Returns the names of the tombstones of one kind.
     func tombstoneNames(of kind: String) -> [String] {
         byName.values.filter { $0.value == nil && $0.name.utf8.starts(with: (kind + " ").utf8) }.map(\.name)
     }
 
-    /// The removals that can be forgotten.
+    /// The tombstones that are subject to purging.
     var tombstones: Tombstones { Tombstones(byName.values) }
 
-    /// Puts content under a name, or removes what is there.
-    /// - Returns: what to tell the others; nil if nothing is different by it, or the record would be too large.
+    /// Writes a value, or a tombstone if `value` is nil.
+    /// - Returns: The record to broadcast; nil if nothing changed or the record does not fit.
     public mutating func set(_ name: String, to value: [UInt8]?, by node: NodeID) -> SharedRecord? {
         let before = byName[name]
         guard before?.value != value else { return nil }
-        // A name that is new here must also win against its own removal, which only an absent node may still have.
+        // A name that is new here must also win over its purged tombstone, which an offline node may still have.
         let usesClock = Tombstones.isTombstone(name, value) || before == nil && Tombstones.isPurgeable(name)
         let count = max(before?.version.count ?? 0, usesClock ? tombstones.clock : 0) + 1
         let version = SharedRecord.Version(count: count, node: node)
@@ -53,7 +53,7 @@ public struct SharedRecords: Hashable, Sendable {
         return record
     }
 
-    /// Takes in what another node has. False if it is no news.
+    /// Merges a record, last writer wins. Returns false if nothing changed.
     @discardableResult
     public mutating func merge(_ record: SharedRecord) -> Bool {
         let before = byName[record.name]
@@ -65,7 +65,7 @@ public struct SharedRecords: Hashable, Sendable {
         return true
     }
 
-    /// Forgets a record without a trace: the others do so, too, by themselves.
+    /// Removes a record locally without a tombstone. The other nodes purge the same records on their own.
     public mutating func purge(_ name: String) {
         if let record = byName.removeValue(forKey: name) { digest ^= record.digest }
     }

@@ -1,19 +1,20 @@
 internal import Wire
 
-/// The removals among the shared records whose number would grow for ever: of releases, of hosts' sites, and of nodes.
+/// The tombstones that would otherwise accumulate without bound: those of releases, hosted sites and nodes.
 ///
-/// Their version counts form a logical clock: each is higher than that of every removal before. So all nodes agree on which are the
-/// oldest, and forget the same ones. A node that has missed a forgotten removal sees that by a peer's ``horizon``, and drops what it
-/// could bring back before it sends any record.
+/// Their version counts form a logical clock, as each is higher than that of every earlier tombstone. So all nodes
+/// agree on which are the oldest, and purge the same ones. A node that has missed a purged tombstone detects that from
+/// a peer's ``horizon``, and drops the records it could resurrect before it sends any.
 struct Tombstones: Sendable {
-    /// So many are remembered, apart from those of whole sites.
+    /// How many tombstones are retained, not counting those of whole sites.
     static let limit = 200
-    /// Removed sites have a limit of their own. An absent node keeps a site's current release, so only this record takes it away.
+    /// The separate limit for removed sites. An offline node keeps a site's current release, so only this tombstone
+    /// removes it.
     static let siteLimit = 300
 
     private typealias Entry = (count: UInt64, name: String)
 
-    /// The newest first.
+    /// The tombstones of single records, newest first.
     private let entries: [Entry]
     private let sites: [Entry]
 
@@ -23,7 +24,8 @@ struct Tombstones: Sendable {
         sites = all.filter { $0.value != nil }.map { ($0.version.count, $0.name) }.sorted(by: >)
     }
 
-    /// Whether records of this name come and go. Tokens and the parts of certificates reuse a fixed set of names.
+    /// Whether tombstones of this name are purged. Tokens and certificate parts reuse a fixed set of names and need no
+    /// purging.
     static func isPurgeable(_ name: String) -> Bool {
         ["release ", "site ", "drained "].contains { name.utf8.starts(with: $0.utf8) }
     }
@@ -32,24 +34,27 @@ struct Tombstones: Sendable {
         (value == nil || name.hasSuffix(HostedSites.rangeTombstoneName(""))) && isPurgeable(name)
     }
 
-    /// The highest count of all.
+    /// The logical clock: the highest version count of any tombstone.
     var clock: UInt64 { max(latestCount, sites.first?.count ?? 0) }
 
-    /// The count of the newest one, apart from those of whole sites.
+    /// The version count of the newest tombstone, not counting those of whole sites.
     var latestCount: UInt64 { entries.first?.count ?? 0 }
 
-    /// Removals with a lower count may be forgotten; 0 while none is.
+    /// The version count below which tombstones may have been purged; 0 if none has been.
     var horizon: UInt64 { entries.count < Self.limit ? 0 : entries[Self.limit - 1].count }
 
-    /// The names of those that are too many.
+    /// The record names of the tombstones beyond the limits.
     var excess: [String] { (entries.dropFirst(Self.limit) + sites.dropFirst(Self.siteLimit)).map(\.name) }
 
-    /// The names of all, apart from those of whole sites.
+    /// The record names of all tombstones, except those of whole sites.
     var names: [String] { entries.map(\.name) }
 }
 
 extension SiteReplication {
-    /// Keeps the number of removals bounded. Earlier versions can't forget, and would send them back again and again.
+    /// Keeps the number of tombstones bounded.
+    ///
+    /// Nothing is purged while a peer runs an older version, which can't purge and would keep sending the tombstones
+    /// back.
     mutating func purgeTombstones() {
         refreshTombstones()
         let horizons = compatiblePeers.map(\.standing.tombstoneHorizon)
@@ -65,7 +70,9 @@ extension SiteReplication {
         if records.digest != tombstones.mark { tombstones = (records.tombstones, records.digest) }
     }
 
-    /// The others have what is still on the lists. A list's current release stays: it may have been published during a split.
+    /// Drops the records that peers may have deleted; anti-entropy restores those that are still valid.
+    ///
+    /// Each list's current release stays, because it may have been published during a partition.
     private mutating func dropStaleRecords() {
         let stale = ([releaseList] + HostedSites(records).lists).flatMap { list in
             list.releases.filter { $0 != list.current && ($0.isDraft || $0.edition.number > 0) }

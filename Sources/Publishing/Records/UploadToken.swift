@@ -1,8 +1,8 @@
 public import Wire
 
-/// What the cluster knows of a token, with which a program on the local network may publish: never the secret itself.
+/// A token that lets a program on the local network publish. Only a hash of the secret is stored.
 public struct UploadToken: Hashable, Sendable {
-    /// What people call it.
+    /// The name that the user gave the token.
     public let name: String
     /// When it was made, in seconds since 1970; 0 if the node did not know the time.
     public let time: UInt64
@@ -20,19 +20,19 @@ public struct UploadToken: Hashable, Sendable {
     }
 }
 
-/// The tokens of a cluster, as the shared records hold them.
+/// The cluster's upload tokens, decoded from the shared records.
 ///
-/// Each has one of a hundred places. A place is used again after a token has gone, so that tokens which come and go with every
-/// build of a site never fill the records.
+/// Each token occupies one of a hundred reusable slots, so tokens that are created and revoked with every site build
+/// never fill the records.
 struct TokenList {
-    /// So many can be there at once.
+    /// The maximum number of tokens.
     static let slotCount = 100
     static let kind = "token"
 
     /// The tokens in the order of their names, each with the name of its record.
     let tokens: [(record: String, token: UploadToken)]
 
-    /// The list that these records hold. What does not make sense in it is passed over.
+    /// Decodes the tokens, skipping malformed records.
     init(_ records: SharedRecords) {
         tokens = records.values(of: Self.kind).compactMap { record in
             var reader = ByteReader(record.value)
@@ -44,8 +44,10 @@ struct TokenList {
         }.sorted { ($0.token.name, $0.token.time, $0.record) < ($1.token.name, $1.token.time, $1.record) }
     }
 
-    /// Where a new token goes; nil if there is no room. The digest decides where the search begins: two that are made in the two
-    /// parts of a split network hardly ever get the same place.
+    /// Returns the record name of a free slot; nil if all are taken.
+    ///
+    /// The search starts at a position derived from the digest, so tokens created on both sides of a partition rarely
+    /// collide.
     func freeSlot(for token: UploadToken) -> String? {
         let taken = Set(tokens.map(\.record))
         let first = Int(token.digest[0]) << 8 | Int(token.digest[1])
@@ -64,19 +66,19 @@ struct TokenList {
 }
 
 extension SiteReplication {
-    /// With which tokens a program may publish, in the order of their names.
+    /// The upload tokens, sorted by name.
     public var tokens: [UploadToken] { TokenList(records).tokens.map(\.token) }
 
-    /// Lets programs publish with this token, on every node.
-    /// - Returns: nil if there are too many.
+    /// Adds an upload token on every node.
+    /// - Returns: Nil if there are too many tokens.
     public mutating func add(_ token: UploadToken, at now: Instant) -> [Action]? {
         guard let slot = TokenList(records).freeSlot(for: token) else { return nil }
         let actions = replicate(slot, TokenList.value(of: token), at: now)
         return records[slot] == nil ? nil : actions
     }
 
-    /// Lets nobody publish with the tokens of this name any more, on every node. A split network may have made two.
-    /// - Returns: nil if there is none.
+    /// Revokes all tokens with this name on every node. A partition may have produced two.
+    /// - Returns: Nil if there is no such token.
     public mutating func revokeToken(_ name: String, at now: Instant) -> [Action]? {
         let found = TokenList(records).tokens.filter { $0.token.name == name }
         guard !found.isEmpty else { return nil }

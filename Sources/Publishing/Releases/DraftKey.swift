@@ -1,10 +1,10 @@
-/// The part of a draft's address that nobody can guess.
+/// The unguessable part of a draft's URL.
 public struct DraftKey: Hashable, Sendable, CustomStringConvertible {
     let number: UInt128
 
     init(_ number: UInt128) { self.number = number }
 
-    /// A new one.
+    /// Creates a random key.
     public init(using random: inout some RandomNumberGenerator) { number = random.next() }
 
     /// 32 lower-case hexadecimal digits.
@@ -14,10 +14,10 @@ public struct DraftKey: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// A draft as this node has it.
+/// A draft and its availability on this node.
 public struct SiteDraft: Hashable, Sendable {
-    /// What it is, with its key.
+    /// The release, including its draft key.
     public let release: PublishedRelease
-    /// Whether all of it is on this node's disk.
+    /// Whether the draft is completely on this node's disk.
     public let isOnDisk: Bool
 }

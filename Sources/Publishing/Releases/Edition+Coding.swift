@@ -16,7 +16,7 @@ extension ByteWriter {
         writeString(release.origin)
     }
 
-    /// What may be missing, behind a byte that says whether it is there.
+    /// Writes a presence byte, followed by the value if there is one.
     mutating func optional<Value>(_ value: Value?, _ write: (inout ByteWriter, Value) -> Void) {
         writeInteger(UInt8(value == nil ? 0 : 1))
         if let value { write(&self, value) }
@@ -33,7 +33,7 @@ extension ByteReader {
         Edition(number: try counter(), publisher: try readNodeID(), release: try releaseID())
     }
 
-    /// A number to which others are added, one by one: nobody gets near the end.
+    /// Reads a counter, rejecting values of 2^62 and above so that incrementing it cannot overflow.
     mutating func counter() throws(DecodeError) -> UInt64 {
         let count = try readInteger(UInt64.self)
         guard count < 1 << 62 else { throw .badValue }

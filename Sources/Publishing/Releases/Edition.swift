@@ -3,57 +3,56 @@ public import Wire
 
 /// A release together with the number under which it was published.
 ///
-/// The highest edition that is known is the current one, on every node: there is no vote, a single node can publish, and
-/// after a split both sides come to the same answer. To roll back is to publish an old release under a new number.
+/// The highest known edition is the current one on every node (last writer wins). There is no vote: a single node can
+/// publish, and both sides of a partition converge afterwards. A rollback publishes an old release under a new number.
 public struct Edition: Hashable, Comparable, Sendable, CustomStringConvertible {
-    /// One more than the highest number that its publisher knew. 0 stands for a release that nobody has published in this
-    /// cluster: a node brought it along.
+    /// One more than the highest number that the publisher knew; 0 for a release that is not published in this cluster.
     public let number: UInt64
-    /// The node on which it was published. It decides between two that were published at the same time.
+    /// The node that published the release. It breaks the tie between equal numbers.
     public let publisher: NodeID
-    /// The files.
+    /// The ID of the release.
     public let release: ReleaseID
 
-    /// The release with this number.
+    /// Creates an edition.
     public init(number: UInt64, publisher: NodeID, release: ReleaseID) {
         self.number = number
         self.publisher = publisher
         self.release = release
     }
 
-    /// Whether `right` is current where both are known.
+    /// Whether `right` wins over `left`.
     public static func < (left: Edition, right: Edition) -> Bool {
         (left.number, left.publisher, left.release) < (right.number, right.publisher, right.release)
     }
 
-    /// The number, if there is one, and the beginning of the release's name: `7 (3fa9c1d2)`.
+    /// The number, if there is one, and the short release ID: `7 (3fa9c1d2)`.
     public var description: String { number == 0 ? release.short : "\(number) (\(release.short))" }
 }
 
-/// A line of the list of releases.
+/// An entry of a release list: an edition and its metadata.
 public struct PublishedRelease: Hashable, Sendable {
-    /// Which release it is, and when in the order of all.
+    /// The release's ID and its position in the publishing order.
     public let edition: Edition
-    /// Seconds of the wall clock when it was published, for people alone; 0 where the node did not know the time.
+    /// When the release was published, in seconds since 1970; 0 if the node did not know the time.
     public var time: UInt64
-    /// How many files it has.
+    /// The number of files.
     public var files: UInt32
-    /// Their bytes in all.
+    /// The total size of the files.
     public var bytes: UInt64
-    /// How it came here, for people: `folder public on oak`.
+    /// Where the release came from, for display: `folder public on oak`.
     public var origin: String
-    /// What opens it for those who are to see it before it is published; nil if it is no draft.
+    /// The key that opens the draft's preview; nil if the release is not a draft.
     public var draftKey: DraftKey?
-    /// The host whose site it is; nil for the main site, which all other hosts have.
+    /// The host whose site this is; nil for the main site, which all other hosts serve.
     public var site: HostName?
 
-    /// Whether nobody has published it yet, and somebody may.
+    /// Whether the release is an unpublished draft.
     public var isDraft: Bool { draftKey != nil }
 
-    /// The longest `origin`, in bytes of UTF-8; what is longer is cut.
+    /// The maximum length of `origin` in UTF-8 bytes. Longer text is truncated.
     public static let maxOriginLength = 80
 
-    /// A release as it is listed.
+    /// Creates a list entry.
     public init(_ edition: Edition, time: UInt64 = 0, files: UInt32 = 0, bytes: UInt64 = 0, origin: String = "") {
         self.edition = edition
         self.time = time
@@ -64,16 +63,16 @@ public struct PublishedRelease: Hashable, Sendable {
         self.origin = String(truncated)
     }
 
-    /// How long it may take to get it onto a slow card over a slow link.
+    /// The time allowed for copying the release over a slow link to a slow SD card, at 1 MB/s.
     public var maxTransferDuration: Duration { .seconds(Int64(clamping: bytes / 1_000_000)) }
 
-    /// Whether the node knew the time. Drafts made without it are a second apart, to tell which is the newest.
+    /// Whether `time` is a real timestamp. Without a clock, drafts are stamped a second apart only to order them.
     public var isTimeKnown: Bool { time > 1_000_000_000 }
 
-    /// The same files as a node brings them along that joins: without a number, and the same whoever brings them.
+    /// This release without number and publisher, so that every node that imports it creates the same entry.
     public var unnumbered: PublishedRelease { renumbered(0, by: NodeID(high: 0, low: 0)) }
 
-    /// The same files under another number.
+    /// Returns this release with another number and publisher, and without a draft key.
     func renumbered(_ number: UInt64, by publisher: NodeID) -> PublishedRelease {
         var new = PublishedRelease(
             Edition(number: number, publisher: publisher, release: edition.release), time: time, files: files,

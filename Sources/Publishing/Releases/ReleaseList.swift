@@ -1,15 +1,15 @@
 internal import Releases
 public import Wire
 
-/// The list of a site's releases, as the shared records hold it.
+/// A site's release list, decoded from the shared records.
 public struct ReleaseList: Hashable, Sendable {
-    /// So many different ones of those with a number are kept, the current one among them.
+    /// How many distinct numbered releases are retained, including the current one.
     public static let maxReleases = 10
-    /// Who goes back and forth gives a few releases many numbers: of those, so many are kept.
+    /// How many numbered entries are retained. Repeated rollbacks give a few releases many numbers.
     static let maxEditions = 20
-    /// So many of those are kept that nodes brought along when they joined.
+    /// How many unnumbered releases are retained, such as those that nodes had when they joined.
     public static let maxUnnumbered = 10
-    /// So many drafts are kept; they take the place of what was brought along.
+    /// How many drafts are retained. They count against `maxUnnumbered`.
     public static let maxDrafts = 3
     private static let kind = "release"
 
@@ -17,13 +17,14 @@ public struct ReleaseList: Hashable, Sendable {
     public let site: HostName?
     /// The releases, the current one first; those without a number last.
     public let releases: [PublishedRelease]
-    /// The names of the records of what was removed under a later number.
+    /// The names of the records that a tombstone with a later number has made obsolete.
     let obsoleteRecordNames: [String]
-    /// The highest number that there ever was, as far as the records tell.
+    /// The highest number ever used, according to the records and tombstones.
     let highestNumber: UInt64
 
-    /// The list that these records hold. What does not make sense in it is passed over, and so is what was removed: a node that was
-    /// off may have the same files under an earlier number.
+    /// Decodes a site's list, skipping malformed records and removed releases.
+    ///
+    /// A removal also hides the same release under earlier numbers, which a node that was offline may still have.
     public init(_ records: SharedRecords, of site: HostName? = nil) {
         self.site = site
         let kind = Self.kind(of: site)
@@ -31,7 +32,7 @@ public struct ReleaseList: Hashable, Sendable {
         let removedUpTo =
             site == nil
             ? 0 : records[HostedSites.rangeTombstoneName(kind)].flatMap(HostedSites.decodeRangeTombstone) ?? 0
-        // All of a host's releases up to this one were removed together.
+        // A hosted site's range tombstone covers all numbers up to this one.
         let isInRemovedRange = { (number: UInt64) in number > 0 && number <= removedUpTo }
         var removed = records.tombstoneNames(of: kind).filter { isInRemovedRange(Self.number(in: $0, kind)) }
         releases = records.values(of: kind).compactMap { record in
@@ -39,7 +40,7 @@ public struct ReleaseList: Hashable, Sendable {
                 return nil
             }
             let number = release.edition.number
-            // A host's release without a number is on its way: it may come again after it was removed.
+            // A draft or a hosted site's pending release may be added again after its removal.
             let canBeReadded = release.isDraft || site != nil && number == 0
             let isRemoved = !canBeReadded && removedNumbers[release.edition.release.short].map { number < $0 } ?? false
             if isRemoved || isInRemovedRange(number) {
@@ -48,7 +49,7 @@ public struct ReleaseList: Hashable, Sendable {
             }
             return release
         }.sorted {
-            // Without a number, the time has to do.
+            // Unnumbered releases are ordered by time.
             let (left, right) = ($0.edition.number == 0 ? $0.time : 0, $1.edition.number == 0 ? $1.time : 0)
             return ($0.edition.number, left, $0.edition) > ($1.edition.number, right, $1.edition)
         }
@@ -56,7 +57,7 @@ public struct ReleaseList: Hashable, Sendable {
         highestNumber = max(releases.first?.edition.number ?? 0, removedNumbers.values.max() ?? 0, removedUpTo)
     }
 
-    /// Under which number files were published last that somebody has removed, by the beginning of the release's ID.
+    /// Returns the highest removed number of each release, keyed by its short ID.
     private static func highestRemovedNumbers(of kind: String, in records: SharedRecords) -> [String: UInt64] {
         var removed: [String: UInt64] = [:]
         for name in records.tombstoneNames(of: kind) {
@@ -66,32 +67,32 @@ public struct ReleaseList: Hashable, Sendable {
         return removed
     }
 
-    /// The number in the name of a record; 0 if there is none that could be one.
+    /// Parses the release number from a record name; 0 if the name has no valid number.
     private static func number(in name: String, _ kind: String) -> UInt64 {
         let words = name.dropFirst(kind.count).split(separator: " ")
         guard words.count == 3, let number = UInt64(words[0]), number < 1 << 62 else { return 0 }
         return number
     }
 
-    /// The highest one that has a number.
+    /// The release with the highest number; nil if none is numbered.
     public var current: PublishedRelease? { releases.first.flatMap { $0.edition.number > 0 ? $0 : nil } }
 
     // MARK: - Records
 
-    /// What the names of a list's records begin with. The names of hosts are too long for it.
+    /// Returns the prefix of a list's record names. Host names are too long for it, so they are hashed.
     static func kind(of site: HostName?) -> String {
         guard let site else { return kind }
         let digits = String(Checksum64.of(site.description.utf8), radix: 16)
         return "\(HostedSites.kind) " + String(repeating: "0", count: 16 - digits.utf8.count) + digits
     }
 
-    /// The name of the record of a release.
+    /// Returns the name of a release's record.
     static func recordName(of release: PublishedRelease) -> String {
         let edition = release.edition
         return "\(kind(of: release.site)) \(edition.number) \(edition.publisher) \(edition.release.short)"
     }
 
-    /// The record of a release. Every node makes the same, so it does not matter who makes it first.
+    /// Returns a release's record. Every node creates an identical one, so it does not matter which is first.
     static func record(of release: PublishedRelease) -> SharedRecord? {
         let version = SharedRecord.Version(count: 1, node: release.edition.publisher)
         return SharedRecord(recordName(of: release), version, value(of: release))
@@ -114,13 +115,13 @@ public struct ReleaseList: Hashable, Sendable {
         return release
     }
 
-    // MARK: - What is too many
+    // MARK: - Retention
 
-    /// Those that are too many. Every node comes to the same ones.
+    /// The entries beyond the retention limits. Every node computes the same ones.
     var excess: [PublishedRelease] {
         let numbered = releases.filter { $0.edition.number > 0 }
         let published = Set(numbered.map(\.edition.release))
-        // One that was published has a number, and is no draft any more.
+        // Once a release has a number, its draft or unnumbered entry is obsolete.
         let obsolete = releases.filter { $0.edition.number == 0 && published.contains($0.edition.release) }
         let drafts = releases.filter { $0.isDraft && !published.contains($0.edition.release) }
         let others = releases.filter {
@@ -151,7 +152,7 @@ public struct ReleaseList: Hashable, Sendable {
 }
 
 extension SharedRecords {
-    /// Forgets the releases that are too many for their list.
+    /// Purges the entries that are obsolete or beyond the retention limits from all release lists.
     mutating func pruneReleases() {
         for list in [ReleaseList(self)] + HostedSites(self).listsIncludingRemoved {
             for name in list.excess.map(ReleaseList.recordName) + list.obsoleteRecordNames { purge(name) }

@@ -1,9 +1,11 @@
-/// How much of a node's disk older releases may take: no more than is free beside them.
+/// The disk quota for older releases: they may use no more space than remains free.
 ///
-/// So there is room for a new version on a card of any size, and nobody has to set anything.
+/// This leaves space for a new release on a disk of any size, without a setting.
 public enum ReleaseRetention {
-    /// How many of the older releases stay. `sizes` are the bytes that each takes beside those before it, the newest first; `free` is
-    /// what the disk has left with all of them.
+    /// Returns how many of the older releases to keep.
+    ///
+    /// `sizes` are the bytes that each release adds to those before it, newest first. `free` is the free space with all
+    /// of them stored.
     public static func retainedCount(sizes: [UInt64], free: UInt64) -> Int {
         var (count, used, free) = (sizes.count, saturatingSum(sizes), free)
         while count > 0, used > free {
@@ -14,15 +16,16 @@ public enum ReleaseRetention {
         return count
     }
 
-    /// How many bytes one more may bring where older ones take `used`. It is a little less than what may stay: else one would come
-    /// and go again and again.
+    /// Returns how many bytes one more release may add when older releases take up `used`.
+    ///
+    /// The limit is slightly below what retention allows, so that a release is not fetched and evicted over and over.
     public static func fetchLimit(used: UInt64, free: UInt64) -> UInt64 {
         guard free > used else { return 0 }
         let allowed = (free - used) / 2
         return allowed - allowed / 8
     }
 
-    /// The sum, or the largest number if it is larger.
+    /// Returns the sum of the sizes, or `UInt64.max` on overflow.
     public static func saturatingSum(_ sizes: some Sequence<UInt64>) -> UInt64 {
         sizes.reduce(0) { sum, size in
             let (sum, didOverflow) = sum.addingReportingOverflow(size)

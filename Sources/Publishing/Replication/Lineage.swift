@@ -1,58 +1,61 @@
 internal import Wire
 
-/// In which cluster the numbers of releases, and all other shared records, have come to be.
+/// Identifies the cluster in which a node's release numbers and other shared records originated.
 ///
-/// When a node or a whole cluster joins another one, its numbers mean nothing there: joining is not publishing. So each cluster's
-/// records have an origin, and whoever joins another cluster says that the former one is absorbed. Those who still have its
-/// records, because they were away or hear of it a moment later, then give them up as well.
+/// When a node or a whole cluster joins another cluster, its numbers mean nothing there: joining is not publishing. So
+/// each cluster's records have an origin, and a node that joins another cluster announces its former origin as
+/// absorbed. Nodes that still have records of that origin, because they were offline or learn of the join later, then
+/// discard them too.
 struct Lineage: Hashable, Sendable {
-    /// Follows from the key that the cluster had when it shared its first record; 0 as long as it has shared none.
+    /// The fingerprint of the key that the cluster had when it wrote its first record; 0 until then.
     private(set) var origin: UInt64 = 0
     /// The origins of clusters that have joined another one, the latest first.
     private(set) var absorbed: [UInt64] = []
 
-    /// Joins are rare: people make them.
+    /// How many absorbed origins are remembered. Joins are manual and therefore rare.
     static let maxAbsorbed = 8
 
-    /// What follows from hearing another node.
+    /// How this node's lineage relates to a peer's.
     enum Relation: Hashable, Sendable {
-        /// Both have the same, or one of them has none yet.
+        /// Both have the same origin, or one of them has none yet.
         case compatible
-        /// This node's cluster was absorbed: it gives its records up.
+        /// This node's cluster was absorbed, so this node must discard its records.
         case localAbsorbed
-        /// The other one's was: what it says of releases means nothing here, until it has heard of it.
+        /// The peer's cluster was absorbed. Its releases are ignored until it has learned that.
         case peerAbsorbed
-        /// Both had a life of their own in one cluster: its key was changed in one half of a split, or a disk was lost.
+        /// One cluster has two origins: its key was changed on one side of a partition, or a disk was lost.
         case diverged
     }
 
     func relation(to other: Lineage) -> Relation {
         if origin == other.origin { return .compatible }
-        // Without records of its own the other cluster has nothing that this one's would give way to.
+        // A cluster without an origin has no records that could replace this node's.
         if origin != 0, other.origin != 0, other.absorbed.contains(origin) { return .localAbsorbed }
         if other.origin != 0, absorbed.contains(other.origin) { return .peerAbsorbed }
         return origin == 0 || other.origin == 0 ? .compatible : .diverged
     }
 
-    /// Nobody here has any other records than those that this node has given up: it has not joined another cluster after all. It
-    /// was given the newest key by hand, which its own cluster has got by a rotation.
+    /// Restores an absorbed origin when the peers have no other, which shows that this node did not join another
+    /// cluster.
+    ///
+    /// This happens when a user gives the node the newest key by hand, and its own cluster got that key by rotation.
     mutating func restoreOrigin(_ origin: UInt64) {
         guard self.origin == 0 else { return }
         self.origin = origin
         absorbed.removeAll { $0 == origin }
     }
 
-    /// Both had a life of their own in one cluster, so their numbers count side by side. The lower origin becomes that of all.
+    /// Merges two diverged lineages of one cluster. The numbers of both stay valid, and the lower origin wins.
     mutating func merge(with other: Lineage) { origin = min(origin, other.origin) }
 
-    /// The first record is shared under this key.
+    /// Sets the origin from the key's fingerprint when the first record is written. Later calls do nothing.
     mutating func establishOrigin(from fingerprint: UInt64) {
         guard origin == 0 else { return }
         origin = fingerprint == 0 ? 1 : fingerprint
         absorbed.removeAll { $0 == origin }
     }
 
-    /// Takes over what another node of the same cluster knows.
+    /// Adopts the absorbed origins of a compatible peer, and its origin if this node has none.
     mutating func adopt(_ other: Lineage) {
         for one in other.absorbed.reversed() where one != origin && !absorbed.contains(one) {
             absorbed.insert(one, at: 0)
@@ -61,7 +64,7 @@ struct Lineage: Hashable, Sendable {
         if origin == 0 { origin = other.origin }
     }
 
-    /// The node's cluster has joined another one, whose key has this mark.
+    /// Marks the current origin as absorbed by the cluster with this key fingerprint, and clears it.
     mutating func markAbsorbed(by fingerprint: UInt64) {
         absorbed.removeAll { $0 == fingerprint || $0 == origin }
         if origin != 0, origin != fingerprint { absorbed.insert(origin, at: 0) }

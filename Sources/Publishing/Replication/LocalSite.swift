@@ -1,22 +1,22 @@
 internal import Releases
 internal import Wire
 
-/// The site that a node has by itself: from its folder, or from the cluster that it has left.
+/// A node's unreplicated site, taken from its site folder or from a cluster that it has left.
 public struct LocalSite: Hashable, Sendable {
     /// The release; its edition has no number.
     public var release: PublishedRelease
-    /// Whether it is nothing but the page that comes with the package. It gives way to whatever a person has made.
+    /// Whether this is only the package's default page, which any user-made site replaces.
     public var isPackaged: Bool
-    /// Where it was published before the node left that cluster; nil for a folder's.
+    /// The site's edition in the cluster that the node has left; nil if the site comes from the folder.
     var formerEdition: FormerEdition?
 
-    /// A site of this node's own.
+    /// Creates a local site.
     public init(_ release: PublishedRelease, isPackaged: Bool) {
         self.release = release
         self.isPackaged = isPackaged
     }
 
-    /// Whether both are from one cluster, which served the other one later: all its nodes have left it, one by one.
+    /// Whether both sites come from the same former cluster and `other` is a later release of it.
     func isOlder(than other: LocalSite) -> Bool {
         guard let formerEdition, let theirs = other.formerEdition, formerEdition.origin == theirs.origin,
             formerEdition.edition.release != theirs.edition.release

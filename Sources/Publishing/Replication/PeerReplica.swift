@@ -1,39 +1,39 @@
 internal import Releases
 public import Wire
 
-/// A member that is present and shares its site, as the cluster's members tell of it.
+/// A cluster member that is present and takes part in site replication, as membership reports it.
 public struct SiteMember: Hashable, Sendable {
-    /// Which run of which node.
+    /// The node and its current run.
     public let session: Session
-    /// Whether it answers; one that may be dying is not waited for.
+    /// Whether the member responds. A suspect member is not waited for.
     public var isAlive: Bool
 
-    /// A member.
+    /// Creates a member.
     public init(_ session: Session, isAlive: Bool) { (self.session, self.isAlive) = (session, isAlive) }
 }
 
-/// What is known of another member, and what it knows.
+/// This node's view of a peer's replica: its last status, acknowledgements and retransmission timers.
 struct PeerReplica: Hashable, Sendable {
     var member: SiteMember
-    /// Since when it has been there.
+    /// When the peer's session was first seen.
     let firstSeen: Instant
-    /// What it has said last; nil before its first word.
+    /// The peer's latest status; nil until the first one arrives.
     var status: ReplicaStatus?
-    /// The number of its last word.
+    /// The sequence number of the latest status received from the peer.
     var receivedSequence: UInt32 = 0
-    /// The last word of this node that it has heard.
+    /// The highest sequence number of this node's status that the peer has acknowledged.
     var ackedSequence: UInt32 = 0
-    /// When to say it again.
+    /// When to send or retransmit this node's status; nil if nothing is pending.
     var statusDueAt: Instant?
     var statusBackoff = Self.minBackoff
-    /// When to send it this node's records, because its own are others.
+    /// When to send the peer all records (anti-entropy); nil unless the digests differ.
     var syncDueAt: Instant?
     var syncBackoff = Self.minBackoff
-    /// When it last came further with a release than it ever was.
+    /// When the peer last made progress with a release.
     var lastProgressAt: Instant
-    /// The least that it lacked of its goal.
+    /// The fewest missing bytes that the peer has reported for its target.
     private var minMissingBytes = UInt64.max
-    /// Since when its records have come from nowhere that is known here.
+    /// Since when the peer's lineage has been incompatible with this node's.
     var incompatibleSince: Instant?
 
     static let minBackoff = Duration.milliseconds(60)
@@ -43,20 +43,20 @@ struct PeerReplica: Hashable, Sendable {
         (self.member, firstSeen, lastProgressAt, statusDueAt) = (member, now, now, now)
     }
 
-    /// There is something that it does not know.
+    /// Makes this node's status due at once and resets the backoff.
     mutating func scheduleStatus(at now: Instant) { (statusDueAt, statusBackoff) = (now, Self.minBackoff) }
 
-    /// It has the same records as this node.
+    /// Cancels the pending anti-entropy transfer and resets its backoff.
     mutating func cancelSync() { (syncDueAt, syncBackoff) = (nil, Self.minBackoff) }
 
-    /// It has said how it stands with it.
+    /// Stores a status received from the peer and tracks its progress.
     mutating func updateStatus(_ new: ReplicaStatus, at now: Instant) {
         let before = status
         status = new
         if before?.target != new.target || before?.served != new.served {
             (lastProgressAt, minMissingBytes) = (now, .max)
         }
-        // One that tries again and again comes no further.
+        // Only a new minimum counts, so a fetch that keeps restarting is not progress.
         if case .missing(let bytes) = new.progress, bytes < minMissingBytes {
             (lastProgressAt, minMissingBytes) = (now, bytes)
         }
@@ -65,7 +65,7 @@ struct PeerReplica: Hashable, Sendable {
 }
 
 extension SiteReplication {
-    /// Who is present besides this node, and who has the floating address.
+    /// Updates the other members that are present, and the leader.
     public mutating func update(members: [SiteMember], leader: NodeID?, at now: Instant) -> [Action] {
         var next: [NodeID: PeerReplica] = [:]
         for member in members {
@@ -81,12 +81,12 @@ extension SiteReplication {
         return reconcile(at: now)
     }
 
-    /// A member's message, without its kind. Bytes that make no sense change nothing.
+    /// Handles a peer's message, given without its kind byte. A malformed message changes nothing.
     public mutating func receive(
         _ payload: ArraySlice<UInt8>, from sender: Session, at now: Instant
     ) throws(DecodeError) -> [Action] {
         guard let message = try SiteMessage(decoding: payload) else { return [] }
-        // One that membership does not know yet says it again.
+        // A sender that membership doesn't know yet will retransmit.
         guard var peer = peers[sender.node], peer.member.session == sender else { return [] }
         switch message {
         case .status(let status, let sequence, let ack, let wantsAck):
@@ -109,7 +109,7 @@ extension SiteReplication {
         return reconcile(at: now)
     }
 
-    /// Those who share this cluster's numbers, with what they have said.
+    /// The peers that have sent a status and have a compatible lineage, sorted by node ID.
     var compatiblePeers: [(node: NodeID, peer: PeerReplica, standing: ReplicaStatus)] {
         peers.compactMap { node, peer in
             guard let status = peer.status, lineage.relation(to: status.lineage) == .compatible else { return nil }
@@ -117,7 +117,7 @@ extension SiteReplication {
         }.sorted { $0.node < $1.node }
     }
 
-    // MARK: - What this node says
+    // MARK: - This node's status
 
     var localStatus: ReplicaStatus {
         let progress: ReplicaStatus.Progress =
@@ -143,7 +143,7 @@ extension SiteReplication {
                 ).prefix(ReplicaStatus.maxHostedPrefixes)), tombstoneHorizon: tombstones.list.horizon)
     }
 
-    /// Says what is new to everybody, and again to those who have not heard it.
+    /// Sends this node's status to all peers when it changes, and retransmits it until each has acknowledged it.
     mutating func sendStatus(at now: Instant, into actions: inout [Action]) {
         let current = localStatus
         if current != sentStatus || statusSequence == 0 {

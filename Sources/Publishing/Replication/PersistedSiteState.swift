@@ -1,9 +1,9 @@
 internal import Releases
 internal import Wire
 
-/// What a node keeps on its disk of what it shares with the others.
+/// The part of the replication state that a node saves to disk.
 struct PersistedSiteState: Hashable, Sendable {
-    /// The mark of the cluster's newest key.
+    /// The fingerprint of the cluster's newest key.
     var keyFingerprint: UInt64 = 0
     var lineage = Lineage()
     var served: Edition?
@@ -14,7 +14,7 @@ struct PersistedSiteState: Hashable, Sendable {
 
     private static let fileHeader = Array("bramble-shared 1\n".utf8)
 
-    /// The file: its first line, what is kept, and a checksum of both.
+    /// The file contents: the header line, the state, and a checksum of both.
     var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 4096)
         writer.writeBytes(Self.fileHeader)
@@ -32,7 +32,8 @@ struct PersistedSiteState: Hashable, Sendable {
 
     init() {}
 
-    /// Nil for a file that is damaged: the other nodes have what was in it, and a lone one goes on with what it served last.
+    /// Decodes the file; nil if it is corrupt. The state then comes from peers, and a lone node keeps serving its last
+    /// release.
     init?(decoding file: [UInt8]) {
         guard file.count > Self.fileHeader.count + 8, file.starts(with: Self.fileHeader) else { return nil }
         var sum = ByteReader(file.suffix(8))
@@ -57,17 +58,17 @@ struct PersistedSiteState: Hashable, Sendable {
     }
 }
 
-/// How far the disk is with what this node keeps.
+/// Tracks which writes of the persisted state have reached the disk.
 struct PersistenceState: Hashable, Sendable {
-    /// What it was asked to keep last, under this number.
+    /// The state of the latest write request, whose number is `requestedSequence`.
     var requested = PersistedSiteState()
     var requestedSequence: UInt32
-    /// The last number that is known to be there.
+    /// The sequence number of the latest write that is known to be on disk.
     var persistedSequence: UInt32
-    /// When to ask again, after the disk has refused.
+    /// When to retry after a failed write.
     var retryAt: Instant?
 
-    /// Numbers begin anywhere: what was asked for by a node that had another ID a moment ago means nothing.
+    /// Starts at an arbitrary number, so that completions of writes made under a previous node ID are ignored.
     init(startingAt requestedSequence: UInt32) {
         (self.requestedSequence, persistedSequence) = (requestedSequence, requestedSequence)
     }

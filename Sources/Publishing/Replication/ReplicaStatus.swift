@@ -1,53 +1,53 @@
 internal import Releases
 internal import Wire
 
-/// What a node tells the others of its site.
+/// The state of a node's replica, which the node sends to its peers in one datagram.
 struct ReplicaStatus: Hashable, Sendable {
-    /// How far it is with the release that is to be current.
+    /// A node's progress with its target release.
     enum Progress: Hashable, Sendable {
-        /// So many bytes are missing; all bits set while that is not known.
+        /// The number of missing bytes, or `UInt64.max` if unknown.
         case missing(UInt64)
-        /// All of it is on the disk: it can be served at any moment.
+        /// The release is completely on disk and can be served at any moment.
         case ready
-        /// It can't get it as things are.
+        /// The node can't get the release at present.
         case stuck(SiteProblem)
     }
 
     var lineage = Lineage()
-    /// The mark of its shared records.
+    /// The digest of the node's shared records.
     var recordsDigest: UInt64 = 0
-    /// What visitors get; nil as long as nobody has published in this cluster.
+    /// The edition that the node serves; nil until the first publish in this cluster.
     var served: Edition?
-    /// What is to be served next, or is served.
+    /// The release that the node serves next, or already serves.
     var target: PublishedRelease?
     var progress = Progress.ready
-    /// What it serves, or would, as long as nobody has published.
+    /// The node's local site, sent only while it serves no published release.
     var localSite: LocalSite?
-    /// The beginnings of the names of the listed releases that are on its disk, in their order.
+    /// The sorted ID prefixes of the main site's listed releases that are on the node's disk.
     var storedPrefixes: [UInt32] = []
-    /// The same of those for which its disk has no room.
+    /// The ID prefixes of the releases for which the node has no disk space.
     var noSpacePrefixes: [UInt32] = []
-    /// The beginnings of the names of the releases on its disk that belong to sites of hosts.
+    /// The ID prefixes of the hosted sites' releases that are on the node's disk.
     var hostedPrefixes: [UInt32] = []
-    /// Whether it knows that hosts can have sites of their own. Earlier versions don't.
+    /// Whether the node supports hosted sites. Older versions don't.
     var supportsHostedSites = true
-    /// Its ``Tombstones/horizon``; nil for an earlier version, which forgets no removal.
+    /// The node's ``Tombstones/horizon``; nil for an older version, which never purges tombstones.
     var tombstoneHorizon: UInt64? = 0
 
-    /// So many releases the main site may have on its list.
+    /// The maximum number of releases on the main site's list.
     static let maxPrefixes = ReleaseList.maxReleases + ReleaseList.maxUnnumbered
-    /// So many fit into a datagram with everything else.
+    /// The maximum number of hosted releases. With the rest of the status, they fit into one datagram.
     static let maxHostedPrefixes = HostedSites.maxSites * (HostedSites.maxReleases + 2)
 
-    /// Whether all files of a release are on its disk.
+    /// Whether the node has all files of a release.
     func holds(_ release: ReleaseID) -> Bool {
         storedPrefixes.contains(release.prefix32) || hostedPrefixes.contains(release.prefix32)
     }
 
-    /// Whether its disk has no room for a release.
+    /// Whether the node has no disk space for a release.
     func lacksSpace(for release: ReleaseID) -> Bool { noSpacePrefixes.contains(release.prefix32) }
 
-    /// Whether it could serve this release at once, or does.
+    /// Whether the node serves this edition or could activate it at once.
     func canServe(_ edition: Edition) -> Bool {
         served == edition || (target?.edition == edition && progress == .ready)
     }
@@ -55,13 +55,13 @@ struct ReplicaStatus: Hashable, Sendable {
 
 /// Why a node can't get a release.
 public enum SiteProblem: UInt8, Hashable, Sendable, CaseIterable {
-    /// There is no room for it.
+    /// The disk is too full for the release.
     case noSpace = 1
     /// The disk can't be written.
     case diskFailure = 2
-    /// No connection to those who have it.
+    /// No node that has the release can be reached.
     case unreachable = 3
-    /// Those who have it have a damaged file.
+    /// A file of the release is corrupt on the nodes that have it.
     case damaged = 4
 }
 
@@ -97,7 +97,7 @@ extension ReplicaStatus {
         if let tombstoneHorizon { writer.writeInteger(tombstoneHorizon) }
     }
 
-    /// Reads what `write` has written. Bytes behind it are a newer version's.
+    /// Decodes a status. Trailing bytes come from a newer version and are ignored.
     init(from reader: inout ByteReader) throws(DecodeError) {
         lineage = try reader.lineage()
         recordsDigest = try reader.readInteger()
@@ -106,13 +106,13 @@ extension ReplicaStatus {
         switch try reader.readInteger(UInt8.self) {
         case Code.missing: progress = .missing(try reader.readInteger())
         case Code.ready: progress = .ready
-        // A reason of a newer version is one, too.
+        // An unknown reason from a newer version still counts as stuck.
         case Code.stuck: progress = .stuck(SiteProblem(rawValue: try reader.readInteger()) ?? .diskFailure)
         default: throw .badValue
         }
         localSite = try reader.optional { (reader) throws(DecodeError) in try reader.localSite() }
         storedPrefixes = try Self.readPrefixes(from: &reader, atMost: Self.maxPrefixes)
-        // Older versions say no more.
+        // Messages from older versions may end before any of the following fields.
         if reader.readableBytes > 0 { noSpacePrefixes = try Self.readPrefixes(from: &reader, atMost: Self.maxPrefixes) }
         supportsHostedSites = reader.readableBytes > 0
         if supportsHostedSites { hostedPrefixes = try Self.readPrefixes(from: &reader, atMost: Int(UInt8.max)) }
@@ -131,11 +131,11 @@ extension ReplicaStatus {
 }
 
 extension ReleaseID {
-    /// Enough to tell the releases of a list apart.
+    /// The first 32 bits of the ID, enough to tell the releases of a list apart.
     fileprivate var prefix32: UInt32 { UInt32(truncatingIfNeeded: prefix >> 32) }
 }
 
 extension ReplicaStatus {
-    /// What is said of these releases.
+    /// Returns the sorted, unique ID prefixes of these releases.
     static func prefixes(of releases: [ReleaseID]) -> [UInt32] { Set(releases.map(\.prefix32)).sorted() }
 }

@@ -1,21 +1,21 @@
 public import Wire
 
-/// Something about the site that people are told.
+/// A replication event that is reported to the user.
 public enum SiteEvent: Hashable, Sendable {
-    /// Every node that lives has the release, and this one serves it from now on.
+    /// The live nodes have the release, and this node now serves it.
     case live(PublishedRelease)
-    /// Another release was published at the same time, and goes before this one, which stays on the list.
+    /// A concurrently published release won over this one, which stays on the list.
     case superseded(PublishedRelease, by: PublishedRelease)
-    /// Nobody has all of a release: its publisher is gone.
+    /// No node has the complete release, because its publisher is gone.
     case abandoned(PublishedRelease)
-    /// The others do not wait for this node any longer.
+    /// This node stopped waiting for the given peer to fetch the release.
     case leftBehind(NodeID, PublishedRelease)
     /// This node can't get a release.
     case stuck(PublishedRelease, SiteProblem)
-    /// Others serve a later release than this node has: it serves nothing until it has it. False: it has it.
+    /// This node fell behind and serves nothing (true), or has caught up (false).
     case behind(Bool)
-    /// The nodes had different sites of their own; this node's is the one that all serve from now on.
+    /// The nodes had different local sites, and this node's was chosen for all.
     case localSiteChosen(PublishedRelease)
-    /// This node's cluster has joined another one, whose site counts.
+    /// This node's cluster has joined another one, whose site takes precedence.
     case joinedCluster
 }

@@ -1,10 +1,9 @@
 internal import Wire
 
-/// What nodes say to each other of their sites and records, sealed like everything else. The kind of the message, which the
-/// node's core has put before it, is not part of this.
+/// A replication message between nodes, sent in a sealed datagram. The kind byte that `Node` prepends is not included.
 enum SiteMessage: Hashable, Sendable {
-    /// How it stands with the sender; the number of this word, and that of the last one which came from the receiver. Who is not
-    /// sure that it is heard wants an answer.
+    /// The sender's status. `ack` is the latest sequence number it has from the receiver; `wantsAck` is set until this
+    /// status is acknowledged.
     case status(ReplicaStatus, sequence: UInt32, ack: UInt32, wantsAck: Bool)
     /// Some of the sender's records.
     case records([SharedRecord], Lineage)
@@ -14,7 +13,7 @@ enum SiteMessage: Hashable, Sendable {
         static let records: UInt8 = 2
     }
 
-    /// The room for records in one datagram, beside the seal.
+    /// The bytes available for records in one sealed datagram.
     private static let maxRecordBytes = 950
 
     var encoded: [UInt8] {
@@ -35,7 +34,7 @@ enum SiteMessage: Hashable, Sendable {
         return writer.bytes
     }
 
-    /// Nil for a message of a newer version.
+    /// Decodes a message; nil for an unknown message type from a newer version.
     init?(decoding bytes: ArraySlice<UInt8>) throws(DecodeError) {
         var reader = ByteReader(bytes)
         switch try reader.readInteger(UInt8.self) {
@@ -53,7 +52,7 @@ enum SiteMessage: Hashable, Sendable {
         }
     }
 
-    /// These records in as many messages as they need.
+    /// Splits records into messages that each fit into a datagram.
     static func messages(of records: [SharedRecord], _ lineage: Lineage) -> [SiteMessage] {
         var messages: [SiteMessage] = []
         var (batch, size): ([SharedRecord], Int) = ([], 0)

@@ -1,18 +1,18 @@
 internal import Releases
 internal import Wire
 
-/// When a node changes over to the release that is to be current.
+/// Decides when this node activates the target release.
 extension SiteReplication {
-    /// How long a member is waited for that has said nothing.
+    /// How long to wait for a peer's first status.
     private static let firstStatusTimeout = Duration.seconds(2)
-    /// How long one is waited for that comes no further.
+    /// How long to wait for a peer that makes no progress.
     private static let stallTimeout = Duration.seconds(10)
-    /// How long a release may take at least.
+    /// The total time that a peer gets to fetch a release, before the size-dependent transfer time is added.
     private static let baseFetchTimeout = Duration.seconds(30)
-    /// How often is looked whether the others are ready: their word wakes this node anyway.
+    /// How often the timeouts are checked. A peer's status triggers a check anyway.
     private static let readinessPollInterval = Duration.milliseconds(500)
 
-    /// Changes over once all who live have the goal, or one of them serves it already.
+    /// Activates the target once all live peers have it or have timed out, or as soon as one peer serves it.
     mutating func activateIfReady(at now: Instant, into actions: inout [Action]) {
         guard let target, targetState == .ready, served != target.edition, activating == nil else { return }
         let isServedByPeer = compatiblePeers.contains { $0.standing.served == target.edition }
@@ -31,26 +31,28 @@ extension SiteReplication {
         actions.append(.activate(target))
     }
 
+    /// Tracks since when a majority of the live nodes has had the target.
     private mutating func updateQuorum(ready: Int, of total: Int, at now: Instant) {
         quorumSince = ready * 2 > total ? quorumSince ?? now : nil
     }
 
-    /// Whether a member has the release, or a later one.
+    /// Whether a peer can serve this edition, or already serves a later one.
     private func isCaughtUp(_ peer: PeerReplica, with edition: Edition) -> Bool {
         guard let status = peer.status, lineage.relation(to: status.lineage) == .compatible else { return false }
         return status.canServe(edition) || status.served.map { $0 > edition } ?? false
     }
 
-    /// Whether a member that lacks the goal is not waited for any longer.
+    /// Whether to stop waiting for a peer that lacks the target.
     private func shouldStopWaiting(_ peer: PeerReplica, at now: Instant) -> Bool {
         guard let status = peer.status else { return peer.firstSeen.advanced(by: Self.firstStatusTimeout) <= now }
-        // It will find out first which cluster it is in.
+        // The peer first has to find out which cluster it is in.
         guard lineage.relation(to: status.lineage) == .compatible else { return true }
         if case .stuck(let problem) = status.progress, problem != .unreachable { return true }
         if max(peer.lastProgressAt, targetSince).advanced(by: Self.stallTimeout) <= now { return true }
         let timeout = Self.baseFetchTimeout + (target?.maxTransferDuration ?? .zero)
         if targetSince.advanced(by: timeout) <= now { return true }
-        // It comes further, but most others have waited for it as long as they took themselves.
+        // The peer is making progress. After the quorum, it gets as long again as the quorum took, at least
+        // `stallTimeout`.
         guard let ready = quorumSince else { return false }
         return ready.advanced(by: max(Self.stallTimeout, targetSince.duration(to: ready))) <= now
     }

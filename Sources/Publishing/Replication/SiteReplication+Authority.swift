@@ -1,24 +1,24 @@
 public import Wire
 
-/// The cluster's own certificate authority: a record that all nodes have, so that a browser which trusts one trusts all.
+/// The cluster's own certificate authority, replicated so that a browser that trusts one node trusts all.
 ///
-/// Its first byte says how old it is. A node that couldn't hear the others may have made a second one. The older one stays, because people
-/// may trust it already: its record has changed more often.
+/// The record's first byte is the CA's age. An isolated node may create a second CA. The older one must win, because
+/// users may already trust it, so each step in age also raises the record's version.
 extension SiteReplication {
     private static let authorityRecord = "authority https"
 
-    /// The authority with its key; nil if the cluster has none yet.
+    /// The encoded CA with its private key; nil if the cluster has none yet.
     public var authority: [UInt8]? { records[Self.authorityRecord].map { Array($0.dropFirst()) } }
 
-    /// Gives the cluster an authority, unless it has one.
+    /// Stores the cluster's CA, unless there already is one.
     public mutating func createAuthority(_ authority: [UInt8], at now: Instant) -> [Action] {
         self.authority == nil ? replicate(Self.authorityRecord, [0] + authority, at: now) : []
     }
 
-    /// The authority has been there for so long.
+    /// Raises the CA's recorded age by one step if it is below `limit`.
     public mutating func advanceAuthorityAge(limit: UInt8, at now: Instant) -> [Action] {
         guard let record = records[Self.authorityRecord], let known = record.first, known < limit else { return [] }
-        // One step at a time: what counts is how often the record was changed.
+        // One step per write, because conflicts are decided by the record's version count.
         return replicate(Self.authorityRecord, [known + 1] + record.dropFirst(), at: now)
     }
 }

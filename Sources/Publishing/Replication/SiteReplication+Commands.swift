@@ -1,9 +1,9 @@
 public import Releases
 public import Wire
 
-/// What people ask, and what the shell tells.
+/// User commands, and the results that the daemon reports back.
 extension SiteReplication {
-    /// The highest number that is known, also of a release that is not served yet.
+    /// The highest known release number, including releases that are not served yet.
     var highestNumber: UInt64 {
         let peerNumbers = compatiblePeers.flatMap { [$0.standing.served?.number, $0.standing.target?.edition.number] }
         return (peerNumbers + [served?.number, target?.edition.number, releaseList.current?.edition.number]).compactMap
@@ -11,9 +11,9 @@ extension SiteReplication {
             ?? 0
     }
 
-    /// Publishes a release that is whole on this node's disk: everybody is to serve it.
-    /// - Parameter release: what it is; its number is given here.
-    /// - Returns: the release with its number.
+    /// Publishes a release that is completely on this node's disk, for all nodes to serve.
+    /// - Parameter release: The release. Its number is assigned here.
+    /// - Returns: The release with its number.
     public mutating func publish(
         _ release: PublishedRelease, at now: Instant
     ) -> (release: PublishedRelease, actions: [Action]) {
@@ -23,7 +23,7 @@ extension SiteReplication {
         return (new, actions + reconcile(at: now))
     }
 
-    /// Goes back to a release on the list, under a new number: everybody is to serve it. Who lacks it gets it first, this node too.
+    /// Republishes a listed release under a new number. Nodes that lack it, including this one, fetch it first.
     public mutating func rollBack(
         to release: PublishedRelease, at now: Instant
     ) -> (release: PublishedRelease, actions: [Action]) {
@@ -33,39 +33,39 @@ extension SiteReplication {
         return (new, actions + reconcile(at: now))
     }
 
-    /// These releases are whole on this node's disk.
+    /// Sets the releases that are completely on this node's disk.
     public mutating func setStoredReleases(_ releases: [ReleaseID], at now: Instant) -> [Action] {
         guard storedReleases != Set(releases) || !prefetch.hasDiskInventory else { return [] }
         (storedReleases, prefetch.hasDiskInventory) = (Set(releases), true)
         return reconcile(at: now)
     }
 
-    /// The site that this node has by itself is this one now; nil: there is none. It comes from the node's folder.
+    /// Sets the local site that was read from the node's site folder; nil if there is none.
     public mutating func setLocalSite(_ site: LocalSite?, at now: Instant) -> [Action] {
         (localSite, folderRelease) = (site, site?.release.edition.release ?? folderRelease)
         return reconcile(at: now)
     }
 
-    /// The store has these releases, of a time before nodes shared theirs: they go on the list.
+    /// Lists releases that the store has from before replication began, without numbers.
     public mutating func importReleases(_ releases: [PublishedRelease], at now: Instant) -> [Action] {
         var actions: [Action] = []
         for release in releases { addToList(release.unnumbered, into: &actions) }
         return actions + reconcile(at: now)
     }
 
-    // MARK: - What becomes of a fetch
+    // MARK: - Results from the daemon
 
-    /// All of a release is on the disk.
+    /// Records that the fetched release is completely on disk.
     public mutating func fetchCompleted(_ release: ReleaseID, at now: Instant) -> [Action] {
         guard target?.edition.release == release, case .fetching = targetState else { return [] }
         targetState = .persisting
         activeFetch = nil
-        // The disk takes data again, so a write that it has refused needn't wait for its backoff.
+        // The disk accepts writes again, so a failed write needn't wait for its backoff.
         if persistence.retryAt != nil { persistence.retryAt = now }
         return reconcile(at: now)
     }
 
-    /// So many bytes of it are missing yet.
+    /// Records how many bytes of the target are still missing.
     public mutating func updateFetchProgress(_ missingBytes: UInt64, of release: ReleaseID, at now: Instant) -> [Action]
     {
         guard target?.edition.release == release, case .fetching(let before) = targetState, before != missingBytes
@@ -74,7 +74,7 @@ extension SiteReplication {
         return reconcile(at: now)
     }
 
-    /// It can't be fetched, or not be served. It is tried again.
+    /// Records that a release could not be fetched or activated, and schedules a retry.
     public mutating func releaseFailed(_ release: ReleaseID, _ problem: SiteProblem, at now: Instant) -> [Action] {
         if activating?.edition.release == release { activating = nil }
         guard let target, target.edition.release == release, served != target.edition else { return reconcile(at: now) }
@@ -83,16 +83,18 @@ extension SiteReplication {
         return (isNewProblem && problem != .unreachable ? [.report(.stuck(target, problem))] : []) + reconcile(at: now)
     }
 
-    /// A disk is not tried again and again: each attempt wears it out.
+    /// Counts a failure and returns the delay before the retry. Disk failures back off, because each attempt wears the
+    /// disk.
     private mutating func nextBackoff(_ problem: SiteProblem) -> Duration {
         if problem == .unreachable { return .seconds(2) }
         storageFailures = min(storageFailures + 1, problem == .damaged ? 8 : 4)
-        // A node that serves nothing must notice soon when somebody has made room.
+        // A node that serves nothing must notice soon when space has been freed.
         return .seconds(1 << (problem == .noSpace && isBehind ? min(storageFailures, 2) : storageFailures))
     }
 
-    /// The files of what this node should serve are damaged or gone. The others have them; without others, the node's own site
-    /// counts.
+    /// Records that files of the served release are corrupt or missing.
+    ///
+    /// The release is fetched again from peers. Without peers, the node falls back to its local site.
     public mutating func releaseLost(_ release: ReleaseID, at now: Instant) -> [Action] {
         guard let served, served.release == release else { return [] }
         storedReleases.remove(release)
@@ -101,7 +103,7 @@ extension SiteReplication {
         return reconcile(at: now)
     }
 
-    /// Visitors get this release from now on.
+    /// Records that the daemon now serves this edition.
     public mutating func activationCompleted(_ edition: Edition, at now: Instant) -> [Action] {
         guard let release = activating, release.edition == edition else { return [] }
         var actions: [Action] = [.report(.live(release))]
@@ -114,21 +116,21 @@ extension SiteReplication {
         return actions + reconcile(at: now)
     }
 
-    /// What `Action.store` asked for under this number is on the disk.
+    /// Records that the `Action.persist` with this sequence number has reached the disk.
     public mutating func persistCompleted(_ sequence: UInt32, at now: Instant) -> [Action] {
         guard sequence > persistence.persistedSequence, sequence <= persistence.requestedSequence else { return [] }
         persistence.persistedSequence = sequence
         return reconcile(at: now)
     }
 
-    /// The disk could not keep it.
+    /// Records that the `Action.persist` with this sequence number failed, and schedules a retry.
     public mutating func persistFailed(_ sequence: UInt32, at now: Instant) -> [Action] {
         guard sequence == persistence.requestedSequence, sequence > persistence.persistedSequence else { return [] }
         persistence.retryAt = now.advanced(by: nextBackoff(.noSpace))
         return reconcile(at: now)
     }
 
-    /// Puts a release on the list, here and everywhere.
+    /// Adds a release to its site's list on every node.
     mutating func addToList(_ release: PublishedRelease, into actions: inout [Action]) {
         lineage.establishOrigin(from: keyFingerprint)
         guard let record = ReleaseList.record(of: release), records.merge(record) else { return }
@@ -136,8 +138,8 @@ extension SiteReplication {
         actions += broadcast([record])
     }
 
-    /// Removes a release from the list of its site, on every node; the current one stays.
-    /// - Returns: nil if there is none of that name, or it is the current one.
+    /// Removes a release from its site's list on every node.
+    /// - Returns: Nil if the release is not listed or is the current one.
     public mutating func remove(_ release: ReleaseID, of site: HostName? = nil, at now: Instant) -> [Action]? {
         let before = self.listedIDs
         let listed = releaseList(of: site).releases.filter { $0.edition.release == release }

@@ -1,10 +1,10 @@
 internal import Releases
 public import Wire
 
-/// Drafts: releases that are on the list, and so on all nodes, and that only those see who have their address.
+/// Drafts: releases that are listed, and so replicated to all nodes, but visible only at a secret URL.
 extension SiteReplication {
-    /// Makes a draft of a release that is whole on this node's disk.
-    /// - Returns: what is on the list now: what was there before if it had this release already, as a draft or with a number.
+    /// Lists a release that is completely on this node's disk as a draft.
+    /// - Returns: The new list entry, or the existing one if the release is already a draft or has a number.
     public mutating func addDraft(
         _ release: PublishedRelease, key: DraftKey, at now: Instant
     ) -> (draft: PublishedRelease, actions: [Action]) {
@@ -17,13 +17,14 @@ extension SiteReplication {
         lineage.establishOrigin(from: keyFingerprint)
         var new = release.renumbered(0, by: node)
         new.draftKey = key
-        // The newest are kept, also where the clock isn't set.
+        // Keep timestamps increasing, so that the newest drafts are retained even if the clock isn't set.
         if let newest = listed.filter(\.isDraft).map(\.time).max() { new.time = max(new.time, newest + 1) }
-        // One that was removed before may come again: so this is a change, and no record of its own.
+        // A removed draft may be added again, so the write must supersede its tombstone instead of using a fixed
+        // version.
         return (new, listUnnumbered(new) + reconcile(at: now))
     }
 
-    /// Puts a release without a number on the list of its site, here and everywhere. Those may go that are too many then.
+    /// Adds an unnumbered release to its site's list on every node, and prunes the entries beyond the limit.
     mutating func listUnnumbered(_ new: PublishedRelease) -> [Action] {
         let before = listedIDs
         let record = records.set(ReleaseList.recordName(of: new), to: ReleaseList.value(of: new), by: node)
@@ -31,7 +32,7 @@ extension SiteReplication {
         return broadcast([record].compactMap { $0 }) + deleteUnlisted(before)
     }
 
-    /// Has the shell show the drafts that there are, if they are others than before.
+    /// Sends the daemon the set of drafts if it has changed.
     mutating func updateDrafts(into actions: inout [Action]) {
         let drafts = allReleases.filter(\.isDraft).map {
             SiteDraft(release: $0, isOnDisk: storedReleases.contains($0.edition.release))

@@ -1,37 +1,39 @@
 public import Releases
 public import Wire
 
-/// Sites of hosts beside the main one: each has a list of releases of its own, and its highest number is what visitors of that host get.
+/// Hosted sites: a host name can have its own release list besides the main site's, and serves that list's highest
+/// number.
 ///
-/// A new release comes onto the list without a number, so that all nodes get it. When they have it, the node where it was published
-/// gives it the next number, and at that word all of them change over. Where a split network has two answers, the higher number
-/// counts afterwards, as for the main site.
+/// A new release is first listed without a number, so that all nodes fetch it. Once they have it, the publishing node
+/// assigns the next number, and that record makes every node activate it. After a partition the higher number wins, as
+/// for the main site.
 extension SiteReplication {
-    /// A release that is to be the current one of a host's site.
+    /// A hosted site's release that is being replicated before it becomes current.
     struct Rollout: Hashable, Sendable {
         let release: PublishedRelease
         let startedAt: Instant
     }
 
-    /// How long a member is waited for that has said nothing, and at least for one that lacks the files.
+    /// How long to wait for a peer's first status.
     private static let rolloutStatusTimeout = Duration.seconds(2)
+    /// How long to wait for a peer to fetch the release, before the size-dependent transfer time is added.
     private static let baseRolloutTimeout = Duration.seconds(30)
 
-    /// All releases that are to be on this node's disk, of all sites.
+    /// The listed releases of all sites, which this node should have on disk.
     var allReleases: [PublishedRelease] { releaseList.releases + hosted.sites.lists.flatMap(\.releases) }
 
-    /// The list of a host's site; nil stands for the main site.
+    /// Returns the release list of a hosted site, or of the main site for nil.
     func releaseList(of host: HostName?) -> ReleaseList { ReleaseList(records, of: host) }
 
-    /// Whether hosts have sites of their own.
+    /// Whether any host has its own site.
     public var hasHostedSites: Bool { !hosted.sites.lists.isEmpty }
 
-    /// The sites follow from the records, which seldom change.
+    /// Rebuilds the cache of hosted sites if the records' digest has changed.
     mutating func refreshHostedSites() {
         if records.digest != hosted.mark { hosted = (HostedSites(records), records.digest) }
     }
 
-    /// The names of all listed releases.
+    /// The IDs of the listed releases of all sites.
     var listedIDs: Set<ReleaseID> {
         mutating get {
             refreshHostedSites()
@@ -39,16 +41,17 @@ extension SiteReplication {
         }
     }
 
-    /// Lets the files go of what was on a list before, and is on none now.
+    /// Returns the action that deletes the releases that were listed `before` and no longer are.
     mutating func deleteUnlisted(_ before: Set<ReleaseID>) -> [Action] {
         let gone = before.subtracting(listedIDs)
         storedReleases.subtract(gone)
         return gone.isEmpty ? [] : [.deleteReleases(gone.sorted())]
     }
 
-    // MARK: - What people ask
+    // MARK: - User commands
 
-    /// Publishes a release that is whole on this node's disk, or one of the list, as the site of a host: `release.site`.
+    /// Starts publishing a release as the site of the host `release.site`. The release must be on this node's disk or
+    /// listed.
     public mutating func startRollout(_ release: PublishedRelease, at now: Instant) -> [Action] {
         guard let host = release.site, HostedSites.hasCapacity(hosted.sites.lists, forHost: host),
             compatiblePeers.allSatisfy(\.standing.supportsHostedSites)
@@ -57,7 +60,7 @@ extension SiteReplication {
         }
         lineage.establishOrigin(from: keyFingerprint)
         storedReleases.insert(release.edition.release)
-        // What was on its way before is not wanted any more.
+        // The new rollout replaces one that is still pending.
         let superseded = rollouts[host]?.release.renumbered(0, by: node)
         rollouts[host] = Rollout(release: release, startedAt: now)
         var actions: [Action] = []
@@ -70,7 +73,7 @@ extension SiteReplication {
         return actions + reconcile(at: now)
     }
 
-    /// Publishes an earlier release of a host's site anew, if `release` is still the current one.
+    /// Republishes an earlier release of a hosted site, if `release` is still the current one.
     public mutating func rollBack(
         from release: ReleaseID, to earlier: ReleaseID, of host: HostName, at now: Instant
     ) -> [Action] {
@@ -81,13 +84,14 @@ extension SiteReplication {
         return startRollout(earlier, at: now)
     }
 
-    /// Has a host show the main site again, on every node.
-    /// - Returns: nil if it has no site of its own.
+    /// Removes a host's own site on every node, so that the host serves the main site again.
+    /// - Returns: Nil if the host has no site of its own.
     public mutating func removeSite(of host: HostName, at now: Instant) -> [Action]? {
         let (before, list) = (listedIDs, releaseList(of: host))
         guard !list.releases.isEmpty else { return nil }
         rollouts[host] = nil
-        // Those without a number one by one, and all others together: a node that is off may have more of them.
+        // Unnumbered releases get a tombstone each. Numbered ones share a range tombstone, as an offline node may have
+        // more.
         var gone = list.releases.filter { $0.edition.number == 0 }.map {
             records.set(ReleaseList.recordName(of: $0), to: nil, by: node)
         }
@@ -97,15 +101,15 @@ extension SiteReplication {
         return broadcast(gone.compactMap { $0 }) + deleteUnlisted(before) + reconcile(at: now)
     }
 
-    // MARK: - Conclusions
+    // MARK: - Reconciliation
 
-    /// Makes those releases current that all others have, or have had enough time for.
+    /// Makes each pending release current once every peer has it or has timed out.
     mutating func completeRollouts(at now: Instant, into actions: inout [Action]) {
         refreshHostedSites()
         for (host, rollout) in rollouts.sorted(by: { $0.key < $1.key }) {
             let id = rollout.release.edition.release
             guard releaseList(of: host).releases.contains(where: { $0.edition.release == id }) else {
-                // Somebody has removed it.
+                // The release was removed in the meantime.
                 rollouts[host] = nil
                 continue
             }
@@ -124,19 +128,19 @@ extension SiteReplication {
         refreshHostedSites()
     }
 
-    /// Whether nobody need wait for a member any more, which is to get a release.
+    /// Whether a rollout no longer has to wait for this peer.
     private func isDoneWaiting(_ node: NodeID, _ peer: PeerReplica, _ rollout: Rollout, at now: Instant) -> Bool {
         let id = rollout.release.edition.release
         guard peer.member.isAlive else { return true }
         guard let status = peer.status else { return peer.firstSeen.advanced(by: Self.rolloutStatusTimeout) <= now }
         guard lineage.relation(to: status.lineage) == .compatible else { return true }
-        // Visitors come to the leader: without it, they would see nothing.
+        // Always wait for the leader: clients connect to it, and would get nothing.
         if status.holds(id) || node == leader { return status.holds(id) }
         let timeout = Self.baseRolloutTimeout + rollout.release.maxTransferDuration
         return status.lacksSpace(for: id) || rollout.startedAt.advanced(by: timeout) <= now
     }
 
-    /// Tells the shell which hosts have a site, if that has changed.
+    /// Sends the daemon the set of hosted sites if it has changed.
     mutating func updateHostedSites(into actions: inout [Action]) {
         refreshHostedSites()
         let statuses = compatiblePeers.map(\.standing)
@@ -144,10 +148,10 @@ extension SiteReplication {
         for list in hosted.sites.lists {
             guard let host = list.site, list.current != nil else { continue }
             let numbered = list.releases.filter { $0.edition.number > 0 }
-            // What visitors get stays although a file of it is damaged: that is on its way.
+            // Keep serving the active release even if one of its files is corrupt: that file is being fetched again.
             let shown = servedHostedSites.first { $0.host == host }?.release?.edition
             let local = numbered.first { storedReleases.contains($0.edition.release) || $0.edition == shown }
-            // As long as nobody is there who has a later one, the latest that is here counts.
+            // The local release is stale only if a present peer has a later one.
             let latest = numbered.first { release in
                 release == local || statuses.contains { $0.holds(release.edition.release) }
             }
@@ -160,7 +164,7 @@ extension SiteReplication {
 }
 
 extension SiteReport {
-    /// Whether one more host can have a site of its own.
+    /// Whether this host already has its own site or the limit allows another one.
     public func hasCapacity(for host: HostName) -> Bool {
         HostedSites.hasCapacity(hosts, forHost: host)
     }

@@ -1,18 +1,19 @@
 public import Wire
 
-/// Certificates for public names: what one node gets from an issuer, all nodes have.
+/// Replicates the ACME state, so that all nodes have the certificate that one node obtains.
 extension SiteReplication {
-    /// The cluster has this account with an issuer.
+    /// Replicates the cluster's ACME account.
     public mutating func replicate(_ account: Issuance.Account, at now: Instant) -> [Action] {
         replicate(Issuance.accountRecord, at: now) { $0.account(account) }
     }
 
-    /// All nodes are to answer what the issuer asks for this order.
+    /// Replicates an order, so that every node can respond to its challenges.
     public mutating func replicate(_ order: Issuance.Order, at now: Instant) -> [Action] {
         replicate(Issuance.orderRecord, at: now) { $0.order(order) }
     }
 
-    /// How the last try went. If it has ended, its order goes; a certificate that came of it takes the place of the last one.
+    /// Replicates the outcome of an attempt. `issued` replaces the current certificate, and `invalidatesOrder` deletes
+    /// the order.
     public mutating func replicate(
         _ history: IssuanceHistory, _ issued: Issuance.IssuedCertificate?, endsOrder: Bool, at now: Instant
     ) -> [Action] {
@@ -31,7 +32,7 @@ extension SiteReplication {
         return endsOrder ? actions + replicate(Issuance.orderRecord, multipart: nil, at: now) : actions
     }
 
-    /// Changes the history for these settings, on every node.
+    /// Modifies the history for `spec` on every node.
     public mutating func updateIssuanceHistory(
         for spec: CertificateSpec, at now: Instant, _ change: (inout IssuanceHistory) -> Void
     ) -> [Action] {
@@ -40,16 +41,16 @@ extension SiteReplication {
         return replicate(history, nil, endsOrder: false, at: now)
     }
 
-    /// Somebody wants a new certificate now, whatever the schedule says.
+    /// Requests a new certificate now, regardless of the schedule.
     public mutating func requestRenewal(for spec: CertificateSpec, at now: Instant) -> [Action] {
         updateIssuanceHistory(for: spec, at: now) { history in
             if history.nextOrder == .whenDue { history.nextOrder = .requested }
-            // A node of an earlier version only looks at this.
+            // Nodes of older versions check only the retry time.
             history.failure?.retryAt = 0
         }
     }
 
-    /// Removes what remains where two nodes wrote at once.
+    /// Deletes the unused record parts that concurrent writes by two nodes left behind.
     public mutating func removeOrphanedIssuanceParts(at now: Instant) -> [Action] {
         [Issuance.orderRecord, Issuance.issuedRecord, Issuance.previousRecord].filter(records.hasOrphanedParts).flatMap
         { name in

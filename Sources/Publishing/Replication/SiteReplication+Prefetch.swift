@@ -1,33 +1,32 @@
 public import Releases
 public import Wire
 
-/// How a node comes to have every release on the list: so each can be gone back to at once, and outlives the node that published
-/// it.
+/// Background replication of all listed releases, so that rollbacks are instant and a release outlives its publisher.
 ///
-/// They are fetched one by one, and only while no node is busy with the release that is to be current.
+/// Releases are prefetched one at a time, and only while no node is fetching the target.
 extension SiteReplication {
-    /// What is fetched beside the goal.
+    /// The state of fetching releases other than the target.
     struct PrefetchState: Hashable, Sendable {
-        /// Why a release has not come.
+        /// A failed prefetch and its backoff.
         struct Failure: Hashable, Sendable {
             let problem: SiteProblem
             let backoff: Duration
             let retryAt: Instant
         }
 
-        /// Whether the shell has said yet what is on the disk.
+        /// Whether the daemon has reported which releases are on disk.
         var hasDiskInventory = false
-        /// What the shell is fetching.
+        /// The release being prefetched.
         var release: ReleaseID?
         var failures: [ReleaseID: Failure] = [:]
     }
 
-    /// How long a release is left alone that could not be had, at first and at most.
+    /// The initial and maximum backoff after a failed prefetch.
     private static let prefetchBackoff = (shortest: Duration.seconds(30), longest: Duration.seconds(3600))
-    /// The same for what visitors of a host are to get: nothing comes from this node until it is here.
+    /// The shorter backoff for a hosted site's current release: this node can't serve that host until it arrives.
     private static let urgentBackoff = (shortest: Duration.seconds(2), longest: Duration.seconds(60))
 
-    /// Has the shell fetch the next one, or stop.
+    /// Starts the next prefetch, and cancels a running one that is obsolete or has to yield.
     mutating func schedulePrefetch(at now: Instant, into actions: inout [Action]) {
         let listed = allReleases.filter { !storedReleases.contains($0.edition.release) }
         let missing = listed.filter(hasPriority) + listed.filter { !hasPriority($0) }
@@ -48,7 +47,7 @@ extension SiteReplication {
             let id = release.edition.release
             let sources = others.filter { $0.standing.holds(id) }.map(\.node)
             guard !sources.isEmpty else { continue }
-            // A release that has become the current one can't wait for as long as before.
+            // A release that has become current must not wait out the long backoff.
             if let failure = prefetch.failures[id], failure.retryAt > now,
                 !isCurrentOfHost(id) || failure.backoff <= Self.urgentBackoff.longest
             {
@@ -61,34 +60,34 @@ extension SiteReplication {
         }
     }
 
-    /// Whether somebody waits for a release: a draft, or what visitors of a host are to get.
+    /// Whether a release is prefetched first: a draft, or a hosted site's pending or current release.
     private func hasPriority(_ release: PublishedRelease) -> Bool {
         release.isDraft || release.site != nil && release.edition.number == 0
             || isCurrentOfHost(release.edition.release)
     }
 
-    /// Whether visitors of a host are to get it.
+    /// Whether a release is the current one of a hosted site.
     private func isCurrentOfHost(_ release: ReleaseID) -> Bool {
         hosted.sites.lists.contains { $0.current?.edition.release == release }
     }
 
-    /// Whether this node has nothing more important to do.
+    /// Whether this node has no fetch or activation of the target pending, and is not behind.
     private var isIdle: Bool { targetState == .ready && activating == nil && target?.edition == served && !isBehind }
 
-    /// All of a release has come that `Action.collect` asked for.
+    /// Records that the release requested by `Action.prefetch` is completely on disk.
     public mutating func prefetchCompleted(_ release: ReleaseID, at now: Instant) -> [Action] {
         storedReleases.insert(release)
         if prefetch.release == release { prefetch.release = nil }
         return reconcile(at: now)
     }
 
-    /// It could not be had. It is tried again after a while, and the next one at once.
+    /// Records a failed prefetch. The release is retried after a backoff, and the next one starts at once.
     public mutating func prefetchFailed(_ release: ReleaseID, _ problem: SiteProblem, at now: Instant) -> [Action] {
         guard prefetch.release == release else { return [] }
         prefetch.release = nil
         let before = prefetch.failures[release]?.backoff
         let bounds = isCurrentOfHost(release) ? Self.urgentBackoff : Self.prefetchBackoff
-        // A disk has no more room a minute later, and each attempt wears it out.
+        // Only network failures start with a short backoff: a full disk stays full, and each attempt wears it.
         let backoff =
             problem == .unreachable
             ? min(before.map { $0 + $0 } ?? bounds.shortest, bounds.longest) : bounds.longest
@@ -99,6 +98,6 @@ extension SiteReplication {
 }
 
 extension ReplicaStatus {
-    /// Whether it is getting the release that is to be current.
+    /// Whether the node is fetching its target.
     fileprivate var isFetching: Bool { if case .missing = progress { true } else { false } }
 }

@@ -1,16 +1,16 @@
 internal import Releases
 internal import Wire
 
-/// The conclusions: what is to be served, and who is behind.
+/// Reconciliation: decides which release to serve and whether this node is behind.
 extension SiteReplication {
-    /// How long nobody may have all of a release: its publisher may be back.
+    /// How long to keep a target that no node has completely. Its publisher may come back.
     private static let orphanTimeout = Duration.seconds(5)
-    /// How long a node that has all of a later release may take to change over, before it counts as behind.
+    /// How long a node that has a later release on disk may take to activate it before it counts as behind.
     private static let activationGracePeriod = Duration.seconds(2)
-    /// How long the nodes' own sites may differ: some may not have been read yet.
+    /// How long the nodes' local sites may differ before one is published. Some may not have been read yet.
     private static let localSiteGracePeriod = Duration.seconds(3)
 
-    /// Draws all conclusions. Called whenever something has happened.
+    /// Re-evaluates the whole state and returns the resulting actions. Called after every event.
     mutating func reconcile(at now: Instant) -> [Action] {
         var actions: [Action] = []
         reconcileAt = nil
@@ -31,15 +31,16 @@ extension SiteReplication {
         return actions
     }
 
-    /// All that is known of a release.
+    /// Returns an edition's metadata from the target or the release list, or the bare edition if neither has it.
     func resolveRelease(_ edition: Edition) -> PublishedRelease {
         target.flatMap { $0.edition == edition ? $0 : nil } ?? releaseList.releases.first { $0.edition == edition }
             ?? PublishedRelease(edition)
     }
 
+    /// Makes sure that `reconcile` runs again no later than `instant`.
     mutating func scheduleReconcile(at instant: Instant) { reconcileAt = min(reconcileAt ?? instant, instant) }
 
-    /// The highest release that another node has whole.
+    /// The highest edition that a peer has completely.
     private var highestPeerRelease: PublishedRelease? {
         var best: PublishedRelease?
         for (_, _, status) in compatiblePeers {
@@ -48,13 +49,14 @@ extension SiteReplication {
             {
                 best = target
             }
-            // It serves one and gets another.
+            // The peer may serve one release while it fetches another.
             guard let served = status.served, served != status.target?.edition else { continue }
             if best.map({ $0.edition < served }) ?? true { best = resolveRelease(served) }
         }
         return best
     }
 
+    /// Adopts a peer's higher edition as the target, or abandons a target that no node has completely.
     private mutating func chooseTarget(at now: Instant, into actions: inout [Action]) {
         let best = highestPeerRelease
         if let best, target.map({ $0.edition < best.edition }) ?? true {
@@ -77,13 +79,13 @@ extension SiteReplication {
         (targetState, activeFetch, targetSince) = (isLater ? .fetching(nil) : .ready, nil, now)
     }
 
-    /// Whether all of the goal is on this node's disk.
+    /// Whether the target is completely on this node's disk.
     var isTargetOnDisk: Bool { targetState == .ready || targetState == .persisting }
 
     mutating func setTarget(
         to new: PublishedRelease, isOnDisk: Bool, at now: Instant, into actions: inout [Action]
     ) {
-        // It was published here, and another one goes before it: nothing of it is lost. It has no number, for no visitor ever saw it.
+        // A release published here is superseded before it went live. List it, so it isn't lost, but without a number.
         if let target, target.edition != served, target != activating, target.edition.publisher == node,
             self.isTargetOnDisk
         {
@@ -94,14 +96,14 @@ extension SiteReplication {
         (targetState, activeFetch) = (isOnDisk ? .persisting : .fetching(nil), nil)
     }
 
-    /// Has the shell fetch the goal from those who have it.
+    /// Asks the daemon to fetch the target from the peers that have it.
     private mutating func fetchTarget(at now: Instant, into actions: inout [Action]) {
         if case .stuck(_, let until) = targetState {
             guard until <= now else { return scheduleReconcile(at: until) }
             (targetState, activeFetch) = (.fetching(nil), nil)
         }
         guard let target, case .fetching = targetState, activeFetch != target.edition else { return }
-        // Who of them fails on the way is the shell's business: that all have failed is told here.
+        // The daemon handles failures of single sources, and reports back only when all have failed.
         let others = compatiblePeers.filter(\.peer.member.isAlive)
         let sources = others.filter {
             $0.standing.canServe(target.edition) || $0.standing.holds(target.edition.release)
@@ -110,8 +112,9 @@ extension SiteReplication {
         actions.append(.fetch(target, sources: sources, receivers: others.map(\.node).filter { !sources.contains($0) }))
     }
 
-    /// Where the nodes have different sites of their own, one of them publishes its site: the leader, if it has more than the page
-    /// that came with the package.
+    /// Publishes this node's local site if the nodes' local sites differ and this node is chosen.
+    ///
+    /// Among the nodes with an up-to-date, user-made site, the leader is chosen, or else the lowest node ID.
     private mutating func publishLocalSite(at now: Instant, into actions: inout [Action]) {
         guard served == nil, target == nil, let localSite, !localSite.isPackaged else {
             return localSitesDifferSince = nil
@@ -127,7 +130,7 @@ extension SiteReplication {
         guard end <= now else { return scheduleReconcile(at: end) }
         var candidates = [(node: node, own: localSite)]
         for (node, theirs) in theirs { if let theirs { candidates.append((node, theirs)) } }
-        // One that was off while its former cluster published has an old page, whether it leads or not.
+        // A node that was offline while its former cluster published has a stale site, even if it is the leader.
         let latest = candidates.filter { one in
             !one.own.isPackaged && !candidates.contains { one.own.isOlder(than: $0.own) }
         }.map(\.node)
@@ -139,8 +142,9 @@ extension SiteReplication {
         setTarget(to: new, isOnDisk: true, at: now, into: &actions)
     }
 
-    /// Has what is new kept. That the goal is noted there makes it ready: a power cut in the middle of the change then leaves no
-    /// doubt.
+    /// Saves the state when it has changed.
+    ///
+    /// The target becomes ready only once it is recorded on disk, so that a power cut during activation is unambiguous.
     private mutating func persistIfChanged(at now: Instant, into actions: inout [Action]) {
         let state = stateToPersist
         if let due = persistence.retryAt, due > now {
@@ -156,16 +160,16 @@ extension SiteReplication {
         }
     }
 
-    // MARK: - Who is behind
+    // MARK: - Lagging replicas
 
-    /// Whether others have a later release, or any at all where this node has the page that came with the package.
+    /// Whether a peer has a later release, or has a real site while this node has only the default page.
     private var isStale: Bool {
-        // Who has just joined another cluster does not know its records yet, but sees that it has a site.
+        // A node that has just joined another cluster has no records yet, but can see that the cluster has a site.
         if lineage.origin == 0, peers.values.contains(where: { $0.status?.served != nil }) {
             return served == nil
         }
-        // Also by one that can't serve, is out of service or may be dying: no old page comes back as long as somebody who is
-        // there has the later one, whether this node can get it or not.
+        // Unhealthy, drained and suspect peers count too: an old page must not come back while any present peer has the
+        // later one, whether or not this node can fetch it.
         return compatiblePeers.contains { other in
             if let theirs = other.standing.served { return served.map { $0 < theirs } ?? true }
             guard served == nil, let theirs = other.standing.localSite, !theirs.isPackaged else { return false }
@@ -173,7 +177,7 @@ extension SiteReplication {
         }
     }
 
-    /// Whether a member that lives can't serve this release, nor a later one.
+    /// Whether a live peer can serve neither this edition nor a later one.
     private func isMissingOnPeer(_ edition: Edition) -> Bool {
         compatiblePeers.contains { other in
             other.peer.member.isAlive && !other.standing.canServe(edition)
@@ -184,7 +188,7 @@ extension SiteReplication {
     private mutating func updateIsBehind(at now: Instant, into actions: inout [Action]) {
         staleSince = isStale ? staleSince ?? now : nil
         var isBehind = staleSince != nil
-        // One that has answered nobody so far has nothing but an old page until then.
+        // Activation gets a grace period, except on a node that is already behind: it has only the old page until then.
         if let staleSince, activating != nil, !self.isBehind {
             let end = staleSince.advanced(by: Self.activationGracePeriod)
             isBehind = end <= now

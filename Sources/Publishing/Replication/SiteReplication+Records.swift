@@ -1,27 +1,30 @@
 public import Wire
 
-/// How the nodes come to have the same records.
+/// Replication of the shared records: each write is broadcast, and anti-entropy repairs what was lost.
 extension SiteReplication {
-    /// Puts content under a name, for every node, or removes what is there.
+    /// Writes a record on every node, or deletes it if `value` is nil.
     public mutating func replicate(_ name: String, _ value: [UInt8]?, at now: Instant) -> [Action] {
         lineage.establishOrigin(from: keyFingerprint)
         guard let record = records.set(name, to: value, by: node) else { return [] }
         return broadcast([record]) + reconcile(at: now)
     }
 
-    /// This node's cluster has joined another one, whose newest key has this mark: what it has published means nothing there.
+    /// Resets the replication state after joining the cluster whose newest key has this fingerprint.
+    ///
+    /// The former cluster's release numbers mean nothing there.
     public mutating func joinCluster(withKey fingerprint: UInt64, at now: Instant) -> [Action] {
         keyFingerprint = fingerprint
         return discardFormerCluster(joining: fingerprint) + reconcile(at: now)
     }
 
-    /// What is new goes to all at once. Who misses it has other records than this node then, and says so.
+    /// Sends changed records to all peers at once. A peer that misses them reports a different digest, which triggers
+    /// anti-entropy.
     func broadcast(_ records: [SharedRecord]) -> [Action] {
         let messages = SiteMessage.messages(of: records, lineage).map(\.encoded)
         return peers.keys.sorted().flatMap { node in messages.map { .send($0, to: node) } }
     }
 
-    /// Compares the records of all, and sends this node's to those who have others. They do the same.
+    /// Compares lineages and digests, and sends all records to each peer whose digest differs. The peers do the same.
     mutating func runAntiEntropy(at now: Instant, into actions: inout [Action]) {
         for (node, peer) in peers.sorted(by: { $0.key < $1.key }) {
             guard let status = peer.status else { continue }
@@ -34,7 +37,8 @@ extension SiteReplication {
                 peers[node]?.cancelSync()
                 let since = peer.incompatibleSince ?? now
                 peers[node]?.incompatibleSince = since
-                // It may yet hear that its cluster was absorbed, and this node of the records that count.
+                // The peer may yet learn that its cluster was absorbed, or this node may receive the records that
+                // count.
                 let end = since.advanced(by: Self.lineageGracePeriod)
                 guard end <= now else {
                     scheduleReconcile(at: end)
@@ -51,7 +55,7 @@ extension SiteReplication {
                 peers[node]?.cancelSync()
                 continue
             }
-            // What makes them equal may be on its way.
+            // Wait briefly, because the missing records may be in flight.
             let due = peer.syncDueAt ?? now.advanced(by: PeerReplica.minBackoff)
             peers[node]?.syncDueAt = due
             guard due <= now else { continue }
@@ -63,9 +67,10 @@ extension SiteReplication {
         }
     }
 
+    /// How long a peer's lineage may stay incompatible before this node restores or merges the origin.
     private static let lineageGracePeriod = Duration.seconds(10)
 
-    /// Gives up the numbers of the former cluster. What this node serves it goes on serving, as a site of its own.
+    /// Discards the former cluster's records and release numbers. The served release becomes the local site.
     private mutating func discardFormerCluster(joining fingerprint: UInt64) -> [Action] {
         guard lineage.origin != 0 || served != nil else { return [] }
         if let served {
@@ -77,7 +82,8 @@ extension SiteReplication {
         let hosts = hosted.sites.lists.compactMap(\.current)
         records = SharedRecords()
         for release in listed { if let record = ReleaseList.record(of: release.unnumbered) { records.merge(record) } }
-        // The other cluster hardly has a site for the same host. If it does, that one counts: its number is no lower.
+        // The new cluster rarely has a site for the same host. If it does, its site wins, because its number is no
+        // lower.
         for site in hosts {
             if let record = ReleaseList.record(of: site.renumbered(1, by: NodeID(high: 0, low: 0))) {
                 records.merge(record)

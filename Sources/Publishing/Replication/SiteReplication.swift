@@ -1,131 +1,136 @@
 public import Releases
 public import Wire
 
-/// Which release every node of a cluster serves: how they come to the same answer, and when each of them changes over.
+/// The state machine that replicates releases and shared records, and decides when each node activates a release.
 ///
-/// Somebody publishes on one node. Its release gets the next number, and all others get to hear of it. Each fetches what it
-/// lacks. Who has all of it on the disk says *ready*; as soon as all that live are ready, each of them changes over. So visitors
-/// get one version or the other from every node, and never half of one. A node that is too slow is left behind: it serves nothing
-/// until it has caught up. What nobody has whole any more, because its publisher died half-way, is given up: it was never served,
-/// and the publisher itself forgets it at its next start.
+/// A release published on any node gets the next number and becomes every node's *target*. Each node fetches what it
+/// lacks and reports *ready*. Once all live nodes are ready, each activates the release, so clients get the old or the
+/// new version but never part of one. A node that is too slow is left behind and serves nothing until it has caught up.
+/// A release that no node has completely, because its publisher died midway, is abandoned: it was never served, and the
+/// publisher forgets it at its next start.
 ///
-/// As long as nobody has published, each node serves what it has by itself (``LocalSite``). If those differ, the leader publishes its
-/// own, and the others keep theirs on the list.
+/// Until the first publish, each node serves its ``LocalSite``. If the local sites differ, the leader publishes its
+/// own, and the others stay on the release list.
 ///
-/// It is a value without clock, disk and network: it is told what happens, and answers with what to do. The shell fetches and
-/// serves; see ``Action``.
+/// This type uses no clock, disk or network. It takes events and returns ``Action`` values, which the daemon executes.
 public struct SiteReplication: Sendable {
     /// This node.
     let node: NodeID
-    /// What all nodes are to have the same.
+    /// This node's replica of the shared records.
     public internal(set) var records = SharedRecords()
     var lineage = Lineage()
-    /// The release that visitors get; nil while nobody has published.
+    /// The edition that this node serves; nil until the first publish.
     public internal(set) var served: Edition?
-    /// The release that is to be served next; once it is, it stays here.
+    /// The release to serve next. It remains the target after it is activated.
     public internal(set) var target: PublishedRelease?
     var targetState = TargetState.ready
-    /// What this node serves while nobody has published, or would.
+    /// The site that this node serves as long as nothing has been published.
     public internal(set) var localSite: LocalSite?
 
-    /// What the node's site folder held when it was last read or published: what people have changed there since tells what they
-    /// want. Nil if it never was.
+    /// The release that the site folder held when it was last read or published; nil if it never was.
+    ///
+    /// The user's later edits to the folder are detected against this baseline.
     public var folderRelease: ReleaseID?
 
-    /// The releases that are whole on this node's disk.
+    /// The releases that are completely on this node's disk.
     var storedReleases: Set<ReleaseID> = []
-    /// What is fetched beside the goal.
+    /// The background fetch of releases other than the target.
     var prefetch = PrefetchState()
-    /// The drafts that the shell shows to those who have their address.
+    /// The drafts last sent to the daemon.
     var servedDrafts: [SiteDraft] = []
 
-    /// The sites of hosts that have one beside the main one, as the records with this mark hold them.
+    /// A cache of the hosted sites. `mark` is the digest of the records it was built from.
     var hosted = (sites: HostedSites(SharedRecords()), mark: UInt64(0))
-    /// The removals, as the records with this mark hold them.
+    /// A cache of the tombstones. `mark` is the digest of the records it was built from.
     var tombstones = (list: Tombstones([]), mark: UInt64(0))
-    /// What this node publishes for them as soon as all others have it.
+    /// The hosted sites' releases that this node makes current once all peers have them.
     var rollouts: [HostName: Rollout] = [:]
-    /// What the shell serves of them.
+    /// The hosted sites last sent to the daemon.
     var servedHostedSites: [HostedSite] = []
 
-    /// The other members that are present and share their site.
+    /// The other members that are present and take part in replication.
     var peers: [NodeID: PeerReplica] = [:]
-    /// Who has the floating address.
+    /// The holder of the floating address.
     var leader: NodeID?
-    /// The fingerprint of the cluster's key, as a number: the first shared record begins under it.
+    /// The fingerprint of the cluster key as a number. It becomes the lineage's origin when the first record is
+    /// written.
     public var keyFingerprint: UInt64 = 0
 
-    /// What was last told of this node, under which number.
+    /// The status last sent to peers, whose sequence number is `statusSequence`.
     var sentStatus = ReplicaStatus()
     var statusSequence: UInt32 = 0
-    /// What the disk has of this, and what it was asked to keep.
+    /// The requested and completed writes of the persisted state.
     var persistence: PersistenceState
-    /// What the shell is fetching.
+    /// The edition that the daemon is fetching.
     var activeFetch: Edition?
-    /// The release that the shell is changing over to; the next one waits for that.
+    /// The release that the daemon is activating. The next activation waits for it.
     var activating: PublishedRelease?
-    /// Whether others serve a later release than this node, which can't follow at once: then it serves nothing.
+    /// Whether peers serve a later release that this node can't activate promptly. The node then serves nothing.
     public internal(set) var isBehind = false
-    /// Whether another member that lives lacks the release that this node serves.
+    /// Whether a live peer lacks the release that this node serves.
     public internal(set) var isAhead = false
-    /// Since when others serve a later one.
+    /// Since when a peer has had a later release than the served one.
     var staleSince: Instant?
-    /// How often in a row the disk has refused.
+    /// The number of consecutive storage failures, which sets the backoff.
     var storageFailures = 0
-    /// When there was a goal, and since when most of the members have it.
+    /// When the current target was set.
     var targetSince = Instant.zero
+    /// Since when a majority of the live nodes has had the target.
     var quorumSince: Instant?
-    /// Since when nobody has the goal whole.
+    /// Since when no node has had the complete target.
     var orphanedSince: Instant?
-    /// Since when the nodes' own sites differ.
+    /// Since when the nodes' local sites have differed.
     var localSitesDifferSince: Instant?
-    /// When conclusions are to be drawn again, whatever happens.
+    /// When to reconcile again, even if no event arrives.
     var reconcileAt: Instant?
 
-    /// How far this node is with its goal.
+    /// This node's progress with its target.
     enum TargetState: Hashable, Sendable {
-        /// The shell fetches it: so many bytes are missing; nil while that is not known.
+        /// The daemon is fetching the target. The value is the number of missing bytes, or nil if unknown.
         case fetching(UInt64?)
-        /// It is there, and the disk does not know yet that it is the goal.
+        /// The files are on disk, but the persisted state doesn't name the target yet.
         case persisting
-        /// It can be served.
+        /// The target can be served.
         case ready
+        /// Fetching or activating failed, and is retried at `until`.
         case stuck(SiteProblem, until: Instant)
     }
 
-    /// What this node wants done.
+    /// Work for the daemon to execute.
     public enum Action: Hashable, Sendable {
-        /// Send this to a member, sealed, as a message of the site's kind.
+        /// Send this payload to a peer as a sealed site message.
         case send([UInt8], to: NodeID)
-        /// Bring all of a release onto the disk, in place of what was to be fetched before. `staged`, `isMissing` or `failed` say
-        /// what becomes of it. `sources` have it whole; `receivers` lack it as well, and are getting it.
+        /// Fetch a release, replacing any running fetch, and report with `updateFetchProgress`, `fetchCompleted` or
+        /// `releaseFailed`.
+        ///
+        /// `sources` have the complete release; `receivers` are fetching it too.
         case fetch(PublishedRelease, sources: [NodeID], receivers: [NodeID])
-        /// Bring all of a listed release onto the disk, beside what is there: `collected` or `prefetchFailed` says what becomes of it.
-        /// A later `fetch` takes its place.
+        /// Fetch a listed release in the background, and report with `prefetchCompleted` or `prefetchFailed`.
+        ///
+        /// A later `fetch` replaces the prefetch.
         case prefetch(PublishedRelease, sources: [NodeID], receivers: [NodeID])
-        /// Stop that.
+        /// Cancel the running prefetch.
         case cancelPrefetch
-        /// Serve a release from now on, which is on the disk; then call `activated`, or `failed`.
+        /// Start serving a release that is on disk, and report with `activationCompleted` or `releaseFailed`.
         case activate(PublishedRelease)
-        /// Show these drafts, and no others, to those who have their keys.
+        /// Serve exactly these drafts to clients that have their keys.
         case serveDrafts([SiteDraft])
-        /// These hosts have sites of their own, and no others.
+        /// Serve exactly these hosted sites.
         case serveHosts([HostedSite])
-        /// These releases have left the list: their files may go.
+        /// Delete the files of these releases, which are no longer listed.
         case deleteReleases([ReleaseID])
-        /// Keep this on the disk in place of what was kept before, and call `stored` with the number when it is there, or
-        /// `notStored`.
+        /// Replace the state file with these bytes, and pass `sequence` to `persistCompleted` or `persistFailed`.
         case persist([UInt8], sequence: UInt32)
-        /// Tell people.
+        /// Report an event to the user.
         case report(SiteEvent)
     }
 
-    /// A node as its disk has it.
+    /// Restores a node's replication state from its disk.
     /// - Parameters:
-    ///   - session: this run of the node.
-    ///   - keyMarks: the fingerprints, as numbers, of the keys that its cluster has or had, the newest first.
-    ///   - kept: what `Action.store` wrote last; nil for a node that has never shared anything.
-    ///   - active: the release that the store says was active last.
+    /// - session: This run of the node.
+    /// - keyFingerprints: The fingerprints of the cluster's current and former keys, newest first.
+    /// - persisted: The bytes of the last `Action.persist`; nil if there never was one.
+    /// - active: The last active release according to the object store.
     public init(_ session: Session, keyFingerprints: [UInt64], persisted: [UInt8]?, active: ReleaseID?) {
         node = session.node
         persistence = PersistenceState(startingAt: UInt32(truncatingIfNeeded: session.salt) >> 1)
@@ -133,7 +138,7 @@ public struct SiteReplication: Sendable {
         defer { refreshHostedSites() }
         guard let persisted else { return }
         guard let state = PersistedSiteState(decoding: persisted) else {
-            // What visitors got last is all that is left to go by.
+            // The state file is corrupt, so fall back to the release that was served last.
             localSite = active.map { release in
                 LocalSite(
                     PublishedRelease(Edition(number: 0, publisher: NodeID(high: 0, low: 0), release: release)),
@@ -142,14 +147,14 @@ public struct SiteReplication: Sendable {
             return
         }
         restore(state, active: active)
-        // Its card has been given the key of another cluster.
+        // The node's card was given the key of another cluster.
         if !keyFingerprints.contains(state.keyFingerprint) { _ = joinCluster(withKey: keyFingerprint, at: .zero) }
     }
 
     private mutating func restore(_ state: PersistedSiteState, active: ReleaseID?) {
         (lineage, records, served, localSite) = (state.lineage, state.records, state.served, state.localSite)
         folderRelease = state.folderRelease
-        // The power may have failed in the moment between the change and the note that it was made.
+        // The power may have failed after the activation but before it was persisted.
         if let target = state.target, target.edition.release == active { served = target.edition }
         target = served.flatMap { edition in
             [state.target].compactMap { $0 }.first { $0.edition == edition }
@@ -157,45 +162,45 @@ public struct SiteReplication: Sendable {
         }
     }
 
-    /// What visitors got when a node stopped that has kept this, if it was published.
+    /// Returns the published release that the node served when it stopped, given its persisted state.
     public static func servedRelease(from persisted: [UInt8]?, active: ReleaseID?) -> ReleaseID? {
         guard let persisted else { return nil }
         guard let state = PersistedSiteState(decoding: persisted) else { return active }
         if let target = state.target?.edition.release, target == active { return target }
         if let served = state.served?.release { return served }
-        // Its cluster has joined another one, or has another key, and nobody has published since.
+        // The cluster joined another one or changed its key, and nothing has been published since.
         return state.localSite.flatMap {
             $0.release.edition.release == state.folderRelease ? nil : $0.release.edition.release
         }
     }
 
-    /// Whether this is whole. Else the store's own history is all that tells of earlier releases.
+    /// Whether the persisted state is intact. If not, only the object store's history knows earlier releases.
     public static func isIntact(_ persisted: [UInt8]) -> Bool { PersistedSiteState(decoding: persisted) != nil }
 
-    /// The releases that were on the list when a node stopped that has kept this.
+    /// Returns the releases of all sites that are listed in the persisted state.
     public static func listedReleases(in persisted: [UInt8]?) -> [ReleaseID] {
         guard let persisted, let state = PersistedSiteState(decoding: persisted) else { return [] }
         let lists = [ReleaseList(state.records)] + HostedSites(state.records).lists
         return lists.flatMap(\.releases).map(\.edition.release)
     }
 
-    /// What is to be on the disk.
+    /// The state that should be on disk.
     var stateToPersist: PersistedSiteState {
         var state = PersistedSiteState()
         (state.keyFingerprint, state.lineage, state.served) = (keyFingerprint, lineage, served)
         (state.localSite, state.folderRelease, state.records) = (localSite, folderRelease, records)
-        // One after the other: if the power fails during a change, this says what the node was changing to.
+        // A running activation takes precedence, so that after a power cut the file names the release being activated.
         state.target = activating ?? (isTargetOnDisk ? target : nil)
         return state
     }
 
-    /// The same as the bytes that `Action.store` has kept.
+    /// The current state, encoded as for `Action.persist`.
     public var encodedState: [UInt8] { stateToPersist.encoded }
 
-    /// Whether this node has not heard yet what any other serves.
+    /// Whether no peer has sent its status yet.
     public var hasNoPeerStatus: Bool { !peers.values.contains { $0.status != nil } }
 
-    /// The list of releases.
+    /// The main site's release list.
     public var releaseList: ReleaseList { ReleaseList(records) }
 
     /// When to call `deadlineReached`; nil while there is nothing to wait for.
@@ -209,7 +214,7 @@ public struct SiteReplication: Sendable {
         return next
     }
 
-    /// Time has come to, or passed, `nextDeadline`.
+    /// Reconciles if `nextDeadline` has been reached.
     public mutating func deadlineReached(at now: Instant) -> [Action] {
         guard let due = nextDeadline, due <= now else { return [] }
         return reconcile(at: now)

@@ -1,28 +1,28 @@
 public import Releases
 public import Wire
 
-/// How it stands with the site, for people.
+/// A snapshot of the replication state, for status displays and commands.
 public struct SiteReport: Hashable, Sendable {
-    /// How far a node is with the release that is to be current.
+    /// One node's progress with the target release.
     public struct Node: Hashable, Sendable {
-        /// Which.
+        /// The node's ID.
         public let node: NodeID
-        /// What visitors get from it; nil while nobody has published.
+        /// The edition that the node serves; nil until the first publish.
         public let served: Edition?
-        /// Whether it has all of the goal.
+        /// Whether the node has the complete target.
         public let isReady: Bool
-        /// How many bytes it lacks, as far as that is known.
+        /// How many bytes the node still lacks, if known.
         public let missingBytes: UInt64?
-        /// Why it can't get it.
+        /// Why the node can't get the target.
         public let problem: SiteProblem?
-        /// Whether hosts can have sites of their own there. Earlier versions show the main site everywhere.
+        /// Whether the node supports hosted sites. Older versions serve the main site for every host.
         public var supportsHostedSites: Bool { status.supportsHostedSites }
         private let status: ReplicaStatus
 
-        /// Whether all files of a listed release are on its disk.
+        /// Whether the node has all files of a listed release.
         public func holds(_ release: ReleaseID) -> Bool { status.holds(release) }
 
-        /// Whether it has no room for a listed release beside the newer ones.
+        /// Whether the node has no disk space for a listed release besides the newer ones.
         public func lacksSpace(for release: ReleaseID) -> Bool { status.lacksSpace(for: release) }
 
         init(_ node: NodeID, _ status: ReplicaStatus, target: PublishedRelease?) {
@@ -38,30 +38,30 @@ public struct SiteReport: Hashable, Sendable {
         }
     }
 
-    /// What visitors get from this node; nil while nobody has published in this cluster.
+    /// The edition that this node serves; nil until the first publish in this cluster.
     public let served: Edition?
-    /// What all are to serve.
+    /// The release that all nodes should serve.
     public let target: PublishedRelease?
-    /// What its site folder held when it was last read; nil if it never was.
+    /// The release that the site folder held when it was last read; nil if it never was.
     public let folderRelease: ReleaseID?
     /// Whether this node serves nothing, because others have a later release.
     public let isBehind: Bool
-    /// The members that share their site, this node among them, in the order of their IDs.
+    /// The nodes that take part in replication, including this one, sorted by ID.
     public let nodes: [Node]
     /// The releases that can be rolled back to, the current one first.
     public let releases: [PublishedRelease]
-    /// The same for each host that has a site of its own, in the order of their names.
+    /// The release lists of the hosted sites, sorted by host name.
     public let hosts: [ReleaseList]
-    /// With what programs on the local network may publish.
+    /// The tokens that allow programs on the local network to publish.
     public let tokens: [UploadToken]
     /// The cluster's own certificate authority with its key; nil if there is none yet.
     public let authority: [UInt8]?
-    /// Whether another node has other shared records, or has not said yet: a token may have been revoked there.
+    /// Whether a peer's records differ or are not known yet. A token may have been revoked there.
     public let hasUnsyncedPeers: Bool
-    /// All that the nodes share, for what is read only now and then.
+    /// All shared records, for values that are decoded only on demand.
     let records: SharedRecords
 
-    /// All releases that nodes are to have, of all sites.
+    /// The listed releases of all sites.
     public var allReleases: [PublishedRelease] { releases + hosts.flatMap(\.releases) }
 
     /// The releases of a host's site, the current one first; nil stands for the main site.
@@ -69,18 +69,18 @@ public struct SiteReport: Hashable, Sendable {
         host == nil ? releases : hosts.first { $0.site == host }?.releases ?? []
     }
 
-    /// What visitors get from the cluster, as far as this node knows: it may be behind.
+    /// The cluster's current edition as far as this node knows, even if this node is behind.
     public var current: Edition? { isBehind ? target?.edition ?? served : served }
-    /// Whether another release is on its way to take the place of this one.
+    /// Whether another release is about to replace the served one.
     public var isChanging: Bool { !isBehind && target != nil && target?.edition != served }
-    /// On how many nodes all of the goal is.
+    /// The number of nodes that have the complete target.
     public var readyCount: Int { nodes.count(where: \.isReady) }
-    /// How many serve it.
+    /// The number of nodes that serve the target.
     public var liveCount: Int { nodes.count { $0.served != nil && $0.served == target?.edition } }
 }
 
 extension SiteReplication {
-    /// How it stands now.
+    /// A snapshot of the current state.
     public var report: SiteReport {
         let others = compatiblePeers.map { SiteReport.Node($0.node, $0.standing, target: target) }
         let own = SiteReport.Node(node, localStatus, target: target)

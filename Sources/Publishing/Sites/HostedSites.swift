@@ -1,17 +1,17 @@
 internal import Releases
 public import Wire
 
-/// The sites that hosts have beside the main one, as the shared records hold them: each has its own list of releases.
+/// The per-host sites besides the main site, decoded from the shared records. Each has its own release list.
 public struct HostedSites: Sendable {
-    /// So many there can be: each node tells the others in one datagram which of their releases it has.
+    /// The maximum number of hosted sites. A node's status has to list their stored releases in one datagram.
     public static let maxSites = 16
-    /// So many different releases of each are kept, the current one among them. One more may be on its way, and one a draft.
+    /// How many distinct releases each site retains, including the current one, plus one pending release and one draft.
     public static let maxReleases = 4
     static let kind = "site"
 
-    /// The lists of these hosts and of those whose site was removed, in the order of their names.
+    /// The lists of all hosts, including those whose site was removed, sorted by host name.
     let listsIncludingRemoved: [ReleaseList]
-    /// Those that have releases.
+    /// The lists that have releases.
     public let lists: [ReleaseList]
 
     init(_ records: SharedRecords) {
@@ -23,7 +23,7 @@ public struct HostedSites: Sendable {
         lists = listsIncludingRemoved.filter { !$0.releases.isEmpty }
     }
 
-    /// Whether one more host can have a site of its own beside these.
+    /// Whether `host` is already among `lists` or the limit allows another site.
     static func hasCapacity(_ lists: [ReleaseList], forHost host: HostName) -> Bool {
         lists.contains { $0.site == host } || lists.count < maxSites
     }
@@ -31,9 +31,9 @@ public struct HostedSites: Sendable {
     /// The list of a host's site; nil if it has none of its own.
     public subscript(host: HostName) -> ReleaseList? { lists.first { $0.site == host } }
 
-    // MARK: - Sites that were removed
+    // MARK: - Range tombstones of removed sites
 
-    /// The record that says up to which number all releases of a site were removed, whoever may still have them.
+    /// Returns the name of a site's range tombstone, which removes all its releases up to a number on every replica.
     static func rangeTombstoneName(_ kind: String) -> String { kind + " end" }
 
     static func decodeRangeTombstone(_ value: [UInt8]) -> UInt64? {
@@ -50,12 +50,12 @@ public struct HostedSites: Sendable {
     }
 }
 
-/// The site of a host, as this node has it.
+/// A hosted site and the release that this node has of it.
 public struct HostedSite: Hashable, Sendable {
     /// The host.
     public let host: HostName
-    /// The latest of its releases that this node has; nil if it has none.
+    /// The site's latest release on this node; nil if there is none.
     public let release: PublishedRelease?
-    /// Whether another node has a later one: then visitors get nothing from here until it has come.
+    /// Whether a peer has a later release. This node then serves nothing for the host until that release arrives.
     public let isStale: Bool
 }
