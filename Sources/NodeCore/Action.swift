@@ -5,112 +5,109 @@ public import Releases
 public import VRRP
 public import Wire
 
-/// Where a datagram goes.
+/// The destination of a datagram.
 public enum Destination: Hashable, Sendable {
-    /// To one node.
+    /// Unicast to one node.
     case address(SocketAddress)
-    /// By multicast, on each interface: every node of every cluster hears it.
+    /// Multicast on every interface. Reaches every node of every cluster on the link.
     case multicast
-    /// By broadcast and multicast, on each interface: for finding nodes on networks that lose either.
+    /// Broadcast and multicast on every interface, for discovery on networks that drop one of the two.
     case broadcast
 }
 
-/// A node to which a lifeline is held: a TCP connection over which nothing flows, and whose end says that the other
-/// process has ended.
+/// The remote end of a lifeline: an idle TCP connection that closes when the peer's process exits.
 public struct LifelinePeer: Hashable, Sendable {
-    /// The node.
+    /// The peer's node ID.
     public let node: NodeID
-    /// Where its gossip comes from; lifelines go to the TCP port of the same number.
+    /// The peer's gossip address. Lifelines connect to the TCP port with the same number.
     public let address: SocketAddress
 
-    /// The node at this address.
+    /// Creates a peer.
     public init(node: NodeID, address: SocketAddress) {
         self.node = node
         self.address = address
     }
 }
 
-/// What the node wants done. This is all it can do to the world.
+/// A side effect that the node asks the daemon or the simulator to perform. The node does no I/O itself.
 public enum Action: Sendable {
     /// Send a sealed datagram.
     case send([UInt8], to: Destination)
-    /// Send an advertisement as a packet of its own, from this node's primary address on the link of the virtual
-    /// router's addresses: in standard mode (RFC 9568 §5.1).
+    /// Send a plain VRRP advertisement from this node's primary address on the virtual router's link. Standard mode
+    /// only (RFC 9568 §5.1).
     case advertise(Advertisement)
-    /// Put the address on its interface, or renew its lease. Repeated while the node is Active.
+    /// Add the address to its interface, or extend its lifetime. Repeated while the node is Active.
     case claim(FloatingAddress)
-    /// Take the address off.
+    /// Remove the address from its interface.
     case release(FloatingAddress)
-    /// Another node answers for the address from now on. Requests under way here may be finished. When this node does
-    /// not answer for it any more, `relinquished` is to be called.
+    /// Give the address up to a successor; requests in flight may finish. Call `didRelinquish` once this node no longer
+    /// answers for the address.
     case relinquish(FloatingAddress)
-    /// This node is about to claim an address that the node at `from` hands over: connections made there stay there. When
-    /// that is seen to, or cannot be, `adopted` is to be called; the address is not claimed before, but for a few intervals.
+    /// Prepare to take the address over from the node at `from`, so that existing connections stay on that node. Call
+    /// `didPrepareTakeover` on success or failure; the claim waits for that call, but only for a few intervals.
     case prepareTakeover(FloatingAddress, from: SocketAddress)
-    /// Answer for the floating addresses together with other nodes, by this plan; by none, if it is nil. What was under way by
-    /// an earlier one goes on. Then call `shared`.
+    /// Apply this load sharing plan for the floating addresses, or stop sharing if it is nil, then call
+    /// `didApplySharePlan`. Existing connections continue.
     case applySharePlan(SharePlan?)
     /// Send a sealed datagram from a floating address that another node holds.
     case sendFrom(IPAddress, [UInt8], to: SocketAddress)
-    /// Hold a lifeline to each of these nodes, and to no other.
+    /// Keep a lifeline open to exactly these nodes.
     case setLifelines([LifelinePeer])
-    /// Ask the kernel of this node's machine for a sign of life, over the lifeline to it. If it gives one, `livenessProbeSucceeded` is
-    /// to be called, before the next `deadlineReached`.
+    /// Probe the peer's kernel over the lifeline. If it acknowledges, call `livenessProbeSucceeded` before the next
+    /// `deadlineReached`.
     case probeLiveness(NodeID)
-    /// Try to connect to the TCP port with the number of the gossip port there, and call `knocked` with what came of it.
+    /// Try a TCP connection to the target's gossip port number, and report the result with `tcpProbeCompleted`.
     case probeTCP(TCPProbeTarget)
-    /// Tell the LAN where the address is: gratuitous ARP, or unsolicited neighbour advertisement.
+    /// Announce the address to the LAN by gratuitous ARP or an unsolicited neighbour advertisement.
     case announce(FloatingAddress)
-    /// Keep these peers on disk, in place of those kept before.
+    /// Replace the peer list on disk.
     case storePeers([KnownPeer])
-    /// Ask a DHCP server.
+    /// Send a message to a DHCP server.
     case sendDHCP(DHCPRequest)
-    /// Keep this record of the cluster's lease on disk, in place of the one kept before.
+    /// Replace the cluster's DHCP lease record on disk.
     case storeLease(LeaseRecord)
-    /// Keep these keys on disk, in place of those kept before; `keysStored` is to be called when they are there, or
-    /// `keysNotStored` when they cannot be.
+    /// Replace the key ring on disk, then call `keysStored` or `keysNotStored`.
     case storeKeys(KeyRing)
-    /// The node has left the cluster whose keys are on the disk: they are not to be found there any more, but by people.
+    /// Move the stored keys out of use, because the node has left their cluster. An operator can still recover them.
     case archiveKeys
-    /// Keep this record of pairing on disk, in place of the one kept before, and not before the keys that were to be stored;
-    /// `pairingStored` is to be called when it is there, or `pairingNotStored` when it cannot be.
+    /// Replace the pairing record on disk, after any pending key write, then call `pairingStored` or
+    /// `pairingNotStored`.
     case storePairing(PairingRecord)
-    /// Bring all of a release onto the disk, in place of what was to be fetched before. `sources` have it whole, `receivers` fetch
-    /// it as well. What becomes of it is told by `updateSite`.
+    /// Download a release, replacing any earlier fetch, and report progress with `updateSite`. `sources` have the whole
+    /// release; `receivers` are downloading it too.
     case fetch(PublishedRelease, sources: [SitePeer], receivers: [SitePeer])
-    /// Bring all of another release onto the disk, as long as there is nothing to `fetch`. What becomes of it is told by
-    /// `updateSite`.
+    /// Download another release while there is nothing to `fetch`, and report progress with `updateSite`.
     case prefetch(PublishedRelease, sources: [SitePeer], receivers: [SitePeer])
-    /// Stop that.
+    /// Cancel the current `prefetch`.
     case stopPrefetching
-    /// Serve a release from now on that is on the disk; then call `SiteReplication.activated`.
+    /// Start serving a release that is on disk, then call `SiteReplication.activated`.
     case serve(PublishedRelease)
-    /// Show these drafts, and no others, to those who have their keys.
+    /// Serve exactly these drafts, to clients that have their keys.
     case serveDrafts([SiteDraft])
-    /// These hosts have sites of their own, and no others.
+    /// Serve exactly these per-host sites.
     case serveHosts([HostedSite])
-    /// These releases have left the list of those that are kept: their files may go.
+    /// These releases are no longer retained, so their files may be deleted.
     case removeReleases([ReleaseID])
-    /// Answer visitors with the site from now on, or with nothing.
+    /// Start or stop serving the site to clients.
     case setSiteAccess(SiteAccess)
-    /// Keep this on disk of what all nodes share; then call `SiteReplication.stored` with the number, or `notStored`.
+    /// Write the replicated state to disk, then call `SiteReplication.stored` with the number, or report the failure.
     case storeSite([UInt8], number: UInt32)
-    /// A node has these copies of the apps and no others, as it says itself. Its gossip comes from this address.
+    /// Replace a node's app upstreams with the ones it reported. `at` is the node's gossip address.
     case setUpstreams([UpstreamReport], of: NodeID, at: SocketAddress)
-    /// A node's copies can't be reached any more.
+    /// Remove the app upstreams of a node that is no longer reachable.
     case removeUpstreams(of: NodeID)
-    /// The apps did this in the last hour for a node's visitors. It is a part of all that they did.
+    /// Record the last hour's app traffic from one node's clients, which is that node's part of the cluster total.
     case recordTraffic([UpstreamTraffic], of: NodeID)
-    /// A node runs these programs of apps, and no others.
+    /// Replace the list of app programs that a node runs.
     case recordPrograms([ProgramReport], of: NodeID)
-    /// Take an app on this node out of service, or put it back.
+    /// Drain (true) or resume (false) the named app on this node.
     case setAppDraining(String, Bool)
-    /// The floating addresses are these from now on.
+    /// Replace the list of floating addresses.
     case setFloatingAddresses([FloatingAddress])
-    /// Show this on the lights from now on.
+    /// Show this signal on the status lights.
     case showSignal(Signal)
-    /// Tell people.
+    /// Log an event for the operator.
     case log(Event)
-    /// Start anew under a new node ID: another node has this one.
+    /// Restart with a new node ID, because another node uses the current one.
     case restartWithNewID
 }

@@ -1,15 +1,15 @@
 internal import Wire
 
-/// Another running node has this node's ID.
+/// A recent sighting of another running node with this node's ID.
 struct DuplicateIdentity: Sendable {
-    /// How long that is shown, unless it is heard again.
+    /// When the sighting expires unless it is repeated.
     let expiresAt: Instant
-    /// Where it was heard, as far as that is known.
+    /// The other node's address, if known.
     let source: IPAddress?
 
     private static let timeout = Duration.seconds(10)
 
-    /// It was heard, perhaps from this address, and before as in `last`.
+    /// Records a sighting. Keeps the address from `last` if `source` is nil.
     init(from source: IPAddress?, after last: DuplicateIdentity?, at now: Instant) {
         expiresAt = now.advanced(by: Self.timeout)
         self.source = source ?? last?.source

@@ -3,58 +3,58 @@ public import Publishing
 public import VRRP
 public import Wire
 
-/// Something that people are told: a line of the log, a row of the status.
+/// An event for the operator, shown in the log or the status.
 public enum Event: Equatable, Sendable {
-    /// How loud an event is.
+    /// The log level of an event.
     public enum Level: Sendable { case info, notice, warning }
 
-    /// A member's state changed; `before` is nil for one just met.
+    /// A member's state changed. `before` is nil for a new member.
     case memberChanged(Member, before: Member.State?)
     /// A virtual router changed its state.
     case transition(FloatingAddress, from: RouterState, to: RouterState, TransitionReason)
-    /// The node that holds a floating address changed, as seen from here; nil: no one is heard.
+    /// The holder of a floating address changed, as seen by this node. Nil means that no holder is known.
     case holderChanged(FloatingAddress, NodeID?)
-    /// A machine at an address that no member is known to have holds a floating address: in standard mode.
+    /// A machine that is not a known member holds a floating address (standard mode only).
     case externalHolder(FloatingAddress, IPAddress)
-    /// The leader is configured otherwise than this node.
+    /// The leader's VRRP configuration differs from this node's.
     case configurationMismatch(FloatingAddress, AdvertisementMismatch)
-    /// Another run, which is proven or which a member knows, uses this node's ID.
+    /// Another session uses this node's ID, as proven by a challenge or reported by a member.
     case duplicateIdentity(Session, keepsIdentity: Bool)
-    /// The node may serve again, or may not.
+    /// The node became able or unable to serve.
     case healthChanged(Health)
-    /// The node cannot hold a floating address here, or may run for it again (nil).
+    /// This node cannot hold a floating address, or is eligible for it again (nil).
     case addressFault(FloatingAddress, Health.Reason?)
-    /// The floating address was taken from the interface by another program, whose name may be known, and is put back.
-    /// So many times since this was told last.
+    /// Another program (named, if known) removed a floating address from its interface, and the node restores it.
+    /// `times` counts the removals since the last such event.
     case addressRemoved(FloatingAddress, by: String? = nil, times: Int = 1)
-    /// Someone who is no member claims the floating address that this node holds, and has been contradicted once.
+    /// A foreign host claimed a floating address that this node holds, and the node defended it with one announcement.
     case addressDefended(FloatingAddress, macAddress: String)
-    /// The stranger who had the floating address is no longer heard.
+    /// The foreign host that used the floating address has gone silent.
     case addressFreed(FloatingAddress)
-    /// Someone who is no member has the floating address.
+    /// A foreign host uses the floating address.
     case addressConflict(FloatingAddress, macAddress: String)
-    /// The node hands the addresses of a virtual router over to a member, or finds no one who takes them (nil).
+    /// The node is handing a virtual router's addresses over to a member, or found no successor (nil).
     case handover(FloatingAddress, to: NodeID?)
-    /// The network drops what this node sends from this address while another node holds it, or does so no more.
+    /// The network started or stopped dropping this node's packets from a floating address that another node holds.
     case sharingBlocked(IPAddress, isBlocked: Bool)
-    /// The node was taken out of service by a person, or put back.
+    /// An operator drained (true) or resumed (false) the node.
     case draining(Bool)
-    /// Something about the address that a DHCP server gives.
+    /// An event about the cluster's DHCP lease.
     case lease(LeaseEvent)
-    /// Something is wrong between this node and others; the name is that of the member, if it is about one.
+    /// A problem between this node and others appeared. `name` is the affected member's name, if any.
     case problemDetected(ClusterProblem, name: String, ClusterProblem.Evidence)
-    /// It is so no more.
+    /// A problem disappeared.
     case problemResolved(ClusterProblem, name: String)
-    /// Something about the cluster's keys.
+    /// An event about the cluster keys.
     case keys(KeyEvent)
-    /// Something about nodes that have no key in common with this one.
+    /// An event about pairing.
     case pairing(PairingEvent)
-    /// A person asked this node to show itself.
+    /// An operator asked this node to identify itself with its lights.
     case identify(until: Instant)
-    /// Something about the site; the name is that of the member, if it is about one.
+    /// An event about the site. `name` is the affected member's name, if any.
     case site(SiteEvent, name: String)
 
-    /// How loud it is.
+    /// The log level.
     public var level: Level {
         switch self {
         case .duplicateIdentity, .addressRemoved, .addressDefended, .addressConflict, .configurationMismatch: .warning
@@ -73,7 +73,7 @@ public enum Event: Equatable, Sendable {
         }
     }
 
-    /// The line that a person reads.
+    /// The log message.
     public var text: String {
         switch self {
         case .memberChanged(let member, let before):

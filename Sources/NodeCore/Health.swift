@@ -1,28 +1,28 @@
-/// What the shell knows of this node's ability to serve. A node with a reason not to serve does not run for Active.
+/// The daemon's assessment of whether this node can serve. A node that cannot serve does not run for Active.
 public struct Health: Hashable, Sendable {
-    /// Why a node cannot serve; each with the words that a person reads.
+    /// Why a node cannot serve. The payload is the message for the operator.
     public enum Reason: Hashable, Sendable {
         /// The daemon has started and has not yet checked itself.
         case starting
         /// There is no release to serve.
         case noSite(String)
-        /// The node's own request to its web server was not answered as it should be.
+        /// The node's request to its own web server did not get the expected response.
         case httpUnanswered(String)
         /// The store cannot be read.
         case storeUnreadable(String)
-        /// A read from the store takes longer than any that a visitor would wait for.
+        /// Reads from the store take longer than any client would wait.
         case storeSlow(String)
         /// No interface has a carrier.
         case linkDown(String)
-        /// An interface that the configuration names is not there.
+        /// A configured interface does not exist.
         case noSuchInterface(String)
-        /// The kernel refuses to give this node a floating address.
+        /// The kernel refuses to add a floating address.
         case cannotClaim(String)
 
-        /// Whether it is a link that is down, and nothing else.
+        /// Whether the reason is `linkDown`.
         public var isLinkDown: Bool { if case .linkDown = self { true } else { false } }
 
-        /// A word for metrics and the API.
+        /// A stable identifier for metrics and the API.
         public var name: String {
             switch self {
             case .starting: "starting"
@@ -36,7 +36,7 @@ public struct Health: Hashable, Sendable {
             }
         }
 
-        /// What a person reads.
+        /// The message for the operator.
         public var text: String {
             switch self {
             case .starting: "the first self-check isn't done yet"
@@ -47,16 +47,16 @@ public struct Health: Hashable, Sendable {
         }
     }
 
-    /// Every reason that holds now; empty on a healthy node.
+    /// All current reasons not to serve; empty on a healthy node.
     public var reasons: [Reason]
 
-    /// Whether something of this node's own that does not stand against serving needs a person.
+    /// Whether a local problem that does not prevent serving needs an operator.
     public var needsAttention: Bool
 
-    /// Whether this node has lost its data, and with them the site that the others have: it leads only while none of them can.
+    /// Whether this node has lost its data, including the cluster's site. It then leads only if no other node can.
     public var lacksData: Bool
 
-    /// Health with these reasons against it.
+    /// Creates a health value with the given reasons not to serve.
     public init(_ reasons: [Reason], needsAttention: Bool = false, lacksData: Bool = false) {
         self.reasons = reasons
         self.needsAttention = needsAttention

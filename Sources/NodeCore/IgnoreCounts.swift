@@ -1,4 +1,4 @@
-/// How often something was ignored, by reason.
+/// Counts of ignored messages, by reason.
 public struct IgnoreCounts: Sendable, Equatable {
     private var counts: [String: UInt64] = [:]
 

@@ -1,14 +1,15 @@
 internal import Membership
 internal import Wire
 
-/// What the election and the lights have to know of the other members. Made anew when a member has changed, for they
-/// ask at every event, fifty advertisements a second among them.
+/// A cached summary of the other members, for the election and the lights.
+///
+/// It is rebuilt only when a member changes, because it is read on every event, including 50 advertisements per second.
 struct MembershipView: Sendable {
     /// Another member.
     struct Peer: Hashable, Sendable {
         let node: NodeID
         let address: SocketAddress?
-        /// Its VRRP priority.
+        /// The peer's VRRP priority.
         let priority: UInt8
 
         init(_ member: Member) {
@@ -16,26 +17,26 @@ struct MembershipView: Sendable {
         }
     }
 
-    /// The members that are alive, serve, and are not drained, sorted by node ID.
+    /// The peers that can take over (alive, serving and not drained), sorted by node ID.
     let candidates: [Peer]
-    /// The members that are alive or suspect, sorted by node ID.
+    /// The peers that are alive or suspect, sorted by node ID.
     let presentPeers: [Peer]
-    /// Whether another member is alive, or at least suspect.
+    /// Whether any peer is alive or suspect.
     let hasPresentPeers: Bool
-    /// How many others there are, the dead included.
+    /// The number of peers, including dead ones.
     let peerCount: Int
-    /// Whether another member died.
+    /// Whether any peer is dead.
     let hasDeadPeers: Bool
-    /// They, as membership knows them.
+    /// The full membership records of `presentPeers`.
     let presentMembers: [Member]
-    /// Where the members are that are alive or suspect.
+    /// The gossip addresses of `presentPeers`.
     let presentAddresses: [SocketAddress]
-    /// Where the dead were.
+    /// The last known addresses of dead peers.
     let deadAddresses: [SocketAddress]
-    /// Who is at an address, the dead included: one may have been called dead too early, and still lead.
+    /// Peers by IP address. Includes dead peers, because one that was wrongly declared dead may still be the leader.
     let nodesByIP: [IPAddress: NodeID]
 
-    /// What follows from these members for `node`.
+    /// Builds the view that `node` has of `members`.
     init(of node: NodeID, among members: [Member]) {
         let others = members.filter { $0.id != node }
         peerCount = others.count

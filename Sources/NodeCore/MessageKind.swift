@@ -1,52 +1,52 @@
 internal import VRRP
 internal import Wire
 
-/// The first byte of a message says which part of the node it is for. A kind that no part knows is counted and
-/// skipped, so that newer nodes can talk to older ones.
+/// The first byte of a message, which selects its handler. Unknown kinds are counted and skipped, for forward
+/// compatibility.
 enum MessageKind {
     /// SWIM's messages.
     static let membership: ClosedRange<UInt8> = 0x10...0x1F
     /// An advertisement: the rest is the VRRP message of RFC 9568 §5.2.
     static let advertisement: UInt8 = 0x20
-    /// A question to a holder whose lifeline has ended: whoever is Active answers by an advertisement.
+    /// A query to a holder whose lifeline has closed. An Active node responds with an advertisement.
     static let livenessQuery: UInt8 = 0x21
-    /// The holder asks the receiver to take a virtual router's addresses over.
+    /// The holder asks the receiver to take over a virtual router's addresses.
     static let handoverOffer: UInt8 = 0x22
-    /// The former holder has let go of a virtual router's addresses.
+    /// The former holder has released a virtual router's addresses.
     static let handoverComplete: UInt8 = 0x23
-    /// A stranger has a floating address, as a member found out that held it.
+    /// An `AddressConflictReport`: the holder found a foreign host using a floating address.
     static let addressConflict: UInt8 = 0x24
-    /// A node's part in answering for the floating addresses: `ShareAnnouncement` reads it.
+    /// A node's load sharing state, decoded by `ShareAnnouncement`.
     static let shareAnnouncement: UInt8 = 0x25
-    /// Sent from a floating address that the receiver holds, to find out whether the network allows it.
+    /// A probe sent from a floating address that the receiver holds, to test whether the network allows that source.
     static let shareProbe: UInt8 = 0x26
-    /// It does.
+    /// The holder's response to `shareProbe`.
     static let shareProbeAck: UInt8 = 0x27
-    /// A command that people gave on another node.
+    /// A `NodeCommand` that an operator issued on another node.
     static let command: UInt8 = 0x30
-    /// The cluster's keys, for one that lacks the newest.
+    /// A `KeyMessage`, for a member that lacks the newest key.
     static let keys: UInt8 = 0x40
-    /// The cluster is complete: whoever gathers nodes without a key does so no more. The body is one byte: 1 if a person says so, for nodes too on
-    /// which another person has said that they gather; else 0.
+    /// Closes the receiver's pairing window. The body is one byte: 1 for an operator's command, which also closes
+    /// windows that an operator reopened; otherwise 0.
     static let pairingComplete: UInt8 = 0x41
-    /// What a node knows of the address that a DHCP server gives the cluster.
+    /// A `LeaseMessage` about the cluster's DHCP lease.
     static let lease: UInt8 = 0x50
-    /// How it stands with a node's site, and the records that all share: `SiteReplication` reads it.
+    /// A node's site status and the shared records, decoded by `SiteReplication`.
     static let site: UInt8 = 0x60
-    /// How it stands with a node's copies of the apps: `UpstreamReport` reads it.
+    /// The status of a node's app instances, decoded by `UpstreamReport`.
     static let apps: UInt8 = 0x70
-    /// What the apps did for a node's visitors in the last hour: `UpstreamTraffic` reads it.
+    /// The last hour's app traffic from a node's clients, decoded by `UpstreamTraffic`.
     static let appTraffic: UInt8 = 0x71
-    /// Which programs of apps a node runs: `ProgramReport` reads it.
+    /// The app programs that a node runs, decoded by `ProgramReport`.
     static let programs: UInt8 = 0x72
 }
 
-/// Which virtual router a message is about: the body of an offer and of what follows it.
+/// Identifies a virtual router in the body of a handover message.
 struct RouterReference: Hashable, Sendable {
     let virtualRouterID: UInt8
     let isIPv4: Bool
 
-    /// The message of this kind.
+    /// Encodes a message of the given kind with this reference as its body.
     func message(_ kind: UInt8) -> [UInt8] { [kind, virtualRouterID, isIPv4 ? 4 : 6] }
 
     /// Decodes a message whose kind is known.
@@ -56,25 +56,26 @@ struct RouterReference: Hashable, Sendable {
         isIPv4 = try reader.readInteger(UInt8.self) == 4
     }
 
-    /// What speaks of `router`.
+    /// Creates a reference to `router`.
     init(_ router: FloatingRouter) {
         virtualRouterID = router.vrrp.configuration.virtualRouterID
         isIPv4 = router.addresses.first?.ip.isIPv4 ?? true
     }
 }
 
-/// What one node may ask of another on behalf of people. Each names the node that is meant, for a datagram may reach the
-/// heir of an address.
+/// An operator command relayed between nodes. Each names its target, because the IP address may have passed to another
+/// node.
 enum NodeCommand: Hashable, Sendable {
-    /// Show yourself for so long, and answer; an older version names neither the time nor a number, and wants no answer (0).
+    /// Blink for `seconds`, and respond. Older versions send neither duration nor number, and expect no response
+    /// (number 0).
     case identify(NodeID, seconds: UInt16, number: UInt32)
-    /// Show yourself no more, and answer.
+    /// Stop blinking, and respond.
     case stopIdentify(NodeID, number: UInt32)
-    /// The answer to either: it is done, and the lights that there are show it.
+    /// The response to `identify` or `stopIdentify`.
     case identifyAck(NodeID, number: UInt32, hasLights: Bool)
-    /// Go out of service, or come back.
+    /// Drain (true) or resume (false) the node.
     case setDraining(NodeID, Bool)
-    /// Take one app out of service, or put it back.
+    /// Drain (true) or resume (false) one app.
     case setAppDraining(NodeID, app: String, Bool)
 
     private enum Code {
@@ -87,7 +88,7 @@ enum NodeCommand: Hashable, Sendable {
         static let resumeApp: UInt8 = 7
     }
 
-    /// The message: kind, code, node, body.
+    /// The wire format: kind, code, node ID, body.
     var encoded: [UInt8] {
         var writer = ByteWriter()
         writer.writeInteger(MessageKind.command)

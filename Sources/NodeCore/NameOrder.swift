@@ -1,17 +1,16 @@
-/// The order in which people look for names: by letters, whatever their case, and by numbers as they are counted, so that
-/// node-2 stands before node-10.
+/// Natural sort order for names: case-insensitive, with digits compared as numbers, so node-2 comes before node-10.
 public enum NameOrder {
-    /// Whether `left` stands before `right`.
+    /// Whether `left` sorts before `right`.
     public static func isBefore(_ left: String, _ right: String) -> Bool {
         let (one, other) = (parts(of: left), parts(of: right))
         for (part, counterpart) in zip(one, other) where part != counterpart { return part < counterpart }
-        // Names that differ in case alone, or in zeros before a number, have an order, too.
+        // Names that differ only in case or leading zeros still need a stable order.
         return one.count == other.count ? left < right : one.count < other.count
     }
 
-    /// A letter or sign, or all digits of a number.
+    /// One non-digit character, or a run of digits.
     private enum Part: Comparable {
-        /// How many digits it has without the zeros before them, and these.
+        /// The digit count and the digits, both without leading zeros.
         case number(Int, String)
         case letter(String)
     }

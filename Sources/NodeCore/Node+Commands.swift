@@ -1,10 +1,10 @@
 public import Membership
 public import Wire
 
-/// What people ask on one node of another.
+/// Operator commands that target another node.
 extension Node {
-    /// Counts a member that is gone for good as one no more, here and on every other node.
-    /// - Returns: nil when no such member is known, or it is there.
+    /// Removes a permanently departed member from the member list of every node.
+    /// - Returns: Nil if the member is unknown or still present.
     public mutating func forget(_ node: NodeID, at now: Instant) -> [Action]? {
         guard !isStopped, let swimActions = membership.forget(node, at: now) else { return nil }
         var actions: [Action] = []
@@ -13,10 +13,11 @@ extension Node {
         return actions
     }
 
-    /// The peers of earlier runs that have not been heard of since: they are on no list, but may lack the newest key.
+    /// Stored peers that have not been seen since startup. They are not in the member list, but may lack the newest
+    /// key.
     public var unseenPeers: [KnownPeer] { membership.unseenPeers }
 
-    /// The sending of a command; nil when no member that can be reached has that ID.
+    /// Sends a command three times, in case of packet loss. Returns nil if the member is not present.
     mutating func sendCommand(_ command: NodeCommand, to node: NodeID) -> [Action]? {
         guard !isStopped else { return [] }
         guard let address = presentAddress(of: node) else { return nil }
@@ -25,7 +26,7 @@ extension Node {
         return actions
     }
 
-    /// Where the member with this ID is; nil if none that can be reached has it.
+    /// The gossip address of a member; nil unless it is alive or suspect.
     func presentAddress(of node: NodeID) -> SocketAddress? {
         membership.members.first { $0.id == node && $0.state.isPresent }?.address
     }

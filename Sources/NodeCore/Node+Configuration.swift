@@ -3,23 +3,23 @@ public import Releases
 public import Wire
 
 extension Node {
-    /// What a node is told at its start.
+    /// The settings and stored state that a node starts with.
     public struct Configuration: Sendable {
-        /// How advertisements travel.
+        /// How advertisements are sent.
         public enum Mode: Sendable {
             /// Sealed like gossip.
             case sealed
-            /// As packets of their own, so that others than nodes can be in the group (RFC 9568 §5.1).
+            /// As plain VRRP packets, so that third-party routers can join the group (RFC 9568 §5.1).
             case standard
         }
 
-        /// The name that people read.
+        /// The node's display name.
         public var name: String
         /// The port of this node's web server.
         public var httpPort: UInt16
-        /// The cluster's keys, as its file names them.
+        /// The cluster keys from the configuration file.
         public var sealingKeys: SealingKeys
-        /// The keys that are in force in place of those, since they were rotated.
+        /// The stored key ring, which replaces `sealingKeys` after a rotation.
         public var keyRing: KeyRing?
         /// The floating addresses of the cluster; the same on each node.
         public var floatingAddresses: [FloatingAddress]
@@ -29,53 +29,53 @@ extension Node {
         public var interval: UInt16
         /// Whether a node of a higher priority takes over from a healthy Active node.
         public var preempt: Bool
-        /// How advertisements travel.
+        /// How advertisements are sent.
         public var mode = Mode.sealed
-        /// How long after its start a node of a higher priority lets a healthy Active node be.
+        /// How long after startup a higher-priority node waits before it preempts a healthy Active node.
         public var preemptDelay = Duration.zero
-        /// Whether several addresses are spread over the nodes.
+        /// Whether multiple floating addresses are rebalanced across the nodes.
         public var rebalancesAddresses = true
-        /// Peers to call beside those that discovery finds.
+        /// Peers to contact in addition to those that discovery finds.
         public var seeds: [SocketAddress]
-        /// Stands for this node's private pages (`MemberInfo.privacy`); nil if it has none.
+        /// A fingerprint of this node's private pages and their access rules; nil if it has none.
         public var privatePagesFingerprint: UInt32?
-        /// The timers of membership.
+        /// The SWIM timers.
         public var membership: SWIM.Configuration
 
-        /// What it needs to pair; nil where nobody without a key is let in.
+        /// The pairing identity and state; nil if pairing is disabled.
         public var pairing: PairingSetup?
 
-        /// What `Action.storeSite` had kept on disk last; nil for a node that has never shared anything.
+        /// The bytes last written by `Action.storeSite`; nil if the node has never stored replicated state.
         public var storedSiteState: [UInt8]?
-        /// The release that the store says was active last.
+        /// The last active release, according to the object store.
         public var activeRelease: ReleaseID?
 
-        /// The VRID of the address that the LAN's DHCP server is asked for; nil if it is not asked.
+        /// The VRID for the floating address leased by DHCP; nil if DHCP is not used.
         public var leasedRouterID: UInt8?
-        /// What an earlier run kept on disk of that address.
+        /// The lease record stored by a previous run.
         public var storedLease: LeaseRecord?
 
-        /// How long a node listens before it runs for Active: long enough to meet the peers of its LAN (a few
-        /// milliseconds on a wire, some hundred on a busy radio), short enough that no one waits for the page.
+        /// How long a node listens before it runs for Active. Long enough to discover peers (a few milliseconds on a
+        /// wire, some hundred on busy Wi-Fi), and short enough not to delay serving noticeably.
         public var startupDelay = Duration.milliseconds(500)
-        /// The same for one without a key: the others on its network have to find out first which of them is the group's. Else
-        /// each of them would lead for a moment.
+        /// The startup delay while pairing. Nodes must first agree on a group, or each of them would briefly lead.
         public var pairingStartupDelay = Duration.seconds(4)
-        /// How long a node looks for others before its lights call it alone.
+        /// How long a node looks for peers before its lights show `alone`.
         public var joinTimeout = Duration.seconds(5)
-        /// How long a stranger's answer for a floating address counts: beyond the lease of a holder that has just died,
-        /// whose kernel answers to its end, and beyond the time between two probes.
+        /// How long an address conflict lasts after the foreign host's last response. Longer than the probe interval,
+        /// and than the address lifetime during which a dead holder's kernel still responds.
         public var conflictTimeout = Duration.seconds(3)
-        /// How long the node thread of a holder may stand still and go on if nobody has taken over meanwhile: less than
-        /// the lease that it renews.
+        /// How long a holder's node thread may stall and still continue, if no other node has taken over. Shorter than
+        /// the address lifetime.
         public var maxStallDuration = Duration.milliseconds(700)
-        /// How long a holder may be held up, whose machine gives signs of life: in sealed mode. Longer than a kernel usually
-        /// keeps a real-time thread from running; no longer than it takes people to notice.
+        /// Extra time for a silent holder whose kernel answers liveness probes (sealed mode only). Longer than the
+        /// usual scheduling delay of a real-time thread, but too short for users to notice.
         public var livenessGracePeriod = Duration.milliseconds(50)
-        /// How often the lease of a held address is renewed: a quarter of the shortest lease that the kernel knows.
+        /// How often a held address's lifetime is extended: a quarter of the shortest lifetime that the kernel
+        /// supports.
         public var addressRenewalInterval = Duration.milliseconds(250)
 
-        /// A configuration with the default timers.
+        /// Creates a configuration with the default timers.
         public init(
             name: String, httpPort: UInt16, sealingKeys: SealingKeys, floatingAddresses: [FloatingAddress],
             priority: UInt8 = 100,

@@ -1,11 +1,11 @@
 public import Wire
 
-/// What the node's surroundings say of it.
+/// Health updates from the daemon.
 extension Node {
-    /// The shell has looked at the node: what stands against its serving, and the release it serves (the first eight
-    /// bytes of the release ID; 0 for none).
+    /// Applies the result of the daemon's self-check. `release` is the first eight bytes of the served release's ID, or
+    /// 0.
     ///
-    /// `obstacles` stand against single floating addresses: the node serves, and runs for every other address.
+    /// `faults` affect individual floating addresses: the node keeps serving, and runs for all other addresses.
     public mutating func update(
         health: Health, faults: [IPAddress: Health.Reason] = [:], release: UInt64, at now: Instant
     ) -> [Action] {

@@ -3,47 +3,51 @@ internal import Publishing
 internal import VRRP
 public import Wire
 
-/// Whether a node does its work, and how far it is on its way out.
+/// Where a node is in its startup, drain and shutdown.
 struct NodeLifecycleState: Sendable {
-    /// Whether it is out of service, or is on its way there.
+    /// Whether the node is draining or drained.
     var isDraining = false
-    /// Whether a person has put it back into service, and it has not begun to run for leader since.
+    /// Whether an operator has resumed the node, and it has not rejoined the election yet.
     var wasJustResumed = false
-    /// Whether it has listened long enough to run for Active, and knows what the others have on record.
+    /// Whether the startup delay is over, and the shared records have synced or timed out.
     var hasSynced = false
-    /// Whether it is on its way out: it hands its addresses over first.
+    /// Whether the node is shutting down. It hands its addresses over first.
     var isStopping = false
-    /// Whether it does nothing any more.
+    /// Whether the node has stopped and ignores further events.
     var isStopped = false
 }
 
-/// In service or out of it. A person's last word counts: all nodes share it, and the node keeps it on its own disk as well, as
-/// earlier versions did.
+/// Drain, resume and shutdown.
+///
+/// The latest operator command wins. It is kept in the shared records and, as in earlier versions, on the node's own
+/// disk.
 extension Node {
-    /// Whether it is out of service, or is on its way there.
+    /// Whether the node is draining or drained.
     public var isDraining: Bool { lifecycle.isDraining }
-    /// Whether it is on its way out: it hands its addresses over first.
+    /// Whether the node is shutting down. It hands its addresses over first.
     var isStopping: Bool { lifecycle.isStopping }
-    /// Whether it does nothing any more.
+    /// Whether the node has stopped and ignores further events.
     public var isStopped: Bool { lifecycle.isStopped }
 
-    /// How long at most a node that has started waits for what the others have on record before it runs for Active.
+    /// How long a starting node waits for the shared records before it runs for Active anyway.
     private static let recordSyncTimeout = Duration.seconds(1)
 
-    /// Takes the node out of service, or puts it back.
+    /// Drains or resumes this node.
     public mutating func setDraining(_ draining: Bool, at now: Instant) -> [Action] {
-        // Of a node that never was out of service there is no record.
+        // A node that was never drained has no record, and resuming it creates none.
         guard !isStopped, draining || isDraining || site.isDrained(session.node) != nil else { return [] }
         var actions: [Action] = []
-        // What the shell then keeps of this is on the disk before the record is: see `restoreDraining`.
+        // This order makes the daemon store its local drain flag before the shared record: see `restoreDraining`.
         changeDraining(to: draining, at: now, into: &actions)
         perform(site.setDrained(draining, session.node, at: now), into: &actions)
         reconcile(at: now, into: &actions)
         return actions
     }
 
-    /// The node has started, and this is what its disk says apart from the shared records. If those say something else, it is the
-    /// later word: an earlier version of the program, which has no records, was told it.
+    /// Restores the local drain flag at startup.
+    ///
+    /// If the flag and the shared records disagree, the flag is newer: an earlier version without shared records wrote
+    /// it.
     public mutating func restoreDraining(_ draining: Bool, at now: Instant) -> [Action] {
         guard site.isDrained(session.node) == nil else { return setDraining(draining, at: now) }
         guard !isStopped, draining != isDraining else { return [] }
@@ -53,7 +57,7 @@ extension Node {
         return actions
     }
 
-    /// Does what the shared records say, if that is news.
+    /// Applies this node's drain state from the shared records, if it has changed.
     mutating func applyDrainRecord(at now: Instant, into actions: inout [Action]) {
         guard let draining = site.isDrained(session.node) else { return }
         changeDraining(to: draining, at: now, into: &actions)
@@ -66,20 +70,20 @@ extension Node {
         updateMemberInfo(at: now, into: &actions)
     }
 
-    /// What becomes of a person's word on a node's service.
+    /// When a drain or resume command takes effect on its target.
     public enum DrainDelivery: Hashable, Sendable {
-        /// The node follows it now.
+        /// The node applies the command now.
         case immediate
-        /// The node is off, or can't be reached: it follows when it is back.
+        /// The node is off or unreachable, and applies the command when it returns.
         case deferred
-        /// The node is off, and of a version that has to be told itself.
+        /// The node is unknown, or it is off and its version accepts only direct commands.
         case undeliverable
     }
 
-    /// Takes a node out of service, or puts it back; this one, or any member, whether it is there or not.
+    /// Drains or resumes any member, including this node and absent members.
     ///
-    /// To a member of an earlier version a command goes out three times, for a datagram may get lost and nobody acknowledges it.
-    /// What came of it shows in what the member says of itself.
+    /// A member of an earlier version is sent the command three times, because it is not acknowledged. The result shows
+    /// in that member's gossip.
     public mutating func setDraining(
         _ draining: Bool, of node: NodeID, at now: Instant
     ) -> (hearing: DrainDelivery, actions: [Action]) {
@@ -92,20 +96,21 @@ extension Node {
         return (member.state.isPresent ? .immediate : .deferred, actions)
     }
 
-    // MARK: - Before it leads
+    // MARK: - Startup
 
-    /// When it runs for Active at the latest, whatever the others have on record.
+    /// The latest time at which the node runs for Active, even if the shared records have not synced.
     var syncDeadline: Instant { max(startupDelayEndsAt, peerStatusDeadline).advanced(by: Self.recordSyncTimeout) }
 
-    /// One that was off may have been taken out of service meanwhile.
+    /// Marks the initial sync as done or timed out. The node waits for it, because it may have been drained while it
+    /// was off.
     mutating func updateSyncState(at now: Instant) {
         guard !lifecycle.hasSynced, now >= startupDelayEndsAt else { return }
         lifecycle.hasSynced = !isAwaitingPeerStatus(at: now) && !site.hasUnsyncedPeers || now >= syncDeadline
     }
 
-    // MARK: - The end
+    // MARK: - Shutdown
 
-    /// Gives up every floating address and says good-bye at once: for whoever cannot wait for a successor.
+    /// Releases all floating addresses and leaves the cluster immediately, without waiting for a successor.
     public mutating func stopNow(at now: Instant) -> [Action] {
         guard !isStopped else { return [] }
         var actions: [Action] = []
@@ -117,8 +122,9 @@ extension Node {
         return actions
     }
 
-    /// Hands every floating address over, then says good-bye; `isStopped` tells when that is done. Where there is nobody
-    /// to take over, that is at once, and some intervals later at the latest.
+    /// Hands all floating addresses over, then leaves the cluster; `isStopped` becomes true when that is done.
+    ///
+    /// Without a successor this happens immediately, and otherwise within a few intervals.
     public mutating func stop(at now: Instant) -> [Action] {
         guard !isStopped, !isStopping else { return [] }
         var actions: [Action] = []

@@ -4,20 +4,20 @@ internal import VRRP
 public import Wire
 
 extension Node {
-    /// This node has another address than before, or one more: it calls everybody, for others may not know where it is,
-    /// or may be reached for the first time.
+    /// Reports that this node's own IP addresses changed. Restarts discovery, because peers may not know the new
+    /// address or may have just become reachable.
     public mutating func addressesChanged(at now: Instant) -> [Action] {
         guard !isStopped else { return [] }
         membership.restartDiscovery(at: now)
         return []
     }
 
-    /// Where the other members are, or were when they were last heard of.
+    /// The current or last known IP addresses of all peers.
     public var peerAddresses: Set<IPAddress> {
         Set(membershipView.nodesByIP.keys).union(membership.unseenPeers.map(\.lastAddress.ip))
     }
 
-    /// Carries out what membership wants.
+    /// Executes SWIM's actions.
     mutating func perform(_ swimActions: [SWIM.Action], at now: Instant, into actions: inout [Action]) {
         if swimActions.contains(where: { if case .changed = $0 { true } else { false } }) {
             membershipView = MembershipView(of: session.node, among: membership.members)
@@ -32,7 +32,7 @@ extension Node {
             case .changed(let member, let before):
                 if member.info.isForgotten { perform(site.removeDrainRecord(of: member.id, at: now), into: &actions) }
                 guard member.id != session.node, member.state != before else { continue }
-                // Visitors can't wait until it is certain.
+                // Stop using a peer's upstreams as soon as it is suspect: clients cannot wait for confirmation.
                 if member.state != .alive { removeUpstreams(of: member.id, into: &actions) }
                 actions.append(.log(.memberChanged(member, before: before)))
                 if member.state == .alive && before != .suspect {
@@ -45,7 +45,7 @@ extension Node {
         }
     }
 
-    /// Someone has come, perhaps with a whole part of the network behind it: what holds addresses says so there too.
+    /// Announces the held addresses again after a member joins, because a network partition may have just healed.
     private mutating func reannounceAddresses(at now: Instant, into actions: inout [Action]) {
         for index in routers.indices {
             perform(routers[index].vrrp.announceAgain(at: now), of: index, at: now, into: &actions)
@@ -57,7 +57,7 @@ extension Node {
         send(payload, to: [destination], into: &actions)
     }
 
-    /// Seals a payload, and sends it to all of these: once, unless keys are changing and not all have the same.
+    /// Seals a payload and sends it to every destination. It is sealed once per key needed, which is usually one.
     mutating func send(_ payload: [UInt8], to destinations: [Destination], into actions: inout [Action]) {
         do {
             guard link.sealingKeys.keys.count > 1 else {
@@ -78,7 +78,7 @@ extension Node {
         }
     }
 
-    /// Tells the members what has changed in this node.
+    /// Gossips this node's current `MemberInfo`.
     mutating func updateMemberInfo(at now: Instant, into actions: inout [Action]) {
         var info = MemberInfo(
             name: configuration.name, httpPort: configuration.httpPort,
@@ -95,9 +95,10 @@ extension Node {
         perform(membership.update(info, at: now), at: now, into: &actions)
     }
 
-    /// Another running node has proven that it has this node's ID, or a member knows of a later run that had it. The one
-    /// that has started more often keeps it: a copied or restored card has the older count. Both come to the same
-    /// verdict, for both compare the same two sessions.
+    /// Resolves a node ID conflict with another session, which was proven by a challenge or reported by a member.
+    ///
+    /// The higher boot count keeps the ID, because a cloned or restored SD card has the lower one. Both nodes compare
+    /// the same two sessions, so they reach the same result.
     mutating func handleDuplicateNodeID(
         _ other: Session, from source: IPAddress?, at now: Instant, into actions: inout [Action]
     ) {
@@ -113,7 +114,7 @@ extension Node {
         actions.append(.restartWithNewID)
     }
 
-    /// Somebody asks something of this node on another one.
+    /// Handles an operator command relayed by another node.
     mutating func receiveCommand(
         _ payload: [UInt8], from source: SocketAddress, sender: Session, at now: Instant, into actions: inout [Action]
     ) {

@@ -2,23 +2,23 @@ public import Membership
 internal import Publishing
 public import Wire
 
-/// What a node knows from its start on.
+/// Values that are fixed when the node starts.
 struct StartupInfo: Sendable {
-    /// When it started.
+    /// When the node started.
     let time: Instant
-    /// Whether it looks for others without a key before it does anything else.
+    /// Whether the node started with its pairing window open.
     let isPairing: Bool
-    /// The names of the peers that an earlier run has known.
+    /// The names of the peers stored by a previous run.
     let formerPeers: [NodeID: String]
 }
 
 extension Node {
-    /// A node that has just started.
+    /// Creates a node that has just started.
     /// - Parameters:
-    ///   - session: this run: the node ID, the boot counter that was raised for it, fresh salt.
-    ///   - linkSecret: 32 random bytes of this run, for the challenges.
-    ///   - known: the peers that an earlier run kept on disk.
-    ///   - random: drives every choice the node leaves to chance.
+    /// - session: This run's node ID, incremented boot counter and fresh salt.
+    /// - linkSecret: 32 random bytes for this run's challenges.
+    /// - known: The peers stored by a previous run.
+    /// - random: The source of all the node's random choices.
     public init(
         _ configuration: Configuration, session: Session, linkSecret: [UInt8], known: [KnownPeer],
         random: SeededGenerator, at now: Instant
@@ -36,7 +36,7 @@ extension Node {
                 random: SeededGenerator(seed: session.salt), makeNonce: $0.makeNonce, at: now)
         }
         pairing?.updateKeyHistory(keys.ring)
-        // The keys may have got to the disk, and the record that names the newest not.
+        // The previous run may have stored the keys, but not the pairing record that names the newest one.
         for case .store(let record) in pairing?.keyChanged(to: keys.ring.newest.key) ?? [] {
             pairingStorage.stage(record)
         }

@@ -3,92 +3,91 @@ public import Publishing
 internal import VRRP
 public import Wire
 
-/// The whole logic of one node: sealing, membership, election, lights. It touches no socket, clock, file or random
-/// source; it is handed what happened and the time, and answers with what to do.
+/// The complete logic of one node, as a sans-I/O state machine: sealing, membership, election and lights.
 ///
-/// The same value runs in the daemon, in the simulator and in unit tests.
+/// It uses no socket, clock, file or system randomness. It takes events and the current time, and returns ``Action``s,
+/// so the same value runs in the daemon, the simulator and unit tests.
 ///
-/// Start reading here. Whatever happens to a node comes in by one of its functions and goes the same way: the part that it is
-/// for learns from it (`dispatch` says which part has which message), then the node draws its conclusions from all that it
-/// knows (`settle`). What is to be done is a list of ``Action``s. Some news is only noted, and judged when its time has come
-/// (`deadlineReached`).
+/// Start reading here. Every event takes the same path: the responsible component handles it (`dispatch` routes
+/// messages), then `reconcile` derives the actions from the whole state. Some events are only recorded, and are
+/// evaluated later in `deadlineReached`.
 ///
-/// Each part is a value of its own, and a file `Node+…` beside it connects the two.
+/// Each component is a separate value, connected to the node by a `Node+…` file next to it.
 public struct Node: Sendable {
     let configuration: Configuration
-    /// This run of this node.
+    /// The identity of the current run of this node.
     public let session: Session
     let startup: StartupInfo
 
-    // MARK: Whom it knows, and how it speaks with them
+    // MARK: Peers and transport
 
     var link: SealedLink
-    /// The cluster's keys, and who has which.
+    /// The cluster keys, and which member has which.
     var keys: KeyRotation
     var keyNotifications: KeyNotificationState
-    /// Nodes that have no key in common with this one; nil where nobody is let in.
+    /// The pairing state machine; nil if pairing is disabled.
     var pairing: Pairing?
     var pairingStorage = PairingStorage()
     var pairingCompleteLimiter = PairingCompleteLimiter()
     var membership: SWIM
-    /// What the members mean for election and lights.
+    /// A cached summary of `membership`, for the election and the lights.
     var membershipView: MembershipView
-    /// The other node that runs with this one's ID, if there is one.
+    /// Set while another running node is known to have this node's ID.
     var duplicateIdentity: DuplicateIdentity?
 
-    // MARK: The floating addresses
+    // MARK: Floating addresses
 
     var routers: [FloatingRouter]
-    /// Connections whose end shows that a holder's process has died.
+    /// Detects from closed connections that a holder's process has exited.
     var lifelines = LifelineMonitor()
     var rebalancer = AddressRebalancer()
-    /// Its part in answering for addresses that another node holds.
+    /// Load sharing for the floating addresses.
     var sharing = LoadSharingState()
     var standardMode = StandardModeState()
-    /// The address that a DHCP server gives; nil if addresses are configured.
+    /// The DHCP lease state; nil if the cluster does not use DHCP.
     var leaseManager: LeaseManager?
-    /// Machines that are no members and have a floating address.
+    /// Tracks foreign hosts that use a floating address.
     var conflicts = AddressConflictDetector()
-    /// The floating addresses that other programs have taken from their interface.
+    /// A limiter for each floating address that another program has removed from its interface.
     var removalLimiters: [IPAddress: AddressRemovalLimiter] = [:]
-    /// How many advertisements have gone out.
+    /// The number of sealed advertisements sent.
     var advertisementCount: UInt64 = 0
 
-    // MARK: The site
+    // MARK: Site and apps
 
-    /// Which release all nodes serve, and how far this one is with it.
+    /// The replication state: which release the cluster serves, and this node's progress towards it.
     public internal(set) var site: SiteReplication
     var siteNotifications = SiteNotificationState()
-    /// Whether visitors get the site from this node; nil before that was first decided.
+    /// Whether this node serves the site to clients; nil until first decided.
     public internal(set) var siteAccess: SiteAccess?
-    /// Stands for this node's private pages (`MemberInfo.privacy`).
+    /// A fingerprint of this node's private pages and their access rules.
     var privatePagesFingerprint: UInt32?
-    /// The first bytes of the release that it serves.
+    /// The first eight bytes of the served release's ID; 0 for none.
     var servedReleasePrefix: UInt64 = 0
 
-    /// What this node and the others say of their copies of the apps.
+    /// The app instance reports exchanged with peers.
     var apps = AppReportState()
 
-    // MARK: How it is
+    // MARK: Status
 
     var health = Health.starting
-    /// What is taken from the configured priority.
+    /// The amount subtracted from the configured priority.
     var priorityPenalty: UInt8 = 0
     var lifecycle = NodeLifecycleState()
-    /// What is wrong between this node and others.
+    /// The current problems between this node and others.
     var diagnosis: Diagnosis
     var identifyTracker = IdentifyTracker()
-    /// Whether the node has lights that show anything: said to whoever asks it to show itself.
+    /// Whether the node has working status lights. Reported in responses to identify requests.
     public var hasLights = true
-    /// What its lights show.
+    /// The signal that the lights show.
     var currentSignal: Signal?
     var ignored = IgnoreCounts()
-    /// When `deadlineReached` was called last.
+    /// When `deadlineReached` was last called.
     var lastTickAt: Instant
 
-    // MARK: What happens to a node
+    // MARK: Events
 
-    /// A datagram came in.
+    /// Handles an incoming datagram.
     public mutating func receive(_ datagram: [UInt8], from source: SocketAddress, at now: Instant) -> [Action] {
         guard !isStopped else { return [] }
         var actions: [Action] = []
@@ -114,7 +113,7 @@ public struct Node: Sendable {
         return actions
     }
 
-    /// Hands a message to the part of the node that it is for.
+    /// Routes a decrypted message to its handler.
     mutating func dispatch(
         _ payload: [UInt8], from source: SocketAddress, sender: Session, at now: Instant, into actions: inout [Action]
     ) {
@@ -146,41 +145,41 @@ public struct Node: Sendable {
         }
     }
 
-    // MARK: What follows from it
+    // MARK: Reconciliation
 
-    /// Draws the conclusions anew from all that is known. Later steps rest on earlier ones.
+    /// Derives the necessary actions from the node's whole state. Later steps depend on earlier ones.
     mutating func reconcile(at now: Instant, into actions: inout [Action]) {
         guard !isStopped else { return }
-        // Which release all serve, and whether visitors get it here.
+        // The cluster's release, and whether this node serves it.
         reconcileSite(at: now, into: &actions)
-        // Which address a DHCP server gives, and who asks it.
+        // The leased address, and which node runs the DHCP client.
         reconcileLease(at: now, into: &actions)
-        // Which key seals, and who is to be given a newer one.
+        // The sealing key, and which peers need a newer one.
         reconcileKeys(at: now, into: &actions)
-        // Who without a key is let in.
+        // The admission of nodes without a key.
         reconcilePairing(at: now, into: &actions)
-        // Which floating addresses this node runs for, and in what place.
+        // The floating addresses that this node runs for, and its rank.
         reconcileRouters(at: now, into: &actions)
-        // Who else answers for them.
+        // The nodes that share the load of those addresses.
         reconcileSharing(at: now, into: &actions)
-        // Whether others may use its apps.
+        // Whether peers may use this node's apps.
         reconcileApps(at: now, into: &actions)
-        // Whose end it wants to hear of at once.
+        // The holders to monitor for a process exit.
         reconcileLifelines(into: &actions)
-        // Whether an address is better off on another node.
+        // Whether an address should move to a less loaded node.
         rebalanceAddresses(at: now, into: &actions)
         if isStopping && !sharing.hasOpenConnections && routers.allSatisfy({ $0.vrrp.state != .active }) {
             perform(membership.leave(at: now), at: now, into: &actions)
             lifecycle.isStopped = true
         }
-        // What the lights show.
+        // The status lights.
         updateSignal(at: now, into: &actions)
     }
 
-    // MARK: Time
+    // MARK: Timers
 
-    /// How long gossip may wait for something else to wake the node, which is most often an advertisement: each waking
-    /// costs more than what is done then, and membership counts in tenths of a second.
+    /// How long gossip may be delayed to share a wakeup with another event, usually an advertisement. A wakeup costs
+    /// more than the work itself, and SWIM's timers count in tenths of a second.
     private static let gossipSlack = Duration.milliseconds(10)
 
     private mutating func gossipIfDue(at now: Instant, into actions: inout [Action]) {
@@ -188,7 +187,7 @@ public struct Node: Sendable {
         perform(membership.deadlineReached(at: now), at: now, into: &actions)
     }
 
-    /// The instant to call `deadlineReached(at:)`, unless something else happens before.
+    /// When to call `deadlineReached(at:)`. Any event can change it.
     public var nextDeadline: Instant {
         guard !isStopped else { return Instant(nanoseconds: .max) }
         var next = membership.nextDeadline.advanced(by: Self.gossipSlack)
@@ -216,7 +215,7 @@ public struct Node: Sendable {
         return next
     }
 
-    /// Time has come to, or passed, `nextDeadline`.
+    /// Runs the timers that are due. Call it at or after `nextDeadline`.
     public mutating func deadlineReached(at now: Instant) -> [Action] {
         guard !isStopped else { return [] }
         lastTickAt = max(lastTickAt, now)

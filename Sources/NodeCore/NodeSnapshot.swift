@@ -3,129 +3,129 @@ public import Publishing
 public import VRRP
 public import Wire
 
-/// What a node knows at one instant, for status pages, metrics and tests.
+/// A node's state at one instant, for status pages, metrics and tests.
 public struct NodeSnapshot: Sendable {
-    /// A change of state of a virtual router.
+    /// A state transition of a virtual router.
     public struct Transition: Hashable, Sendable {
         /// The state before.
         public let from: RouterState
         /// The state after.
         public let to: RouterState
-        /// Why.
+        /// The cause of the transition.
         public let reason: TransitionReason
-        /// When.
+        /// The time of the transition.
         public let at: Instant
     }
 
-    /// How often a virtual router went to a state for a reason.
+    /// How often a virtual router entered one state for one reason.
     public struct TransitionCount: Hashable, Sendable {
-        /// Which transitions are counted together.
+        /// The key by which transitions are counted.
         public struct Kind: Hashable, Sendable {
-            /// The state that they led to.
+            /// The target state.
             public let to: RouterState
-            /// The word for the reason.
+            /// The name of the reason.
             public let reason: String
         }
 
-        /// Which transitions they are.
+        /// The target state and reason.
         public let kind: Kind
-        /// How many there were.
+        /// The number of transitions.
         public let count: UInt64
     }
 
-    /// A trouble that holds now.
+    /// A current problem, with its message.
     public struct ProblemReport: Hashable, Sendable {
-        /// What it is.
+        /// The problem.
         public let problem: ClusterProblem
         /// What happened, and what to do.
         public let text: String
-        /// Since when it holds.
+        /// When the problem was first detected.
         public let since: Instant
     }
 
-    /// A floating address as seen from this node.
+    /// The status of a floating address, as seen from this node.
     public struct AddressStatus: Sendable {
         /// The address.
         public let address: FloatingAddress
-        /// This node's state in its virtual router.
+        /// This node's state in the address's virtual router.
         public let state: RouterState
-        /// The priority that this node has in it now.
+        /// This node's effective priority in that virtual router.
         public let priority: UInt8
-        /// The node that holds it, if one is heard.
+        /// The node that holds the address, if known.
         public let holder: NodeID?
-        /// Where the machine is that holds it, if no member is known to have that address: in standard mode.
+        /// The holder's IP address, if it is not a known member (standard mode only).
         public let externalHolder: IPAddress?
-        /// What stands against holding this address here, if anything.
+        /// Why this node cannot hold the address, if anything prevents it.
         public let fault: Health.Reason?
-        /// The MAC address of the stranger who has it, if one does.
+        /// The MAC address of a foreign host that uses the address, if any.
         public let conflictingMAC: String?
-        /// The most that the leader's advertisements were late in the last while.
+        /// The greatest recent delay of the leader's advertisements.
         public let lateness: Duration
-        /// How many transitions there have been.
+        /// The total number of state transitions.
         public let transitionCount: UInt64
-        /// How many for each reason, in a fixed order.
+        /// Transition counts by target state and reason, in a stable order.
         public let transitionCountsByKind: [TransitionCount]
-        /// The last 64 of them, the newest last.
+        /// The last 64 transitions, oldest first.
         public let history: [Transition]
 
-        /// Whether somebody of the group is heard to hold it, or this node does.
+        /// Whether any router of the VRRP group, including this node, is known to hold the address.
         public var isHeld: Bool { holder != nil || externalHolder != nil }
     }
 
-    /// This run of this node.
+    /// The identity of the current run of this node.
     public let session: Session
-    /// The cluster's keys as this node has them.
+    /// This node's copy of the cluster keys.
     public let keyRing: KeyRing
-    /// The key that seals what this node says to all.
+    /// The key that seals traffic to the whole group.
     let groupKey: ClusterKey
-    /// Whether all that are present have the newest key and seal with it.
+    /// Whether all present members have the newest key and seal with it.
     public let keysAreConverged: Bool
-    /// Whether newer keys are on their way to the disk, or cannot get there.
+    /// Whether newer keys are waiting to be written to disk.
     public let keysArePending: Bool
-    /// The members that lack the newest key, as far as this node knows, whether they are up or not.
+    /// The members, present or not, that are not known to have the newest key.
     public let membersLackingKey: [KeyRotationError.OutdatedMember]
-    /// When it started.
+    /// When the node started.
     public let startedAt: Instant
-    /// What stands against its serving.
+    /// Whether the node can serve, and why not.
     public let health: Health
-    /// Whether visitors get the site from it.
+    /// Whether the node serves the site to clients.
     public let siteAccess: SiteAccess
-    /// Whether it has been taken out of service.
+    /// Whether the node is draining or drained.
     public let isDraining: Bool
-    /// The members that will be out of service when they come back.
+    /// Absent members that will be drained when they return.
     public let drainedAbsentMembers: Set<NodeID>
-    /// What its lights show.
+    /// The signal that the lights show.
     public let signal: Signal
     /// All members, this one included, sorted by node ID.
     public let members: [Member]
     /// The floating addresses, in the order of the configuration.
     public let floatingAddresses: [AddressStatus]
-    /// How it stands with answering for them together; nil if this node can't.
+    /// The load sharing status; nil if this node cannot share.
     public let sharing: ShareStatus?
-    /// How it stands with the address that a DHCP server gives; nil if it is not asked.
+    /// The DHCP lease status; nil if DHCP is not used.
     public let lease: LeaseStatus?
-    /// What is wrong between this node and others, what harms most first.
+    /// The current problems between this node and others, most harmful first.
     public let problems: [ProblemReport]
-    /// How it stands with nodes that have no key; nil where nobody is let in.
+    /// The pairing status; nil if pairing is disabled.
     public let pairing: PairingStatus?
-    /// How it stands with the site on this node and the others.
+    /// The site replication status of this node and its peers.
     public let site: SiteReport
     /// How many datagrams were dropped, by reason.
     public let drops: DropCounts
     /// How many messages were ignored, by reason.
     public let ignored: IgnoreCounts
-    /// Lifeguard's local health: 0 is good.
+    /// Lifeguard's local health score; 0 is healthy.
     public let localHealth: Int
 
-    /// Whether visitors get the site from it, and it is well: drained or not.
+    /// Whether the node is healthy and serves the site to clients, regardless of draining.
     public var isServing: Bool { health.isServing && siteAccess == .open }
 
-    /// The fingerprint of the key that seals. Derived when it is asked for: snapshots are made many times a second.
+    /// The fingerprint of the sealing key. Derived on demand, because snapshots are taken many times per second.
     public var keyFingerprint: String { groupKey.fingerprint }
 }
 
 extension Node {
-    /// What the node knows now.
+    /// A snapshot of the node's current state.
     public var snapshot: NodeSnapshot {
         NodeSnapshot(
             session: session, keyRing: keys.ring, groupKey: keys.groupKey, keysAreConverged: keys.isConverged,

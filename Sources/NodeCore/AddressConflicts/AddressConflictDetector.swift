@@ -1,95 +1,94 @@
 internal import Wire
 
-/// Strangers: machines that are no members and have, or claim, a floating address.
+/// Detects foreign hosts (non-members) that use or claim a floating address, following RFC 5227.
 ///
-/// A claim carries a MAC address, and which MAC addresses are members' nobody here knows. So it is asked whether a
-/// member can have made the claim. A member that is, or was, Active says so by sealed advertisements, many a second; one
-/// that hangs or died has its address on loan, for a second and a quarter. A claim is therefore a stranger's if this node
-/// has been Active for longer than any other's loan, and no advertisement of another Active node is heard from two
-/// seconds before the claim to the moment of judgement, a few intervals after it.
+/// A claim carries a MAC address, but the members' MAC addresses are unknown, so timing decides whether a member can
+/// have made it. An Active member sends many sealed advertisements per second, and a hung or dead one keeps its address
+/// for at most 1.25 seconds. A claim is therefore foreign if this node has been Active for longer than that, and no
+/// other node advertised between two seconds before the claim and its evaluation, a few intervals after it.
 ///
-/// The first such claim is answered by one announcement. At a second one within ten seconds this node gives the address
-/// up, and tells the members, for the next in rank would only go on with the fight. All of them then ask for the address
-/// once a second, and run for it when nobody answers any more.
+/// The first foreign claim is answered with one announcement. On a second within ten seconds, this node gives up the
+/// address and notifies the members, because the next in rank would only continue the fight. All members then probe the
+/// address once per second, and run for it again when nothing responds.
 struct AddressConflictDetector: Sendable {
-    /// What this node does about a claim that it has judged (RFC 5227 §2.4).
+    /// The result of evaluating a claim (RFC 5227 §2.4).
     enum Verdict {
-        /// A member can have made it.
+        /// A member may have made the claim, so it is ignored.
         case ignore
-        /// The first of a stranger: the address is announced once.
+        /// The first foreign claim: announce the address once.
         case defend
-        /// One more, within ten seconds: the address is given up.
+        /// Another foreign claim within ten seconds: give up the address.
         case release
     }
 
-    /// A claim that was heard and is not judged yet.
+    /// A received claim that has not been evaluated yet.
     struct Claim: Sendable {
-        /// The MAC address of whoever made it, for people.
+        /// The claimant's MAC address, for display.
         let macAddress: String
         fileprivate let receivedAt: Instant
         fileprivate let evaluateAt: Instant
     }
 
     private struct Conflict: Sendable {
-        /// Its MAC address, for people.
+        /// The foreign host's MAC address, for display.
         let mac: String
-        /// How long it is believed in, unless it is heard again.
+        /// When the conflict expires unless the host is seen again.
         let expiresAt: Instant
     }
 
     private struct Defence: Sendable {
-        /// Further claims are the same until this one is judged.
+        /// The pending claim. Further claims are ignored until it is evaluated.
         var claim: Claim?
-        /// When the address was defended last.
+        /// When the address was last defended.
         var defendedAt: Instant?
     }
 
-    /// The floating addresses that strangers have.
+    /// The floating addresses that foreign hosts use.
     private var conflicts: [IPAddress: Conflict] = [:]
     /// The floating addresses that this node holds and others claim.
     private var defences: [IPAddress: Defence] = [:]
 
-    /// How long a claim waits for a rival's advertisement at the least: many of the default interval.
+    /// The minimum wait for another member's advertisement before a claim is evaluated: many default intervals.
     private static let minEvaluationDelay = Duration.milliseconds(300)
-    /// How long after another Active node was heard last, or this one became Active, claims are believed to be a
-    /// member's: beyond the longest that a lease can last.
+    /// How long claims are attributed to members after another node advertised, or after this node became Active.
+    /// Longer than the maximum address lifetime.
     private static let memberGracePeriod = Duration.seconds(2)
     /// DEFEND_INTERVAL of RFC 5227 §1.1.
     private static let defenceInterval = Duration.seconds(10)
 
-    /// Whether no stranger has an address.
+    /// Whether there are no conflicts.
     var isEmpty: Bool { conflicts.isEmpty }
 
-    /// The MAC address of the stranger that has this address; nil if none has.
+    /// The MAC address of the foreign host that uses this address, if any.
     subscript(ip: IPAddress) -> String? { conflicts[ip]?.mac }
 
-    /// When something is to be judged or forgotten.
+    /// When the next claim is evaluated or the next conflict expires.
     var nextDeadline: Instant? {
         guard !conflicts.isEmpty || !defences.isEmpty else { return nil }
         return (conflicts.values.map(\.expiresAt) + defences.values.compactMap(\.claim?.evaluateAt)).min()
     }
 
-    /// This stranger has the address, which is believed until then.
-    /// - Returns: whether that is news.
+    /// Records that a foreign host uses the address, until the given time.
+    /// - Returns: Whether the conflict is new.
     mutating func recordConflict(_ macAddress: String, has ip: IPAddress, until: Instant) -> Bool {
         defer { conflicts[ip] = Conflict(mac: macAddress, expiresAt: until) }
         return conflicts[ip] == nil
     }
 
-    /// A member is heard to hold the address.
+    /// Clears the conflict, because a member has advertised the address.
     mutating func clearConflict(_ ip: IPAddress) { conflicts[ip] = nil }
 
-    /// The address floats no more.
+    /// Removes all state for an address that is no longer a floating address.
     mutating func forget(_ ip: IPAddress) { (conflicts[ip], defences[ip]) = (nil, nil) }
 
-    /// Whether the stranger that had the address is not heard any more; it is forgotten then.
+    /// Removes the address's conflict if it has expired, and returns whether it did.
     mutating func expireConflict(for ip: IPAddress, at now: Instant) -> Bool {
         guard let conflict = conflicts[ip], conflict.expiresAt <= now else { return false }
         conflicts[ip] = nil
         return true
     }
 
-    /// Somebody claims an address that this node has held since then. `intervals` is the time of many advertisements.
+    /// Queues a claim to an address that this node holds, for evaluation after at least `delay`.
     mutating func receive(
         claimOf ip: IPAddress, by macAddress: String, heldSince: Instant?, delay: Duration, at now: Instant
     ) {
@@ -99,14 +98,14 @@ struct AddressConflictDetector: Sendable {
         defences[ip, default: Defence()].claim = Claim(macAddress: macAddress, receivedAt: now, evaluateAt: evaluateAt)
     }
 
-    /// The claim to an address whose time has come.
+    /// Removes and returns the address's pending claim, if it is due for evaluation.
     mutating func takeDueClaim(to ip: IPAddress, at now: Instant) -> Claim? {
         guard let claim = defences[ip]?.claim, claim.evaluateAt <= now else { return nil }
         defences[ip]?.claim = nil
         return claim
     }
 
-    /// Judges a claim to an address that this node holds. `lastPeerAdvertisementAt` is when another Active node was heard last.
+    /// Evaluates a claim to an address that this node holds.
     mutating func evaluate(_ claim: Claim, to ip: IPAddress, lastPeerAdvertisementAt: Instant?, at now: Instant)
         -> Verdict
     {

@@ -1,12 +1,12 @@
 internal import Wire
 
-/// What a member tells the others when it gives an address up: its kind, the address, the stranger's MAC address.
+/// The message that a holder sends when it gives up an address to a foreign host: kind, IP address, MAC address.
 struct AddressConflictReport: Hashable, Sendable {
     let ip: IPAddress
-    /// For people.
+    /// The foreign host's MAC address, for display.
     let macAddress: String
 
-    /// A MAC address in letters.
+    /// The length of a MAC address as text.
     private static let maxMACAddressLength = 17
 
     init(ip: IPAddress, macAddress: String) {
@@ -19,7 +19,7 @@ struct AddressConflictReport: Hashable, Sendable {
         let length: UInt8 = try reader.readInteger()
         guard let ip = IPAddress(bytes: Array(try reader.readBytes(Int(length)))) else { throw .badValue }
         let macAddress = try reader.readString()
-        // It will stand in logs and on pages.
+        // Allow only hexadecimal digits and colons, because the text appears in logs and on pages.
         guard macAddress.utf8.count <= Self.maxMACAddressLength,
             macAddress.utf8.allSatisfy({ (48...58).contains($0) || (97...102).contains($0) })
         else { throw .badValue }

@@ -1,15 +1,16 @@
 internal import VRRP
 public import Wire
 
-/// Machines that are no members and have, or claim, a floating address: see `AddressConflictDetector`.
+/// Handling of foreign hosts that use or claim a floating address: see `AddressConflictDetector`.
 extension Node {
-    /// The floating addresses that a stranger is believed to have, in the order of the configuration.
+    /// The floating addresses that a foreign host is believed to use, in configuration order.
     public var conflictedAddresses: [IPAddress] {
         conflicts.isEmpty ? [] : addresses.map(\.ip).filter { conflicts[$0] != nil }
     }
 
-    /// Somebody answers for a floating address that this node does not hold (RFC 5227 §2.1.1); `owner` is its MAC
-    /// address, for people. If a member is heard to hold it, that is as it should be; else it is a stranger's.
+    /// Reports that a host answered a probe for a floating address that this node does not hold (RFC 5227 §2.1.1).
+    ///
+    /// This is a conflict unless the address has a known holder. `macAddress` is used only in messages.
     public mutating func addressProbeAnswered(_ ip: IPAddress, by macAddress: String, at now: Instant) -> [Action] {
         guard !isStopped, let router = routers.first(where: { $0.contains(ip) }) else { return [] }
         guard !router.isHeld, router.vrrp.state != .active else { return [] }
@@ -19,8 +20,9 @@ extension Node {
         return actions
     }
 
-    /// Somebody else on the link says that it has a floating address which this node holds (RFC 5227 §2.4; for IPv6 a
-    /// neighbour advertisement, which RFC 4862 §5.4.4 has no rule for once an address is in use).
+    /// Reports that another host on the link claims a floating address that this node holds (RFC 5227 §2.4).
+    ///
+    /// For IPv6 the claim is a neighbour advertisement; RFC 4862 §5.4.4 has no rule for one once the address is in use.
     public mutating func addressClaimed(_ ip: IPAddress, by macAddress: String, at now: Instant) -> [Action] {
         guard !isStopped, let router = routers.first(where: { $0.contains(ip) }), router.vrrp.state == .active else {
             return []
@@ -31,7 +33,7 @@ extension Node {
         return []
     }
 
-    /// Judges the claims whose time has come, and forgets strangers that are not heard any more.
+    /// Evaluates the claims that are due, and expires conflicts whose host has gone silent.
     mutating func handleConflictsDeadline(at now: Instant, into actions: inout [Action]) {
         guard let due = conflicts.nextDeadline, due <= now else { return }
         for address in addresses {
@@ -46,7 +48,7 @@ extension Node {
             case .defend:
                 actions += [.log(.addressDefended(address, macAddress: claim.macAddress)), .announce(address)]
             case .release:
-                // `settle` lets go of it: see `isEligible`.
+                // `reconcile` then releases the address: see `isEligible`.
                 sendConflictReport(claim.macAddress, has: address.ip, into: &actions)
                 recordConflict(claim.macAddress, has: address.ip, at: now, into: &actions)
             }
@@ -63,9 +65,9 @@ extension Node {
         }
     }
 
-    // MARK: What the members tell each other
+    // MARK: Conflict reports between members
 
-    /// Tells all members, three times, for a datagram may get lost and nobody acknowledges it.
+    /// Sends a conflict report to all members three times, because it is not acknowledged.
     private mutating func sendConflictReport(_ macAddress: String, has ip: IPAddress, into actions: inout [Action]) {
         let report = AddressConflictReport(ip: ip, macAddress: macAddress).encoded
         for _ in 0..<3 {
@@ -74,7 +76,7 @@ extension Node {
         }
     }
 
-    /// A member has met a stranger. This node lets go as well, and asks for itself from now on.
+    /// Handles a member's conflict report. This node also gives up the address, and probes for the conflict itself.
     mutating func receiveConflictReport(_ payload: [UInt8], at now: Instant, into actions: inout [Action]) {
         guard let report = try? AddressConflictReport(decoding: payload) else {
             return ignored.increment("malformed report of a stranger")

@@ -1,30 +1,31 @@
 internal import Wire
 
-/// A hand-over that is under way: who is asked to take over.
+/// An outgoing handover in progress: the holder offers its addresses to a successor.
 struct Handover: Sendable {
     /// Why the holder hands over.
     enum Purpose: Sendable {
-        /// It may not hold the addresses any longer: if nobody takes over, it resigns.
+        /// The holder must give up the addresses. If no node takes over, it resigns anyway.
         case leaving
-        /// A person asked for it: if nobody takes over, all stays as it is.
+        /// An operator requested the move. If no node takes over, the holder keeps the addresses.
         case manual
-        /// Another node has less to do: if that one does not take over, all stays as it is.
+        /// Another node holds fewer addresses. If it does not take over, the holder keeps the addresses.
         case rebalancing
     }
 
     let purpose: Purpose
-    /// Who is asked.
+    /// The peer that receives the offer.
     let successor: MembershipView.Peer
-    /// Who did not answer.
+    /// Earlier successors that did not respond.
     let unresponsive: [NodeID]
-    /// How often the successor was asked.
+    /// How many offers the successor has been sent.
     private(set) var offerCount = 1
-    /// When to ask again, or someone else.
+    /// When to repeat the offer or try the next successor.
     private(set) var retryAt: Instant
 
-    /// An offer is repeated at each step, for datagrams get lost, and a successor has to prepare itself.
+    /// Offers per successor. One is sent at each step, because datagrams get lost and the successor needs time to
+    /// prepare.
     static let maxOffers = IncomingHandover.timeoutSteps + 3
-    /// How many members are asked in turn.
+    /// How many successors are tried in turn.
     static let maxSuccessors = 3
 
     init(
@@ -37,7 +38,7 @@ struct Handover: Sendable {
         retryAt = now.advanced(by: step)
     }
 
-    /// Whether the successor has had its chances.
+    /// Whether the successor has been sent the maximum number of offers.
     var isExhausted: Bool { offerCount >= Self.maxOffers }
 
     mutating func recordRetry(step: Duration, at now: Instant) {
@@ -46,16 +47,17 @@ struct Handover: Sendable {
     }
 }
 
-/// A hand-over to this node that is under way: before it claims, what was begun at the holder must be led there.
+/// An incoming handover in progress. Before this node claims the addresses, it must set up forwarding of existing
+/// connections to the old holder.
 struct IncomingHandover: Sendable {
-    /// Who hands over.
+    /// The holder that is handing over.
     let predecessor: NodeID
-    /// The addresses for which that is not prepared yet.
+    /// The addresses whose forwarding is not set up yet.
     var pendingAddresses: [IPAddress]
-    /// When the addresses are claimed even so: the holder does not wait for ever.
+    /// When to claim the addresses regardless, because the holder does not wait forever.
     let deadline: Instant
 
-    /// For how many steps the preparation is waited for.
+    /// How many handover steps to wait for the forwarding.
     static let timeoutSteps = 3
 
     init(_ predecessor: NodeID, _ addresses: [FloatingAddress], step: Duration, at now: Instant) {

@@ -1,28 +1,28 @@
 internal import Wire
 
-/// What the node makes of its lifelines.
+/// Detects from lifeline events that a holder's process has exited.
 ///
-/// A lifeline that ends is no proof: connections break. So the holder is asked, and its kernel too: only when that
-/// refuses a new connection, because nobody listens there any more, and the question stays unanswered for a moment, is
-/// the process known to have ended.
+/// A closed lifeline alone is no proof, because connections break. The node therefore queries the holder and
+/// reconnects. The process counts as exited only if the reconnect is refused and the query stays unanswered for a short
+/// grace period.
 struct LifelineMonitor: Sendable {
     private struct Suspect: Sendable {
         let node: NodeID
         let since: Instant
-        /// When the process counts as ended; nil as long as its kernel has not refused a connection.
+        /// When the process counts as exited; nil until a reconnect has been refused.
         var confirmAt: Instant?
     }
 
-    /// The nodes that lifelines are held to, sorted.
+    /// The peers with a lifeline, sorted.
     var peers: [LifelinePeer] = []
     private var suspects: [Suspect] = []
 
-    /// How long a holder has for its answer: it crosses a LAN in less than one, and a real-time thread gives it.
+    /// How long the holder has to respond. A response crosses a LAN in under 1 ms and comes from a real-time thread.
     private static let gracePeriod = Duration.milliseconds(3)
-    /// A refusal long after the end of the lifeline says nothing about it.
+    /// How long after a lifeline closes a refused reconnect still counts as evidence.
     private static let suspicionTimeout = Duration.milliseconds(200)
 
-    /// When the next process counts as ended.
+    /// When the next suspect counts as exited.
     var nextDeadline: Instant? { suspects.compactMap(\.confirmAt).min() }
 
     mutating func recordDisconnect(_ node: NodeID, at now: Instant) {
@@ -37,10 +37,10 @@ struct LifelineMonitor: Sendable {
         suspects[index].confirmAt = max(now, suspects[index].since.advanced(by: Self.gracePeriod))
     }
 
-    /// The node has advertised: it lives.
+    /// Clears the suspicion of a node whose advertisement has arrived.
     mutating func markAlive(_ node: NodeID) { suspects.removeAll { $0.node == node } }
 
-    /// The nodes whose processes have ended, once.
+    /// Removes and returns the nodes whose processes count as exited.
     mutating func takeExited(at now: Instant) -> [NodeID] {
         let ended = suspects.filter { $0.confirmAt.map { $0 <= now } ?? false }.map(\.node)
         suspects.removeAll { ended.contains($0.node) }

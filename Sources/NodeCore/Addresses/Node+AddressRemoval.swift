@@ -1,22 +1,21 @@
 internal import VRRP
 public import Wire
 
-/// How often others have taken a floating address from its interface lately: a program that does it again and again is
-/// neither fought without end nor complained of each time.
+/// Rate-limits restoring and logging when another program keeps removing a floating address from its interface.
 struct AddressRemovalLimiter: Sendable {
     private var recentRestores: [Instant] = []
     private var unloggedCount = 0
     private var lastLoggedAt: Instant?
 
-    /// So many times a second the address is put back at once; after that, a little later each time.
+    /// How many times per second the address is restored immediately. Further restores are delayed.
     static let maxImmediateRestores = 4
-    /// How much later.
+    /// The delay of a restore beyond that limit.
     static let restoreDelay = Duration.milliseconds(50)
-    /// How often people are told.
+    /// The minimum time between log messages.
     static let logInterval = Duration.seconds(60)
 
-    /// It has happened.
-    /// - Returns: whether to put the address back now, and of how many times to tell people, if at all.
+    /// Records one removal.
+    /// - Returns: Whether to restore the address now, and the number of removals to log (nil for no log message).
     mutating func recordRemoval(at now: Instant) -> (isPutBack: Bool, toldTimes: Int?) {
         recentRestores.removeAll { $0.advanced(by: .seconds(1)) <= now }
         let shouldRestore = recentRestores.count < Self.maxImmediateRestores
@@ -29,11 +28,11 @@ struct AddressRemovalLimiter: Sendable {
 }
 
 extension Node {
-    /// A floating address vanished from the interface although this node had not released it. `culprit` names for people
-    /// the program that took it, if that is known.
+    /// Reports that a floating address disappeared from its interface although this node did not release it.
     ///
-    /// A process that stood still lost it because its lease ended, and has been replaced since: its virtual router is
-    /// asked first, finds that it overslept, and lets go.
+    /// `culprit` names the program that removed it, if known. The address may instead have expired while this process
+    /// was stalled, and another node may have taken over. So the virtual router's timers run first, which lets it
+    /// detect the stall and step down.
     public mutating func addressRemoved(_ ip: IPAddress, by culprit: String? = nil, at now: Instant) -> [Action] {
         guard !isStopped, let index = routers.firstIndex(where: { $0.contains(ip) }) else { return [] }
         var actions: [Action] = []

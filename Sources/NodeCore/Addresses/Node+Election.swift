@@ -4,16 +4,16 @@ internal import VRRP
 internal import Wire
 
 extension Node {
-    /// How seldom a dead member's address gets an advertisement: one in fifty, a second at the default interval. It may
-    /// live behind a cut that multicast does not cross; or its address may be another machine's by now.
+    /// Every 50th advertisement (one per second by default) also goes to dead members. They may be alive behind a
+    /// partition that blocks multicast, but their addresses may also have been reassigned.
     private static let deadMemberStride: UInt64 = 50
-    /// How seldom an advertisement goes to the group while every member is there: five times a second at the default interval.
+    /// While all members are present, every 10th advertisement (five per second by default) is also multicast.
     private static let multicastStride: UInt64 = 10
 
-    /// Runs for the addresses that this node may hold, and lets go of those that it may not.
+    /// Starts the virtual routers whose addresses this node may hold, and resigns from the others.
     mutating func reconcileRouters(at now: Instant, into actions: inout [Action]) {
         for index in routers.indices {
-            // By a copy: to hand over an element would copy the whole node, at every datagram.
+            // Pass a copy: passing the array element directly would copy the whole node for every datagram.
             let router = routers[index]
             routers[index].vrrp.setRank(rank(for: router))
             let eligible = isEligible(for: router, at: now)
@@ -40,8 +40,8 @@ extension Node {
         router.addresses.contains { conflicts[$0.ip] != nil }
     }
 
-    /// Notes what stands against single addresses, and tells people.
-    /// - Returns: whether anything has changed.
+    /// Updates the per-address faults and logs the changes.
+    /// - Returns: Whether any fault changed.
     mutating func updateFaults(_ faults: [IPAddress: Health.Reason], into actions: inout [Action]) -> Bool {
         var isNew = false
         for index in routers.indices {
@@ -101,7 +101,7 @@ extension Node {
         }
     }
 
-    /// Carries out what a virtual router wants.
+    /// Executes the actions of the virtual router at `index`.
     mutating func perform(
         _ routerActions: [VirtualRouter.Action], of index: Int, at now: Instant, into actions: inout [Action]
     ) {
@@ -143,13 +143,16 @@ extension Node {
         }
     }
 
-    /// An advertisement goes to every known member, for networks that lose multicast, and to the group, for nodes that
-    /// are not known here: every time if some may be there, else now and then. It is sealed once, which is
-    /// most of the work; who gets it twice leaves out the copy.
+    /// Sends an advertisement to every known member and to the multicast group.
+    ///
+    /// Unicast covers networks that drop multicast. Multicast reaches unknown nodes: it is used every time if some may
+    /// exist, otherwise periodically. The payload is sealed only once, which is most of the cost; receivers drop
+    /// duplicates.
     private mutating func advertise(_ advertisement: Advertisement, into actions: inout [Action]) {
         guard configuration.mode == .sealed else { return actions.append(.advertise(advertisement)) }
         var destinations = membershipView.presentAddresses.map { Destination.address($0) }
-        // Who speaks another version of membership is no member, and is not to run against a holder that it can hear.
+        // A node with another membership protocol version is not a member, but must not compete with a reachable
+        // holder.
         let mayHaveUnknownPeers = membershipView.hasDeadPeers || diagnosis.hasProblem(\.isVersionMismatch)
         if destinations.isEmpty || mayHaveUnknownPeers || advertisementCount % Self.multicastStride == 0 {
             destinations.append(.multicast)

@@ -2,9 +2,9 @@ internal import VRRP
 public import Wire
 
 extension Node {
-    /// Hands floating addresses over to other nodes, and stays in service: all of them, or the one named.
+    /// Hands the given floating address, or all of them, over to other nodes. The node stays in service.
     ///
-    /// - Returns: nil when this node holds no such address. If nobody takes over, it keeps what it has and says so.
+    /// - Returns: Nil if this node holds no such address. If no node takes over, it keeps the address and logs that.
     public mutating func resign(_ ip: IPAddress? = nil, at now: Instant) -> [Action]? {
         let held = routers.indices.filter { index in
             routers[index].vrrp.state == .active && (ip.map { routers[index].contains($0) } ?? true)
@@ -17,7 +17,7 @@ extension Node {
         return actions
     }
 
-    /// Lets go of a virtual router's addresses: by handing them over, where the node can still wait for that.
+    /// Gives up a virtual router's addresses, by a graceful handover if the reason leaves time for one.
     mutating func resign(_ index: Int, because reason: TransitionReason, at now: Instant, into actions: inout [Action])
     {
         if routers[index].vrrp.state == .active, reason.allowsHandover, !routers[index].hasHandoverFailed {
@@ -27,8 +27,8 @@ extension Node {
         perform(routers[index].vrrp.shutdown(reason: reason, at: now), of: index, at: now, into: &actions)
     }
 
-    /// Asks the best of those who have not been asked yet to take over; or `only` this one.
-    /// - Returns: false when there is no one.
+    /// Offers the addresses to the best successor not tried yet, or to the node given in `only`.
+    /// - Returns: False if there is no such successor.
     @discardableResult
     mutating func startHandover(
         _ index: Int, _ purpose: Handover.Purpose, only: NodeID? = nil, after unresponsive: [NodeID] = [],
@@ -52,7 +52,7 @@ extension Node {
         send(RouterReference(routers[index]).message(MessageKind.handoverOffer), to: .address(address), into: &actions)
     }
 
-    /// The successor has not advertised yet: ask again, or another.
+    /// Repeats the offer, or tries the next successor, if the current one has not advertised in time.
     mutating func retryHandoverIfDue(_ index: Int, at now: Instant, into actions: inout [Action]) {
         guard var handover = routers[index].handover, handover.retryAt <= now else { return }
         guard handover.isExhausted else {
@@ -76,13 +76,13 @@ extension Node {
         routers[index].vrrp.handOver(to: nil)
     }
 
-    /// A holder that may stay need not leave, and whoever did not want it then may want it the next time.
+    /// Cancels a departure because the node is eligible again. A later departure will try a handover afresh.
     mutating func cancelDeparture(_ index: Int) {
         routers[index].hasHandoverFailed = false
         if routers[index].handover?.purpose == .leaving { cancelHandover(index) }
     }
 
-    /// The holder asks this node to take over. A node that may not run says nothing, and another is asked.
+    /// Handles the holder's offer to take over. An ineligible node stays silent, so the holder tries another.
     mutating func receiveHandoverOffer(
         _ payload: [UInt8], from source: SocketAddress, sender: Session, at now: Instant, into actions: inout [Action]
     ) {
@@ -99,7 +99,7 @@ extension Node {
         }
     }
 
-    /// What `adopt` asked for is done, or cannot be done: the address may be claimed.
+    /// Reports that `Action.prepareTakeover` has finished or failed, so the address may be claimed.
     public mutating func didPrepareTakeover(_ ip: IPAddress, at now: Instant) -> [Action] {
         guard !isStopped, let index = routers.firstIndex(where: { $0.contains(ip) }) else { return [] }
         routers[index].incomingHandover?.pendingAddresses.removeAll { $0 == ip }
@@ -110,7 +110,7 @@ extension Node {
         return actions
     }
 
-    /// Takes over, unless something has come between.
+    /// Completes an incoming handover, unless this node has become ineligible or the holder has changed.
     mutating func completeTakeover(_ index: Int, at now: Instant, into actions: inout [Action]) {
         guard let succession = routers[index].incomingHandover else { return }
         routers[index].incomingHandover = nil
@@ -123,8 +123,9 @@ extension Node {
             into: &actions)
     }
 
-    /// This node answers for a relinquished address no more. The successor is told, so that it announces the address
-    /// once more; also by a node that has stopped.
+    /// Reports that this node no longer answers for a relinquished address.
+    ///
+    /// Notifies the successor so that it announces the address again. Works even after the node has stopped.
     public mutating func didRelinquish(_ ip: IPAddress) -> [Action] {
         guard let index = routers.firstIndex(where: { $0.contains(ip) }), let successor = routers[index].lastSuccessor
         else { return [] }
@@ -154,7 +155,7 @@ extension Node {
 }
 
 extension TransitionReason {
-    /// Whether a holder that has to go for this reason can wait until another has taken over.
+    /// Whether a holder that resigns for this reason has time to wait for a successor.
     fileprivate var allowsHandover: Bool {
         switch self {
         case .stopping, .draining, .cannotServe: true

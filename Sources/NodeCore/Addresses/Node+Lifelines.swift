@@ -2,7 +2,7 @@ internal import VRRP
 public import Wire
 
 extension Node {
-    /// The lifeline to this node, which had been established, has ended.
+    /// Reports that an established lifeline to `node` has closed.
     public mutating func lifelineClosed(_ node: NodeID, at now: Instant) -> [Action] {
         guard !isStopped, let peer = lifelines.peers.first(where: { $0.node == node }) else { return [] }
         var actions: [Action] = []
@@ -11,21 +11,21 @@ extension Node {
         return actions
     }
 
-    /// The attempt to make anew a lifeline that has just ended was refused: nobody listens there.
+    /// Reports that reconnecting a just-closed lifeline was refused, so nothing listens on the peer's port.
     public mutating func lifelineRefused(_ node: NodeID, at now: Instant) -> [Action] {
         guard !isStopped else { return [] }
         lifelines.recordConnectionRefused(node, at: now)
         return []
     }
 
-    /// The kernel at the other end of the lifeline to this node has acknowledged what was sent there after
-    /// `askForSignOfLife`: the machine runs, is reached, and the process is there.
+    /// Reports that the peer's kernel acknowledged `Action.probeLiveness`: the machine is reachable and the process
+    /// exists.
     public mutating func livenessProbeSucceeded(_ node: NodeID, at now: Instant) -> [Action] {
         for index in routers.indices where routers[index].holder == node { routers[index].vrrp.handleProbeAnswer() }
         return []
     }
 
-    /// There is no established lifeline to this node by which `askForSignOfLife` could be carried out.
+    /// Reports that `Action.probeLiveness` cannot be performed, because no lifeline to `node` is established.
     public mutating func livenessProbeUnavailable(_ node: NodeID, at now: Instant) -> [Action] {
         for index in routers.indices where routers[index].holder == node {
             routers[index].vrrp.handleProbeUnavailable()
@@ -33,7 +33,7 @@ extension Node {
         return []
     }
 
-    /// Whoever holds something is to be watched.
+    /// Keeps a lifeline open to every peer that holds a floating address.
     mutating func reconcileLifelines(into actions: inout [Action]) {
         guard configuration.mode == .sealed else { return }
         let peers: [LifelinePeer] = membershipView.presentPeers.compactMap { member in
@@ -47,7 +47,7 @@ extension Node {
         actions.append(.setLifelines(peers))
     }
 
-    /// The virtual routers of those whose processes have ended need not wait.
+    /// Notifies the virtual routers whose holder's process has exited, so that they need not wait for the timeout.
     mutating func handleExitedHolders(at now: Instant) {
         for node in lifelines.takeExited(at: now) {
             for index in routers.indices where routers[index].holder == node {
@@ -56,7 +56,7 @@ extension Node {
         }
     }
 
-    /// A member asks whether this node lives.
+    /// Responds to a liveness query with an advertisement for each virtual router in which this node is Active.
     mutating func respondToLivenessQuery(from source: SocketAddress, into actions: inout [Action]) {
         guard configuration.mode == .sealed else {
             return ignored.increment("question, but this node's mode is standard")

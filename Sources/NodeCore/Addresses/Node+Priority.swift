@@ -2,8 +2,8 @@ internal import VRRP
 public import Wire
 
 extension Node {
-    /// Takes so much from the priority of the configuration, of which at least 1 is left: something that this node should
-    /// have is missing.
+    /// Lowers the configured priority by `penalty`, to a minimum of 1, because something this node should have is
+    /// missing.
     public mutating func setPriorityPenalty(_ penalty: UInt8, at now: Instant) -> [Action] {
         guard !isStopped else { return [] }
         guard penalty != priorityPenalty else { return [] }
@@ -15,17 +15,17 @@ extension Node {
         return actions
     }
 
-    /// Has the virtual routers run with the priority that the node has now.
+    /// Applies the effective priority to all virtual routers.
     mutating func applyPriority(at now: Instant, into actions: inout [Action]) {
         for index in routers.indices where routers[index].vrrp.priority != priority {
             perform(routers[index].vrrp.setPriority(priority, at: now), of: index, at: now, into: &actions)
         }
     }
 
-    /// The priority of a node that is to lead only while no other can.
+    /// The priority of a node that should lead only if no other node can.
     static let lastResortPriority: UInt8 = 1
 
-    /// The priority that this node has now.
+    /// The effective VRRP priority.
     var priority: UInt8 {
         guard !health.lacksData, configuration.priority > priorityPenalty else { return Self.lastResortPriority }
         return configuration.priority - priorityPenalty

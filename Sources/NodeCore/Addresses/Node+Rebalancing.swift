@@ -1,42 +1,43 @@
 internal import VRRP
 internal import Wire
 
-/// When an address is to move to a node that has less to do, and who did not want one.
+/// Decides when to move an address to a less loaded node, and remembers which nodes did not accept one.
 struct AddressRebalancer: Sendable {
-    /// When to look whether the addresses are well spread.
+    /// When the pending move is due.
     private(set) var nextDeadline: Instant?
-    /// The members that did not take an address, and until when they are not asked again.
+    /// Members that did not accept an address, with the end of their cooldown.
     private var cooldowns: [NodeID: Instant] = [:]
 
-    /// How long nothing must have changed, so that nodes that come and go don't set addresses in motion.
+    /// How long the cluster must be stable before a move, so that flapping nodes do not move addresses.
     private static let stabilizationDelay = Duration.seconds(5)
-    /// How long a node that did not take an address is not asked again: something stands against it there.
+    /// How long a node that did not accept an address is skipped. It probably has a fault.
     private static let rejectionCooldown = Duration.seconds(300)
 
-    /// Something has changed: the time begins anew.
+    /// Restarts the stabilization delay after a change.
     mutating func resetTimer() { nextDeadline = nil }
 
-    /// An address should move. Whether it is time: nothing has changed for a while.
+    /// Starts the stabilization delay if needed, and returns true once it has elapsed. Called while a move is wanted.
     mutating func pollTimer(at now: Instant) -> Bool {
         let due = nextDeadline ?? now.advanced(by: Self.stabilizationDelay)
         nextDeadline = due <= now ? nil : due
         return due <= now
     }
 
-    /// This node did not take the address that it was offered.
+    /// Records that `node` did not accept an offered address.
     mutating func recordRejection(by node: NodeID, at now: Instant) {
         cooldowns[node] = now.advanced(by: Self.rejectionCooldown)
     }
 
-    /// Who may be given an address that others could have.
+    /// Whether `node` may be offered an address, which means that it is not in cooldown.
     func canOffer(_ node: NodeID, at now: Instant) -> Bool { cooldowns[node].map { $0 <= now } ?? true }
 }
 
-/// Several addresses are spread over the nodes: a holder of many hands one over to a node that holds two fewer at
-/// least, and looks again. A single address never moves for that. And a node that has lost its data hands all that it holds to
-/// those who have theirs.
+/// Rebalancing of floating addresses.
+///
+/// A holder moves one address at a time to a node that holds at least two fewer, so a lone address never moves for
+/// balance. A node that has lost its data hands all its addresses to nodes that have theirs.
 extension Node {
-    /// Called after every event: moves one address at most, when its time has come.
+    /// Moves at most one address, if a move is due. Called after every event.
     mutating func rebalanceAddresses(at now: Instant, into actions: inout [Action]) {
         guard configuration.mode == .sealed, !configuration.preempt, !isDraining, !isStopping,
             let move = health.lacksData ? nextEvacuation(at: now) : nextMove(at: now)
@@ -45,7 +46,7 @@ extension Node {
         startHandover(move.router, .rebalancing, only: move.successor, at: now, into: &actions)
     }
 
-    /// Which address a node without its data should give to whom.
+    /// The next address that a node without its data should hand over, and to which successor.
     private func nextEvacuation(at now: Instant) -> (router: Int, successor: NodeID)? {
         let own = routers.indices.first { routers[$0].vrrp.state == .active && routers[$0].handover == nil }
         let successors = own.map { routers[$0].successors(in: membershipView) } ?? []
@@ -57,12 +58,12 @@ extension Node {
         return (own, successor.node)
     }
 
-    /// Which address should go to whom; nil if all is well, or not known well enough.
+    /// The next address to move and its successor; nil if the addresses are balanced or their holders are unsettled.
     private func nextMove(at now: Instant) -> (router: Int, successor: NodeID)? {
         guard configuration.rebalancesAddresses, routers.count > 1 else { return nil }
         let own = routers.indices.filter { routers[$0].vrrp.state == .active }
         guard own.count > 1, routers.allSatisfy({ $0.holder != nil && $0.handover == nil }) else { return nil }
-        // A last resort is spared, unless this node is one, too: all may be configured so.
+        // Skip last-resort nodes, unless this node is one too: all nodes may be configured with that priority.
         let priorityThreshold = priority == Self.lastResortPriority ? 0 : Self.lastResortPriority
         let available = membershipView.candidates.filter {
             $0.priority > priorityThreshold && rebalancer.canOffer($0.node, at: now)

@@ -2,28 +2,30 @@ internal import Membership
 public import VRRP
 public import Wire
 
-/// The addresses that a node's advertisements leave from in standard mode; nil where it has none.
+/// The source addresses of a node's advertisements in standard mode; nil where it has none.
 ///
-/// They are the first address of the interface for IPv4, its link-local address for IPv6 (RFC 9568 §5.1.1.1, §5.1.2.1),
-/// and never floating ones.
+/// These are the interface's first IPv4 address and its IPv6 link-local address (RFC 9568 §5.1.1.1, §5.1.2.1), never
+/// floating addresses.
 public struct PrimaryAddresses: Hashable, Sendable {
     /// The IPv4 address.
     public var ipv4: IPAddress?
     /// The IPv6 link-local address.
     public var ipv6: IPAddress?
 
-    /// These addresses.
+    /// Creates a pair of primary addresses.
     public init(ipv4: IPAddress? = nil, ipv6: IPAddress? = nil) {
         self.ipv4 = ipv4
         self.ipv6 = ipv6
     }
 
-    /// That of one IP version.
+    /// The address for the given IP version.
     public subscript(isIPv4 isIPv4: Bool) -> IPAddress? { isIPv4 ? ipv4 : ipv6 }
 }
 
-/// Which senders say what otherwise than this node's configuration, of what people have been told. Anybody on the LAN can
-/// advertise in standard mode: two that disagree with each other, or one under many names, must not fill the log.
+/// Limits log messages about VRRP senders whose configuration differs from this node's.
+///
+/// Anyone on the LAN can advertise in standard mode. Two conflicting senders, or one with many source addresses, must
+/// not flood the log.
 struct MismatchLogLimiter: Sendable {
     private struct Key: Hashable {
         let source: IPAddress
@@ -32,12 +34,12 @@ struct MismatchLogLimiter: Sendable {
     }
 
     private var logged: [Key: (last: AdvertisementMismatch, times: Int)] = [:]
-    /// There are not so many honest ones; of further ones nobody is told.
+    /// More entries than legitimate senders would need. Further mismatches are not logged.
     static let maxEntries = 64
-    /// Nor does an honest one change its word so often.
+    /// More changes than a legitimate sender would make.
     static let maxLogsPerEntry = 4
 
-    /// Whether this sender's word is another than the one that people know; they know it from now on.
+    /// Records a mismatch, and returns whether to log it: it is new for this sender and within the limits.
     mutating func record(_ mismatch: AdvertisementMismatch, in virtualRouterID: UInt8, from source: IPAddress) -> Bool {
         let isIntervalMismatch = if case .interval = mismatch { true } else { false }
         let key = Key(source: source, virtualRouterID: virtualRouterID, isIntervalMismatch: isIntervalMismatch)
@@ -52,19 +54,19 @@ struct MismatchLogLimiter: Sendable {
     }
 }
 
-/// What a node has to know in standard mode alone.
+/// State that is needed only in standard mode.
 struct StandardModeState: Sendable {
-    /// The addresses that this node's advertisements leave from.
+    /// The source addresses of this node's advertisements.
     var primary = PrimaryAddresses()
-    /// What people have been told of others' advertisements.
     var mismatchLimiter = MismatchLogLimiter()
 }
 
-/// Standard mode: the group of a floating address may hold others than nodes. They know neither node IDs nor ranks, so
-/// equal priorities are settled by the primary addresses alone (RFC 9568 §6.4.3), and no Backup waits longer for its
-/// rank. Nor do they know lifelines and successors: addresses move by advertisements alone.
+/// Standard mode, in which the VRRP group may include routers that are not Bramble nodes.
+///
+/// Such routers know nothing of node IDs or ranks, so ties are broken by primary address alone (RFC 9568 §6.4.3) and
+/// Backups add no rank delay. There are no lifelines or handovers either: addresses move by advertisements alone.
 extension Node {
-    /// An advertisement came as a packet of its own, and was found to be in order (`Advertisement.decode`).
+    /// Handles a plain VRRP advertisement that has passed validation in `Advertisement.decode`.
     public mutating func receive(
         _ advertisement: Advertisement, from source: IPAddress, at now: Instant
     ) -> [Action] {
@@ -90,8 +92,8 @@ extension Node {
         return actions
     }
 
-    /// The addresses that this node's advertisements leave from are these now. Without one, it does not run for the
-    /// floating addresses of that IP version.
+    /// Sets the source addresses of this node's advertisements. Without one, the node does not run for the floating
+    /// addresses of that IP version.
     public mutating func update(primary: PrimaryAddresses, at now: Instant) -> [Action] {
         guard !isStopped, configuration.mode == .standard, primary != standardMode.primary else { return [] }
         standardMode.primary = primary
@@ -104,13 +106,13 @@ extension Node {
         return actions
     }
 
-    /// Whether this node's advertisements for a virtual router have an address to leave from.
+    /// Whether this node has a source address for the virtual router's advertisements.
     func canAdvertise(_ router: FloatingRouter) -> Bool {
         configuration.mode == .sealed || standardMode.primary[isIPv4: router.isIPv4] != nil
     }
 
-    /// This node's place among those who wait for the holder's end: none where others than nodes wait, too, for their
-    /// skew is that of the RFC.
+    /// This node's position in the takeover order. Always 0 in standard mode, because other routers use the RFC's skew
+    /// time.
     func rank(for router: FloatingRouter) -> Int {
         configuration.mode == .sealed ? router.rank(of: session.node, in: membershipView) : 0
     }

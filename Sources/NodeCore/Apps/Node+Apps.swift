@@ -2,27 +2,27 @@ public import Balancing
 internal import Membership
 public import Wire
 
-/// What this node and the others say of their copies of the apps.
+/// This node's app instance reports, and when peers last sent theirs.
 struct AppReportState: Sendable {
-    /// How it stands with this node's own.
+    /// The status of this node's app instances.
     var local: [UpstreamReport] = []
-    /// The programs of apps that this node runs.
+    /// The app programs that this node runs.
     var programs: [ProgramReport]?
-    /// Whether the others were told that all of them rest.
+    /// Whether peers were told that all local instances are out of service.
     var isOutOfService = false
-    /// When the others are told again: a datagram may get lost.
+    /// When to resend the reports, in case a datagram was lost.
     var resendAt: Instant?
-    /// The nodes that have said something, and when they did last.
+    /// When each peer with app instances last reported.
     var lastReceivedAt: [NodeID: Instant] = [:]
 
-    /// Between two reports that say the same.
+    /// The time between two unchanged reports.
     static let resendInterval = Duration.seconds(1)
-    /// Who has said nothing for so long has no app any more.
+    /// How long a peer may be silent before its upstreams are removed.
     static let reportTimeout = Duration.milliseconds(3500)
 }
 
 extension Node {
-    /// It stands so with this node's copies of the apps. The others are told at once if it is news.
+    /// Updates the status of this node's app instances. Changes other than load are sent to peers immediately.
     public mutating func reportApps(_ reports: [UpstreamReport], at now: Instant) -> [Action] {
         guard !isStopped else { return [] }
         let hasChanged = reports.map(\.withoutLoad) != apps.local.map(\.withoutLoad)
@@ -32,7 +32,7 @@ extension Node {
         return actions
     }
 
-    /// The apps did this in the last hour for this node's visitors: the others learn it, so that people can ask any node.
+    /// Sends peers the last hour's app traffic from this node's clients, so that any node can report the total.
     public mutating func reportTraffic(_ traffic: [UpstreamTraffic]) -> [Action] {
         let others = membershipView.presentPeers.compactMap { $0.address.map(Destination.address) }
         guard !isStopped, !others.isEmpty else { return [] }
@@ -51,7 +51,7 @@ extension Node {
         }
     }
 
-    /// This node runs these programs of apps, and no others.
+    /// Updates the list of app programs that this node runs, and sends it to peers if it changed.
     public mutating func reportPrograms(_ programs: [ProgramReport], at now: Instant) -> [Action] {
         guard !isStopped, programs != apps.programs ?? [] else { return [] }
         apps.programs = programs
@@ -68,16 +68,16 @@ extension Node {
         }
     }
 
-    /// Takes an app on a node out of service, or puts it back; nil if the node can't be reached.
+    /// Drains or resumes an app on a node. Returns nil if the node is unreachable.
     public mutating func setAppDraining(_ draining: Bool, of app: String, on node: NodeID) -> [Action]? {
         guard node != session.node else { return [.setAppDraining(app, draining)] }
         return sendCommand(.setAppDraining(node, app: app, draining), to: node)
     }
 
-    /// Whether other nodes may pass requests on to apps on this one.
+    /// Whether other nodes may proxy requests to apps on this node.
     public var servesAppsToPeers: Bool { !apps.local.isEmpty && membershipView.hasPresentPeers }
 
-    /// When this node drains or stops, tells the others at once not to use its apps.
+    /// Notifies peers immediately when this node's apps become unavailable (drain or stop) or available again.
     mutating func reconcileApps(at now: Instant, into actions: inout [Action]) {
         guard apps.isOutOfService != (isDraining || isStopping) else { return }
         apps.isOutOfService.toggle()
@@ -107,7 +107,7 @@ extension Node {
         }
     }
 
-    /// Whoever can't be reached has no app for this node's visitors.
+    /// Removes the upstreams of an unreachable peer.
     mutating func removeUpstreams(of node: NodeID, into actions: inout [Action]) {
         guard apps.lastReceivedAt.removeValue(forKey: node) != nil else { return }
         actions.append(.removeUpstreams(of: node))
@@ -128,7 +128,7 @@ extension Node {
 }
 
 extension UpstreamReport {
-    /// Loads change all the time.
+    /// The report with its load zeroed for comparison, because load changes constantly.
     fileprivate var withoutLoad: UpstreamReport {
         var report = self
         report.load = 0

@@ -1,61 +1,61 @@
 public import Membership
 public import Wire
 
-/// What a knock at another machine came to: an attempt to connect to the TCP port with the number of the gossip port.
+/// The result of a TCP connection attempt to another machine's gossip port number.
 public enum TCPProbeResult: String, Hashable, Sendable, CaseIterable {
-    /// Bramble has answered there.
+    /// The Bramble daemon responded.
     case answered
-    /// Somebody listens there, and has not answered: a daemon that hangs, in whose place the kernel accepts, or one of a
-    /// version that never answers.
+    /// The connection was accepted without a response. The daemon is hung and only its kernel accepts, or its version
+    /// never responds.
     case accepted
-    /// The machine runs, and nobody listens there.
+    /// The machine is up, but nothing listens on the port.
     case refused
-    /// Nobody has that address, as far as this machine can reach.
+    /// No reachable machine has the address.
     case unreachable
-    /// Nothing was heard.
+    /// There was no response.
     case silent
 }
 
-/// Something that is wrong between this node and others, told apart as far as that can be seen from here.
+/// A problem between this node and others, classified as far as this node can tell.
 ///
-/// Values are equal when they are the same trouble; how often it showed, and from where, is not part of it: anyone can
-/// send from a thousand addresses.
+/// Counts and source addresses are kept separately in `Evidence` and do not affect equality, because anyone can send
+/// from a thousand addresses.
 public enum ClusterProblem: Hashable, Sendable {
-    /// Why datagrams of somebody can't be read.
+    /// Why a sender's datagrams cannot be read.
     public enum UnreadableReason: Hashable, Sendable, CaseIterable {
         /// Sealed with a key that this node does not have.
         case otherKey
         /// Sealed with a key that this cluster has dropped.
         case droppedKey
-        /// Names a key of this node and does not open with it.
+        /// Names one of this node's keys, but fails authentication.
         case forged
-        /// Of a version that this node does not understand.
+        /// Uses a protocol version that this node does not support.
         case otherVersion
     }
 
-    /// None of the others is heard, nor anybody else on this network: the fault is most likely here.
+    /// Neither peers nor anything else on the network is reachable, so the fault is most likely local.
     case isolated
-    /// Another run has proven that it has this node's ID: a card was copied, or an old copy was put back.
+    /// Another running node has proven that it has this node's ID: an SD card was cloned or restored from an old copy.
     case duplicateIdentity
-    /// A member is dead; what a knock at its machine came to, if there was one.
+    /// A member is dead. Carries the result of probing its machine, if any.
     case dead(NodeID, TCPProbeResult?)
-    /// A member's machine is there, and its daemon, which would answer, does not: it hangs.
+    /// A member's machine accepts TCP connections, but its daemon does not respond although its version would.
     case hung(NodeID)
-    /// A member's machine is reached by TCP, and its datagrams do not arrive: something between the two blocks UDP. Unless
-    /// its daemon has answered, that may hang as well, for the kernel accepts in its place.
+    /// A member is reachable over TCP but its datagrams do not arrive, so something blocks UDP. If `hasAnswered` is
+    /// false, the daemon may instead be hung while its kernel accepts.
     case udpBlocked(NodeID, hasAnswered: Bool)
-    /// The way to or from a member that lives is not well.
+    /// The network path to or from a live member is faulty.
     case pathFault(NodeID, PathFault)
-    /// A node with this cluster's key is heard, and never answers: what is sent from here does not arrive.
+    /// Datagrams arrive from a node with the cluster key, but it never responds: this node's datagrams do not reach it.
     case unanswered
-    /// One of this cluster's nodes seals with a key that this node does not have, or, if that is so, with one that the
-    /// cluster has dropped: a change of keys has parted the two.
+    /// A key change has separated a known node from this one. It seals with an unknown key or, if `isDropped`, with a
+    /// key that the cluster has dropped.
     case keyMismatch(NodeID, isDropped: Bool)
-    /// A node with this cluster's key speaks a version of the protocol that this one does not; whether a later one.
+    /// A node with the cluster key uses a newer or older protocol version that this node does not support.
     case versionMismatch(NodeID, isNewer: Bool)
-    /// A node serves another version of the site than the others; whether it is this one.
+    /// A node serves a different release than the others. `isOwn` is true if it is this node.
     case releaseMismatch(NodeID, isOwn: Bool)
-    /// Somebody sends what can't be read.
+    /// Datagrams arrive that cannot be read.
     case unreadable(UnreadableReason)
 
     /// A short name in the style of metrics labels.
@@ -77,7 +77,7 @@ public enum ClusterProblem: Hashable, Sendable {
         }
     }
 
-    /// Whether a member that lives is heard and does not hear, or the other way round.
+    /// Whether datagrams to and from a live member pass in one direction only.
     var isOneWay: Bool {
         switch self {
         case .pathFault(_, .unheard), .pathFault(_, .unhearing): true
@@ -85,10 +85,10 @@ public enum ClusterProblem: Hashable, Sendable {
         }
     }
 
-    /// Whether a node with this cluster's key is of another version.
+    /// Whether a node with the cluster key uses an unsupported protocol version.
     var isVersionMismatch: Bool { if case .versionMismatch = self { true } else { false } }
 
-    /// Whether somebody is heard, and what is missing is a key.
+    /// Whether datagrams arrive that this node lacks the key to open.
     var indicatesUnknownKey: Bool {
         switch self {
         case .unreadable(.otherKey), .unreadable(.forged), .keyMismatch(_, isDropped: false): true
@@ -96,7 +96,7 @@ public enum ClusterProblem: Hashable, Sendable {
         }
     }
 
-    /// The trouble itself, without what a knock told of it.
+    /// The problem without its probe result, so that a refined diagnosis counts as the same problem.
     var ignoringProbeResult: ClusterProblem {
         switch self {
         case .dead(let node, _), .hung(let node), .udpBlocked(let node, _): .dead(node, nil)
@@ -107,7 +107,7 @@ public enum ClusterProblem: Hashable, Sendable {
     /// Whether UDP seems to be blocked.
     var isUDPBlocked: Bool { if case .udpBlocked = self { true } else { false } }
 
-    /// The member that it is about, if it is about one.
+    /// The affected member, if any.
     public var node: NodeID? {
         switch self {
         case .dead(let node, _), .hung(let node), .udpBlocked(let node, _), .pathFault(let node, _),
@@ -120,7 +120,7 @@ public enum ClusterProblem: Hashable, Sendable {
 }
 
 extension ClusterProblem {
-    /// How loud it is. Another cluster on the same network is no fault.
+    /// The log level. Another cluster on the same network is not a fault.
     var level: Event.Level {
         switch self {
         case .unreadable(.otherKey): .info
@@ -128,13 +128,13 @@ extension ClusterProblem {
         }
     }
 
-    /// What has happened and what to do, for people. `name` names the member that it is about.
+    /// The message for the operator: what happened and what to do. `name` is the affected member's name.
     public func text(naming name: String = "", by evidence: Evidence = Evidence()) -> String {
         let advice = advice(naming: name)
         return summary(naming: name, by: evidence) + (advice.isEmpty ? "" : ". " + advice)
     }
 
-    /// What has happened. `name` names the member that it is about.
+    /// What happened, without advice. `name` is the affected member's name.
     func summary(naming name: String = "", by evidence: Evidence = Evidence()) -> String {
         switch self {
         case .isolated: "this node can't reach any other node, and not the router either"
@@ -228,17 +228,17 @@ extension ClusterProblem {
 }
 
 extension ClusterProblem {
-    /// Of what a trouble was concluded.
+    /// The datagrams from which a problem was diagnosed.
     public struct Evidence: Hashable, Sendable {
-        /// How many addresses are told.
+        /// The maximum number of source addresses reported.
         static let maxSources = 4
 
-        /// How many datagrams; 0 where it was not concluded from datagrams.
+        /// The number of datagrams; 0 if the problem was not diagnosed from datagrams.
         public var count: UInt64 = 0
-        /// Where they came from: at most four addresses, the one with most first. Nothing proves them.
+        /// Up to four unauthenticated source addresses, the most frequent first.
         public var sources: [IPAddress] = []
 
-        /// None.
+        /// Creates evidence, empty by default.
         public init(count: UInt64 = 0, sources: [IPAddress] = []) {
             self.count = count
             self.sources = sources

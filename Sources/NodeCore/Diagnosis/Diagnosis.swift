@@ -1,9 +1,9 @@
 internal import Membership
 internal import Wire
 
-/// What is known of the troubles between this node and others, and by which knocks.
+/// The current problems between this node and others, and the TCP probes used to diagnose them.
 struct Diagnosis: Sendable {
-    /// One trouble that holds now.
+    /// A current problem, with its evidence and start time.
     struct Finding: Hashable, Sendable {
         let problem: ClusterProblem
         var evidence: ClusterProblem.Evidence
@@ -13,44 +13,42 @@ struct Diagnosis: Sendable {
     private struct ProbeState: Sendable {
         var result: TCPProbeResult?
         var nextAt: Instant
-        /// How often in a row nothing was heard.
+        /// Consecutive probes without any response.
         var silentCount = 0
-        /// How often in a row the kernel accepted, and nobody answered.
+        /// Consecutive probes that the kernel accepted but the daemon did not answer.
         var acceptedCount = 0
     }
 
-    /// The time between two looks: people are told within it.
+    /// The time between two checks, and so the longest delay before a problem is logged.
     static let checkInterval = Duration.seconds(1)
-    /// The time between two knocks at one door.
+    /// The time between two probes of one dead member.
     private static let probeInterval = Duration.seconds(30)
-    /// The same where nothing was heard: the kernel takes seconds to find out that nobody has an address any more.
+    /// The probe interval after no response. The kernel needs seconds to find out that an address is unreachable.
     private static let silentProbeInterval = Duration.seconds(5)
-    /// How many times that is doubled at most where only the kernel accepts: what a daemon that hangs has not taken yet fills
-    /// its queue, and then nobody could see any more that it hangs.
+    /// Caps the exponential backoff used while only the kernel accepts. Frequent probes would fill a hung daemon's
+    /// listen backlog, after which the hang could no longer be detected.
     private static let maxBackoffDoublings = 5
-    /// How many doors of dead members are knocked at.
+    /// The maximum number of dead members that are probed.
     private static let maxProbedMembers = 16
 
-    /// What holds, in the order in which it is told.
+    /// The current problems, in reporting order.
     private(set) var findings: [Finding] = []
-    /// When to look again.
     private(set) var nextCheckAt: Instant
     private var probes: [NodeID: ProbeState] = [:]
-    /// Whether the gateway of this network answered last; nil if there is none, or it was not asked.
+    /// The result of the last gateway probe; nil if there is no gateway or it was not probed.
     private var isGatewayReachable: Bool?
     private var nextGatewayProbeAt = Instant.zero
-    /// What the nodes serve.
     var releaseMismatch = ReleaseMismatchDetector()
-    /// Since when none of the others is heard.
+    /// Since when no peer has been reachable.
     private var aloneSince: Instant?
 
     init(at now: Instant) { nextCheckAt = now.advanced(by: Self.checkInterval) }
 
-    /// Whom to knock at now. Doors of those that are not dead any more are forgotten.
+    /// Returns the probes to start now, and forgets members that are no longer dead.
     mutating func takeDueProbes(for dead: [LifelinePeer], isAlone: Bool, now: Instant) -> [TCPProbeTarget] {
         probes = probes.filter { probe in dead.contains { $0.node == probe.key } }
         if isAlone, aloneSince == nil {
-            // What was heard of their machines before says nothing of now.
+            // Probe results from before this node lost its last peer are stale.
             probes = probes.mapValues { _ in ProbeState(nextAt: now) }
         }
         aloneSince = isAlone ? aloneSince ?? now : nil
@@ -68,14 +66,14 @@ struct Diagnosis: Sendable {
         return targets
     }
 
-    /// A knock has been answered, or has not.
+    /// Records the result of a probe.
     mutating func recordProbe(_ target: TCPProbeTarget, _ result: TCPProbeResult?, at now: Instant) {
         switch target {
         case .member(let peer):
             guard var probe = probes[peer.node] else { break }
             probe.silentCount = result == .silent ? probe.silentCount + 1 : 0
             probe.acceptedCount = result == .accepted ? probe.acceptedCount + 1 : 0
-            // Silence once may be a lost datagram.
+            // A single silent probe may be packet loss.
             if result != .silent || probe.result == nil || probe.silentCount > 1 { probe.result = result }
             if result == .silent { probe.nextAt = now.advanced(by: Self.silentProbeInterval) }
             if probe.acceptedCount > 1 {
@@ -83,25 +81,25 @@ struct Diagnosis: Sendable {
                 probe.nextAt = now.advanced(by: Self.probeInterval * (1 << doublings))
             }
             probes[peer.node] = probe
-        // Who refuses, or is there and keeps silent, is there.
+        // A gateway that refuses or ignores the connection still exists.
         case .gateway: isGatewayReachable = result.map { $0 != .unreachable }
         }
         nextCheckAt = min(nextCheckAt, now)
     }
 
-    /// What a knock at a member's machine came to; nil if that is not known, or it came to nothing.
+    /// The last probe result for a member; nil if there is none or the probe got no response.
     func probeResult(of node: NodeID) -> TCPProbeResult? { probes[node]?.result.flatMap { $0 == .silent ? nil : $0 } }
 
-    /// Whether it is this node that is cut off, when none of the others is heard. Not if the gateway is there, or one of
-    /// their machines, which have a moment to answer.
+    /// Whether this node, rather than its peers, is cut off from the network. False if the gateway or any peer's
+    /// machine is reachable; they get one check interval to respond.
     func isCutOff(at now: Instant) -> Bool {
         guard let aloneSince, aloneSince.advanced(by: Self.checkInterval) <= now else { return false }
         return isGatewayReachable != true
             && !probes.values.contains { [.refused, .accepted, .answered].contains($0.result) }
     }
 
-    /// Takes over what holds now.
-    /// - Returns: what is new, and what is over.
+    /// Replaces the findings with the current problems.
+    /// - Returns: The new findings, and the problems that are resolved.
     mutating func replaceFindings(
         with current: [(trouble: ClusterProblem, evidence: ClusterProblem.Evidence)], at now: Instant
     ) -> (new: [Finding], over: [ClusterProblem]) {

@@ -3,7 +3,7 @@ internal import VRRP
 public import Wire
 
 extension Node {
-    /// A knock that was asked for has been answered; nil where there was no door to knock at.
+    /// Reports the result of `Action.probeTCP`; nil if there was nothing to probe.
     public mutating func tcpProbeCompleted(_ target: TCPProbeTarget, _ result: TCPProbeResult?, at now: Instant)
         -> [Action]
     {
@@ -12,10 +12,10 @@ extension Node {
         return []
     }
 
-    /// Looks, now and then, at what is wrong between this node and others.
+    /// Checks for problems between this node and others when a check is due, and logs the changes.
     mutating func diagnose(at now: Instant, into actions: inout [Action]) {
         guard diagnosis.nextCheckAt <= now else { return }
-        // Where somebody lives now, a knock tells nothing of who was there before: the machine may have a new card.
+        // Skip addresses that a present member uses now: the machine may have a new SD card, and so a new node ID.
         let taken = Set(membership.members.filter(\.state.isPresent).compactMap(\.address))
         let dead = membership.members.filter { $0.state == .dead }.compactMap { member in
             member.address.flatMap { taken.contains($0) ? nil : LifelinePeer(node: member.id, address: $0) }
@@ -25,17 +25,17 @@ extension Node {
         let (new, resolved) = diagnosis.replaceFindings(
             with: detectProblems(at: now) + detectReleaseMismatches(at: now), at: now)
         actions += resolved.map { .log(.problemResolved($0, name: memberName(of: $0))) }
-        // The log has told of a double when it was met.
+        // A duplicate node ID was already logged when it was detected.
         for finding in new where finding.problem != .duplicateIdentity {
             actions.append(
                 .log(.problemDetected(finding.problem, name: memberName(of: finding.problem), finding.evidence)))
         }
     }
 
-    /// All that holds: first what harms most.
+    /// All current problems except release mismatches, most harmful first.
     private func detectProblems(at now: Instant) -> [(trouble: ClusterProblem, evidence: ClusterProblem.Evidence)] {
         var found: [(trouble: ClusterProblem, evidence: ClusterProblem.Evidence)] = []
-        // Without a link nobody is heard, and the health says why.
+        // With the link down no peer is reachable, and `Health` already reports why.
         if health.reasons.contains(where: \.isLinkDown) {
             if let duplicateIdentity {
                 found.append((.duplicateIdentity, .init(sources: duplicateIdentity.source.map { [$0] } ?? [])))
@@ -56,7 +56,8 @@ extension Node {
         for member in membership.members where member.state == .dead {
             if pathFaults.contains(where: { $0.node == member.id }) { continue }
             let result = diagnosis.probeResult(of: member.id)
-            // Nothing proves who it is that can't be read: that does not take the place of what is known.
+            // Undecryptable datagrams do not prove their sender, so a key mismatch is reported in addition, not
+            // instead.
             let hasKeyMismatch = keyMismatches.contains { $0.trouble.node == member.id }
             let problem: ClusterProblem =
                 switch result {
@@ -77,7 +78,7 @@ extension Node {
         return found
     }
 
-    /// The nodes in service that serve another version of the site than the rest.
+    /// A problem for each in-service node that serves a different release than the rest.
     private mutating func detectReleaseMismatches(
         at now: Instant
     ) -> [(trouble: ClusterProblem, evidence: ClusterProblem.Evidence)] {
@@ -92,10 +93,10 @@ extension Node {
             .map { (.releaseMismatch($0, isOwn: $0 == own), .init()) }
     }
 
-    /// How long a message that is not understood counts as news.
+    /// How long a message of an unsupported protocol version is reported.
     private static let versionMismatchTimeout = Duration.seconds(60)
 
-    /// The nodes with our key that speak no version of the protocol that is spoken here, as far as that is known.
+    /// A problem for each node known to have the cluster key but no protocol version in common with this node.
     private func versionMismatches(at now: Instant) -> [ClusterProblem] {
         let supported = membership.configuration.versions
         let present = membership.members.filter(\.state.isPresent)
@@ -103,7 +104,7 @@ extension Node {
         let others = membership.versionMismatches.filter { other in
             other.receivedAt.duration(to: now) < Self.versionMismatchTimeout
                 && !members.contains { $0.id == other.sender.node }
-                // Nor one that has been started anew since, and is understood.
+                // Skip nodes that have since restarted and are understood.
                 && !present.contains { $0.id == other.sender.node && $0.session != other.sender }
         }
         return members.map { .versionMismatch($0.id, isNewer: $0.info.versions.lowerBound > supported.upperBound) }
@@ -116,24 +117,24 @@ extension Node {
         case .unproven: source.isPersistent ? .unanswered : nil
         case .otherCluster: isAwaitingAdmission(source.ip) ? nil : .unreadable(.otherKey)
         case .droppedKey: source.isPersistent ? .unreadable(.droppedKey) : nil
-        // One datagram is anybody's, or a broken one.
+        // A single datagram may be stray or corrupted.
         case .forged: source.isPersistent ? .unreadable(.forged) : nil
         case .unknownVersion: source.isPersistent ? .unreadable(.otherVersion) : nil
         default: nil
         }
     }
 
-    /// Whether a node at this address waits to be admitted. Of course it has another key, and the pairing report says so already.
+    /// Whether a node at this address awaits admission. Its different key is expected, and the pairing status lists it.
     private func isAwaitingAdmission(_ ip: IPAddress) -> Bool {
         membershipView.hasPresentPeers && pairing?.awaitingAdmission.contains { $0.address.ip == ip } == true
     }
 
-    /// Whether a node that can't be read is one of this cluster's by its node ID. A neighbour's cluster has none of those.
+    /// Whether the node ID belongs to a current or former member, as opposed to a neighbouring cluster.
     private func isKnownNode(_ node: NodeID) -> Bool {
         startup.formerPeers[node] != nil || membership.members.contains { $0.id == node }
     }
 
-    /// Whom a change of keys has parted from this node, each once, from wherever it is heard.
+    /// One problem per known node that a key change has separated from this node, merged over its source addresses.
     private func keyMismatchProblems(
         among sources: [DropCounts.Source]
     ) -> [(trouble: ClusterProblem, evidence: ClusterProblem.Evidence)] {
@@ -149,15 +150,15 @@ extension Node {
         return found
     }
 
-    /// Whom a change of keys has parted from this node. What is under way while keys change does not count, nor what one
-    /// has sent who is back since.
+    /// The key mismatch that these dropped datagrams indicate, if any. Ignores datagrams in flight during a rotation,
+    /// and nodes that have since rejoined.
     private func keyMismatchProblem(from source: DropCounts.Source) -> ClusterProblem? {
         guard let node = source.node, source.isPersistent, isKnownNode(node) else { return nil }
         guard !membershipView.presentPeers.contains(where: { $0.node == node }) else { return nil }
         return .keyMismatch(node, isDropped: source.reason == .droppedKey)
     }
 
-    /// What the snapshot shows: members that have the same trouble in the order of their names.
+    /// The problems for the snapshot. Members with the same problem are sorted by name.
     var problemReports: [NodeSnapshot.ProblemReport] {
         var named = diagnosis.findings.map { (finding: $0, name: memberName(of: $0.problem)) }
         var start = named.startIndex
@@ -181,7 +182,7 @@ extension Node {
         let members = membership.members
         let name = members.first { $0.id == node }?.info.name ?? startup.formerPeers[node] ?? ""
         if name.isEmpty { return node.short }
-        // Which of the two it is, if two have the name.
+        // Append the node ID if the name is ambiguous.
         return members.contains { $0.id != node && $0.info.name == name } ? "\(name) (\(node.short))" : name
     }
 }

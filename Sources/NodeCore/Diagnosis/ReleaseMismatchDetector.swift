@@ -1,16 +1,16 @@
 internal import Wire
 
-/// Whether the nodes in service serve the same version of the site, and since when they don't.
+/// Detects in-service nodes that keep serving a different release than the rest.
 struct ReleaseMismatchDetector: Sendable {
-    /// How long they may differ before people are told: somebody may be copying the site to one after the other.
+    /// How long releases may differ before it is reported. Someone may be copying the site to one node after another.
     static let gracePeriod = Duration.seconds(60)
 
     private var differsSince: Instant?
 
-    /// Who serves another version than most; with as many on both sides, another than the leader, or else than the node with the
-    /// lowest ID. Nobody before `patience` is over.
+    /// Returns the nodes that differ from the most common release, once `gracePeriod` has elapsed. Ties are broken by
+    /// the leader's release, then by the lowest node ID.
     ///
-    /// `releases` are those of the nodes in service that have one.
+    /// `releases` holds the release of each in-service node that has one.
     mutating func update(_ releases: [NodeID: UInt64], leader: NodeID?, at now: Instant) -> [NodeID] {
         let counts = releases.values.reduce(into: [:]) { $0[$1, default: 0] += 1 }
         guard counts.count > 1, let maxCount = counts.values.max() else {

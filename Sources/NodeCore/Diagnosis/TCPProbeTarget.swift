@@ -1,7 +1,7 @@
-/// At whose door to knock.
+/// The machine to probe with a TCP connection attempt.
 public enum TCPProbeTarget: Hashable, Sendable {
-    /// That of a dead member.
+    /// A dead member.
     case member(LifelinePeer)
-    /// That of this network's gateway, which tells whether the network is there at all.
+    /// The default gateway, which shows whether the network is reachable at all.
     case gateway
 }

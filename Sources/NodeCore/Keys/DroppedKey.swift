@@ -1,16 +1,16 @@
 internal import Wire
 
 extension KeyRing {
-    /// A key that is a key no more.
+    /// The record of a revoked key, which identifies it without the secret.
     public struct DroppedKey: Hashable, Sendable {
-        /// What datagrams name it by.
+        /// The short key identifier that datagrams carry.
         public let hint: UInt32
-        /// The bytes of its fingerprint.
+        /// The fingerprint as an integer.
         let fingerprintValue: UInt64
-        /// When it was dropped.
+        /// The generation in which the key was dropped.
         public let generation: UInt32
 
-        /// What people name it by.
+        /// The fingerprint as it is shown to operators.
         public var fingerprint: String {
             let digits = String(fingerprintValue, radix: 16)
             let padded = Array(String(repeating: "0", count: 16 - digits.count) + digits)
@@ -21,7 +21,7 @@ extension KeyRing {
             (self.hint, self.fingerprintValue, self.generation) = (hint, fingerprintValue, generation)
         }
 
-        /// What is remembered by a fingerprint; nil if that is none.
+        /// Parses a textual fingerprint; nil if it is malformed.
         init?(hint: UInt32, fingerprint: Substring, generation: UInt32) {
             let groups = fingerprint.split(separator: "-", omittingEmptySubsequences: false)
             guard groups.count == 4, groups.allSatisfy({ $0.utf8.count == 4 }),
@@ -38,7 +38,7 @@ extension KeyRing {
             UInt64(key.fingerprint.filter { $0 != "-" }, radix: 16) ?? 0
         }
 
-        /// Whether it was this key. The hint is at hand; a fingerprint has to be derived.
+        /// Whether this record identifies `key`. Compares the hint first, because the fingerprint has to be derived.
         func isRecord(of key: ClusterKey) -> Bool {
             hint == key.hint && fingerprintValue == Self.fingerprintValue(of: key)
         }
@@ -47,8 +47,8 @@ extension KeyRing {
             hint == other.hint && fingerprintValue == other.fingerprintValue
         }
 
-        /// What a ring with these keys remembers of those: each once, the last ones, in an order that is the same on all
-        /// nodes.
+        /// Returns the most recent records, without duplicates or keys still in `keys`, in the same order on every
+        /// node.
         static func normalized(_ all: [DroppedKey], without keys: [ClusterKey]) -> [DroppedKey] {
             let gone = all.filter { one in !keys.contains(where: one.isRecord) }
             let sorted = gone.sorted {
@@ -63,7 +63,7 @@ extension KeyRing {
 }
 
 extension KeyRing {
-    /// The fingerprints, as numbers, of the keys that the cluster has, the newest first, and of those that it had.
+    /// The integer fingerprints of the current keys, newest first, followed by those of the dropped keys.
     var fingerprintValues: [UInt64] {
         entries.map { DroppedKey.fingerprintValue(of: $0.key) } + dropped.map(\.fingerprintValue)
     }

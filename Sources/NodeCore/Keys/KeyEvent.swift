@@ -1,17 +1,17 @@
-/// Something about the cluster's keys that people are told. Keys are named by their fingerprints.
+/// A log event about the cluster keys. Keys are identified by fingerprint.
 public enum KeyEvent: Equatable, Sendable {
-    /// A person began a rotation on this node.
+    /// An operator started a rotation on this node.
     case rotationStarted(String)
-    /// This node has newer keys, its own or a member's, on its disk; the newest is this one.
+    /// This node stored a newer key, created locally or received from a member.
     case received(String)
-    /// All members that are present have the newest key, and this node seals with it.
+    /// All present members have the newest key, and this node now seals with it.
     case activated(String)
-    /// These keys open nothing any more.
+    /// These keys are no longer accepted.
     case dropped([String])
     /// Newer keys could not be written to the disk, so this node does not count as having them.
     case notStored
 
-    /// How loud it is.
+    /// The log level.
     public var level: Event.Level {
         switch self {
         case .rotationStarted, .received, .activated, .dropped: .notice
@@ -19,7 +19,7 @@ public enum KeyEvent: Equatable, Sendable {
         }
     }
 
-    /// The line that a person reads.
+    /// The log message.
     public var text: String {
         switch self {
         case .rotationStarted(let key):

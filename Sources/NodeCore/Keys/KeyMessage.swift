@@ -1,12 +1,11 @@
 internal import Wire
 
-/// What hands keys from one member to another: the sender's whole ring, sealed like everything else. It holds what the
-/// receiver is to have, and what marks the keys that nobody is to have again.
+/// The sealed message that distributes keys: the sender's whole key ring, including its records of dropped keys.
 struct KeyMessage: Hashable, Sendable {
     let ring: KeyRing
 
-    /// The message: kind, floor, count, and each key behind its generation; then count, and what is remembered of each
-    /// dropped key: generation, hint, fingerprint.
+    /// The wire format: kind, drop generation, key count, then generation and bytes per key; dropped count, then
+    /// generation, hint and fingerprint per dropped key.
     var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 512)
         writer.writeInteger(MessageKind.keys)
@@ -27,13 +26,13 @@ struct KeyMessage: Hashable, Sendable {
 
     init(_ ring: KeyRing) { self.ring = ring }
 
-    /// Reads a message whose kind is known to be `keys`. Bytes at its end are a newer version's.
+    /// Decodes a message of kind `keys`. Trailing bytes from newer versions are ignored.
     init(decoding payload: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(payload.dropFirst())
         let dropGeneration = try reader.readInteger(UInt32.self)
         let entries = try reader.keyEntries()
         let dropped = try reader.droppedKeys()
-        // Keys that nobody rotated are the business of each node's own file.
+        // Reject a ring that was never rotated: such keys come only from each node's own configuration file.
         guard let ring = KeyRing(entries, dropGeneration: dropGeneration, dropped: dropped), ring.isRotated,
             ring.entries.count == entries.count, ring.newest.generation >= dropGeneration
         else { throw .badValue }

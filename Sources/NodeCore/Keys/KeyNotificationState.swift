@@ -1,17 +1,17 @@
 internal import Membership
 internal import Wire
 
-/// What of this node's keys others know, so that they are told what is new.
+/// What was last gossiped and logged about this node's keys, so that only changes are reported.
 struct KeyNotificationState: Sendable {
-    /// Whether members or keys have changed since conclusions were drawn from them.
+    /// Whether members or keys have changed since the last `reconcileKeys`.
     var isStale = false
-    /// What the members were told last.
+    /// The key summary last gossiped to members.
     var lastGossiped: MemberKeyState
-    /// With which key people were told last that all is sealed.
+    /// The key whose activation was last logged.
     var lastLoggedActiveKey: ClusterKey
-    /// Whether people were told that keys can't be kept on the disk.
+    /// Whether a failure to store the keys has been logged.
     var hasLoggedStoreFailure = false
 
-    /// Nothing is new of these keys.
+    /// Creates a state in which the current keys count as already reported.
     init(_ keys: KeyRotation) { (lastGossiped, lastLoggedActiveKey) = (keys.summary, keys.ring.newest.key) }
 }

@@ -1,21 +1,21 @@
 public import Wire
 
-/// How the ring that a node keeps and the keys in its configuration go together.
+/// Merging with the keys in the configuration file, and the ring's own file format.
 extension KeyRing {
-    /// What the configuration's keys are to a ring.
+    /// How the keys in the configuration file relate to the stored ring.
     public enum FileStatus: Hashable, Sendable {
         /// The file names the newest key first, or there has been no rotation.
         case current
-        /// It names a key that was replaced. The ring is in force; a new card made from this file would lack keys.
+        /// The file names a replaced key. The ring applies; a new SD card made from this file would lack keys.
         case behind
-        /// It names keys of another cluster alone: this node has been moved there, and the ring is none of its own.
+        /// The file names only another cluster's keys: the node was moved there, and the stored ring no longer applies.
         case foreign
     }
 
-    /// What is in force when the configuration names these keys; nil for one that names none.
+    /// Returns the effective ring for the configured keys. `file` is nil if the configuration names none.
     ///
-    /// A file that names one of the ring's keys, or one that was dropped, belongs to this cluster. A key that it names first
-    /// and that the ring has never seen is a new one. Any other is an old one, of which nothing is known any more.
+    /// A file that names a current or dropped key belongs to this cluster. If its first key is unknown, that key is
+    /// added as the newest. Other unknown keys are taken to be old, forgotten ones.
     public func applying(file: SealingKeys?) -> (ring: KeyRing, standing: FileStatus) {
         guard let file else { return (self, .current) }
         guard isRotated else { return (KeyRing(file), .current) }
@@ -24,7 +24,7 @@ extension KeyRing {
         return (ring, file.newest == ring.newest.key ? .current : .behind)
     }
 
-    /// Reads the text that `text` writes; nil for anything else.
+    /// Parses the format that `text` writes; nil if it is malformed.
     public init?(text: String) {
         var dropGeneration: UInt32 = 0
         var keys: [Entry] = []
@@ -43,13 +43,13 @@ extension KeyRing {
                     let key = DroppedKey(hint: hint, fingerprint: words[3], generation: generation)
                 else { return nil }
                 dropped.append(key)
-            default: continue  // a later version's
+            default: continue  // written by a newer version
             }
         }
         self.init(keys, dropGeneration: dropGeneration, dropped: dropped)
     }
 
-    /// The ring as a file keeps it: a line for each key. A secret.
+    /// The file format of the ring, one line per key. Contains the secret keys.
     public var text: String {
         let lines =
             ["# The keys of this node's cluster. Keep them secret. Written by bramble; change them with `bramble key`."]
@@ -59,9 +59,9 @@ extension KeyRing {
     }
 }
 
-/// How people name what stands in the clear part of a datagram: eight hexadecimal digits, in two groups.
+/// Formats a key hint, the key identifier in a datagram's cleartext header.
 public enum KeyHintFormatter {
-    /// The mark of the key with this hint.
+    /// The hint as eight hexadecimal digits in two groups.
     public static func text(_ hint: UInt32) -> String {
         let digits = String(hint, radix: 16)
         let padded = String(repeating: "0", count: 8 - digits.count) + digits

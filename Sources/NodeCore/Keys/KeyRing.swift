@@ -1,57 +1,55 @@
 internal import Membership
 public import Wire
 
-/// The cluster's keys as one node keeps them: which there are, how old each is, and which have been dropped.
+/// One node's copy of the cluster keys: the current keys with their generations, and the dropped ones.
 ///
-/// Two rings become one by merging, in whatever order and however often: all keys of both, but for those that either
-/// has dropped. So nodes that took up different keys, at the same time or apart, end up with one ring and one newest key.
-/// What a drop ends it names: two clusters that become one have each counted their rotations by themselves, and a number
-/// of the one says nothing of the other's keys.
+/// Merging is order-independent and idempotent: the result has the keys of both rings, except those that either has
+/// dropped. So nodes that rotated concurrently or during a partition converge on one ring and one newest key. Dropped
+/// keys are listed explicitly, because two clusters that merge have counted their generations independently.
 public struct KeyRing: Hashable, Sendable {
-    /// A key, and in which rotation it came.
+    /// A key and its generation.
     public struct Entry: Hashable, Sendable {
         /// The key.
         public let key: ClusterKey
-        /// 0 for a key of the configuration; each rotation, and each drop, takes the next number.
+        /// 0 for a key from the configuration. Each rotation and each drop takes the next number.
         public let generation: UInt32
 
-        /// A key of this generation.
+        /// Creates an entry.
         public init(_ key: ClusterKey, generation: UInt32) {
             self.key = key
             self.generation = generation
         }
     }
 
-    /// No ring has more keys. A command makes no more than four; rings that met after they were apart may have more, and
-    /// so may two clusters that became one.
+    /// The maximum number of keys in a ring. Commands create at most four; merging rings or clusters can produce more.
     public static let maxKeys = 8
     static let maxKeysFromCommands = 4
     /// How many dropped keys are remembered.
     static let maxDroppedKeys = 16
-    /// A generation beyond this could not be followed by others.
+    /// The highest accepted generation, which leaves headroom against overflow.
     static let maxGeneration = UInt32.max / 2
 
-    /// The keys, newest first; never empty. Those of the configuration stand last, in its order.
+    /// The keys, newest first; never empty. Keys from the configuration come last, in configured order.
     public private(set) var entries: [Entry]
-    /// The generation of the last drop. Whoever has an earlier one has not dropped yet.
+    /// The generation of the last drop. A node with a lower value has not applied that drop yet.
     public private(set) var dropGeneration: UInt32
-    /// What is remembered of the dropped keys, the last one last.
+    /// The records of dropped keys, oldest first.
     public private(set) var dropped: [DroppedKey]
 
-    /// The ring of keys that nobody has rotated yet, as a configuration names them.
+    /// Creates a ring of configured keys that have never been rotated.
     public init(_ sealingKeys: SealingKeys) {
         entries = sealingKeys.keys.prefix(Self.maxKeys).map { Entry($0, generation: 0) }
         dropGeneration = 0
         dropped = []
     }
 
-    /// A ring of these keys in any order, without those that were dropped; nil for none. There is no room for more than
-    /// `limit`: the oldest are dropped.
+    /// Creates a ring from keys in any order, omitting dropped ones; nil if `keys` is empty. The oldest keys beyond
+    /// `maxKeys` are dropped.
     public init?(_ keys: [Entry], dropGeneration: UInt32, dropped: [DroppedKey] = []) {
         let sorted = Self.sorted(keys)
         guard let first = sorted.first else { return nil }
         var kept = sorted.filter { entry in !dropped.contains { $0.isRecord(of: entry.key) } }
-        // Two halves have each dropped what the other one kept. A cluster has to have a key.
+        // Two partitions have each dropped the other's key, but a cluster needs at least one.
         if kept.isEmpty { kept = [first] }
         entries = Array(kept.prefix(Self.maxKeys))
         self.dropGeneration = dropGeneration
@@ -59,7 +57,7 @@ public struct KeyRing: Hashable, Sendable {
         self.dropped = DroppedKey.normalized(dropped + surplus, without: entries.map(\.key))
     }
 
-    /// The newest first. Of those of one generation, made by two people at once, all nodes take the same for the newer.
+    /// Sorts newest first. Ties from concurrent rotations are broken the same way on every node.
     private static func sorted(_ keys: [Entry]) -> [Entry] {
         let rotated = keys.filter { $0.generation > 0 }.sorted { one, other in
             if one.generation != other.generation { return one.generation > other.generation }
@@ -72,16 +70,16 @@ public struct KeyRing: Hashable, Sendable {
     /// The newest key.
     public var newest: Entry { entries[0] }
 
-    /// Whether there has been a rotation. Until then the configuration alone says what the keys are.
+    /// Whether there has been a rotation. Until then, the keys come from the configuration alone.
     public var isRotated: Bool { newest.generation > 0 }
 
-    /// Whether this key is in the ring, or was.
+    /// Whether the key is in the ring or was dropped from it.
     func knows(_ key: ClusterKey) -> Bool { entries.contains { $0.key == key } || hasDropped(key) }
 
-    /// Whether this key opens nothing any more.
+    /// Whether the key has been revoked.
     func hasDropped(_ key: ClusterKey) -> Bool { dropped.contains { $0.isRecord(of: key) } }
 
-    /// Both rings in one.
+    /// Returns the union of both rings, without the keys that either has dropped.
     func merged(with other: KeyRing) -> KeyRing {
         var keys = entries
         for entry in other.entries {
@@ -95,15 +93,15 @@ public struct KeyRing: Hashable, Sendable {
             keys, dropGeneration: max(dropGeneration, other.dropGeneration), dropped: dropped + other.dropped) ?? self
     }
 
-    /// The ring with a new key; nil if there is no room for it.
+    /// Returns the ring with a new newest key; nil if the ring is full or already knows the key.
     func adding(_ key: ClusterKey, limit: Int = Self.maxKeys) -> KeyRing? {
         guard entries.count < limit, newest.generation < Self.maxGeneration, !knows(key) else { return nil }
         return KeyRing(
             [Entry(key, generation: newest.generation + 1)] + entries, dropGeneration: dropGeneration, dropped: dropped)
     }
 
-    /// The ring of a cluster that becomes a part of another one, whose newest key this is: newest here, too, and newer than
-    /// it is there, so that the rings of both go to all.
+    /// Returns the ring for joining another cluster, whose newest key is `key`. The key gets a higher generation than
+    /// in either cluster, so that both rings propagate to all nodes.
     func joining(_ key: ClusterKey, generation: UInt32) -> KeyRing {
         let next = min(max(newest.generation, generation), Self.maxGeneration - 1) + 1
         return KeyRing(
@@ -111,8 +109,8 @@ public struct KeyRing: Hashable, Sendable {
             dropped: dropped) ?? self
     }
 
-    /// The ring without any key but the newest; nil if there is no other. The newest takes a new generation, so that
-    /// all hear of the drop.
+    /// Returns the ring with only the newest key; nil if there is nothing to drop. That key gets a new generation, so
+    /// that the drop propagates.
     func droppingOldKeys() -> KeyRing? {
         guard isRotated, entries.count > 1, newest.generation < Self.maxGeneration else { return nil }
         let generation = newest.generation + 1
@@ -121,7 +119,7 @@ public struct KeyRing: Hashable, Sendable {
             dropped: dropped + entries.dropFirst().reversed().map { DroppedKey($0.key, generation: generation) })
     }
 
-    /// Whether `other` lacks something that this ring would give it.
+    /// Whether merging this ring into `other` would add anything.
     func hasUpdates(for other: KeyRing) -> Bool {
         if dropGeneration > other.dropGeneration || dropped.contains(where: { !other.dropped.contains($0) }) {
             return true
@@ -132,7 +130,7 @@ public struct KeyRing: Hashable, Sendable {
         }
     }
 
-    /// Whether a member that says this of its keys is to be given this ring.
+    /// Whether a member that gossips `keys` needs to be sent this ring.
     func isAhead(of keys: MemberKeyState) -> Bool {
         isRotated
             && (newest.generation, newest.key.hint, dropGeneration) > (
@@ -140,14 +138,15 @@ public struct KeyRing: Hashable, Sendable {
             )
     }
 
-    /// What is told of it to all.
+    /// The summary of this ring that is gossiped to members.
     func summary(sealsWithNewest: Bool) -> MemberKeyState {
         MemberKeyState(
             generation: newest.generation, newestHint: newest.key.hint, oldestHint: entries[entries.count - 1].key.hint,
             lastDropGeneration: dropGeneration, sealsWithNewest: sealsWithNewest)
     }
 
-    /// What opens, and what does no more: with `fading`, keys that open for a moment yet.
+    /// The accepted and the revoked keys for the link. Keys in `retiring` are dropped, but still accepted for a short
+    /// time.
     public func sealingKeys(retiring: [ClusterKey] = []) -> SealingKeys {
         SealingKeys(
             newest.key, older: entries.dropFirst().map(\.key) + retiring,

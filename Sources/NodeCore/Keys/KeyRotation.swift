@@ -1,48 +1,49 @@
 internal import Membership
 internal import Wire
 
-/// Which keys this node has, which of them it seals with, and who is to be given what.
+/// Tracks this node's keys, selects the sealing key, and decides which members to send the ring.
 ///
-/// Every member says in gossip what it has on its disk. So each node sees for itself which keys all that are present
-/// have, and what it says to all it seals with the newest of them; to one member, with the newest that this member has.
-/// Nobody has to give the word to change over, and nobody can be left behind by it.
+/// Every member gossips which keys it has stored. Each node seals group traffic with the newest key that all present
+/// members have, and unicast traffic with the newest key that the recipient has. There is no coordinated switchover, so
+/// no member can miss one.
 struct KeyRotation: Sendable {
-    /// Another member, as far as keys go.
+    /// Another member's session and keys.
     struct Peer: Hashable, Sendable {
         let session: Session
-        /// Nil for one that cannot be given keys.
+        /// Nil if the member's version cannot receive keys.
         let keys: MemberKeyState?
     }
 
-    /// What is in force: it is on the disk.
+    /// The ring in effect, which is already on disk.
     private(set) var ring: KeyRing
-    /// What is on its way to the disk, and in force once it is there.
+    /// The ring being written to disk. It takes effect once stored.
     private(set) var pending: KeyRing?
-    /// Keys that were dropped a moment ago and still open: what was sealed with them is on its way, and someone may just
-    /// have come who has no other.
+    /// Recently dropped keys that are still accepted: datagrams sealed with them may be in flight, and a node that has
+    /// just joined may have no other key.
     private(set) var retiringKeys: [ClusterKey] = []
     private(set) var retiringUntil: Instant?
-    /// What is said to all is sealed with this one.
+    /// The key that seals traffic to the whole group.
     private(set) var groupKey: ClusterKey
-    /// Whether all members that are present have the newest key and seal with it.
+    /// Whether all present members have the newest key and seal with it.
     private(set) var isConverged = true
-    /// The members that are present and are to be given the ring, with their addresses.
+    /// The addresses of present members that need the ring.
     private(set) var outdatedPeers: [SocketAddress] = []
-    /// When they are given it.
+    /// When to send the ring to `outdatedPeers`.
     private(set) var sendAt: Instant?
     private var backoff = Self.minBackoff
     private var peers: [SocketAddress: Peer] = [:]
-    /// How often something was said to the group.
+    /// Counts multicasts, to cycle through the older keys.
     private var multicastCount = 0
-    /// Whom the ring is sent to as soon as it is in force, for they lack what others brought.
+    /// Senders of an incomplete ring, which are sent the merged ring once it takes effect.
     private var replyTo: [SocketAddress] = []
 
-    /// How long dropped keys still open: many round trips, and much longer than it takes a node that has just come to be
-    /// handed the new key.
+    /// How long dropped keys are still accepted: many round trips, and much longer than a new node needs to get the new
+    /// key.
     static let retirementGracePeriod = Duration.seconds(10)
     private static let minBackoff = Duration.milliseconds(500)
     private static let maxBackoff = Duration.seconds(8)
-    /// The first of those who have the key hands it out at once; the others one after the other, should the first fail.
+    /// Staggers distribution: the first node with the key sends it at once, and the others follow in turn in case it
+    /// fails.
     private static let staggerDelay = Duration.milliseconds(100)
 
     init(_ ring: KeyRing) {
@@ -50,23 +51,23 @@ struct KeyRotation: Sendable {
         groupKey = ring.newest.key
     }
 
-    /// What opens and what seals, for the link.
+    /// The keys for the `SealedLink`.
     var sealingKeys: SealingKeys { ring.sealingKeys(retiring: retiringKeys) }
 
-    /// What this node says of itself.
+    /// The key summary that this node gossips.
     var summary: MemberKeyState { ring.summary(sealsWithNewest: groupKey == ring.newest.key) }
 
     var nextDeadline: Instant? { [sendAt, retiringUntil].compactMap { $0 }.min() }
 
-    // MARK: - What seals
+    // MARK: - Key selection
 
-    /// The keys that a datagram to an address is sealed with: one that surely opens there, or for one of whom nothing is
-    /// known each in turn, for it is a call that goes out rarely.
+    /// The keys to seal a unicast datagram with: one that the recipient is known to have, or all of them for an unknown
+    /// recipient, which is contacted only rarely.
     func keys(for address: SocketAddress, lastSeen: SealedLink.ObservedKey?) -> [ClusterKey] {
         guard ring.entries.count + retiringKeys.count > 1 else { return [ring.newest.key] }
         let peer = peers[address]
         guard peer != nil || lastSeen != nil else { return broadcastKeys }
-        // Another run of the node, or another node, is at this address than the one that the members speak of.
+        // The last datagram from this address came from a newer session, or another node, than membership knows there.
         let isNewerSession = lastSeen.map { $0.session.isLater(than: peer?.session) } ?? false
         var hints: [UInt32] = []
         if let keys = peer?.keys, !isNewerSession { hints += [keys.newestHint, keys.oldestHint] }
@@ -75,12 +76,11 @@ struct KeyRotation: Sendable {
         return [fallbackKey]
     }
 
-    /// The keys that a call to everyone on the network is sealed with: all, so that one that was away hears it. Where people
-    /// change the keys in the files, by steps, the newest is enough.
+    /// The keys to seal a discovery broadcast with: all of them, so that a returning node can read it. If keys are only
+    /// changed by hand in the configuration files, the newest is enough.
     var broadcastKeys: [ClusterKey] { ring.isRotated ? ring.entries.map(\.key) : [ring.newest.key] }
 
-    /// The key for what goes to the group beside the members: mostly the one that all have; now and then an older one, for
-    /// those that were away.
+    /// Returns the key for the next multicast, alternating between the group key and the others for returning nodes.
     mutating func nextMulticastKey() -> ClusterKey {
         let others = broadcastKeys.filter { $0 != groupKey }
         guard !others.isEmpty else { return groupKey }
@@ -88,18 +88,18 @@ struct KeyRotation: Sendable {
         return multicastCount.isMultiple(of: 2) ? others[multicastCount / 2 % others.count] : groupKey
     }
 
-    /// What a member has that says nothing of its keys: those of its file.
+    /// The key assumed for a member that gossips no key summary: the configured key, or else the oldest.
     private var fallbackKey: ClusterKey {
         (ring.entries.first { $0.generation == 0 } ?? ring.entries[ring.entries.count - 1]).key
     }
 
-    // MARK: - What is learned
+    // MARK: - Distribution
 
-    /// The members have changed, or the ring has. `rank` is how many others would hand the key out before this node.
+    /// Recomputes the group key and the peers that need the ring, after the members or the ring have changed.
     mutating func update(_ members: [Member], localNode: NodeID, at now: Instant) {
         let others = members.filter { $0.id != localNode }
         peers = [:]
-        // Who is present counts more than one that had the address before.
+        // A present member overrides an earlier owner of the same address.
         for member in others.filter({ !$0.state.isPresent }) + others.filter(\.state.isPresent) {
             if let address = member.address { peers[address] = Peer(session: member.session, keys: member.info.keys) }
         }
@@ -123,7 +123,7 @@ struct KeyRotation: Sendable {
         return keys.newestHint == key.hint || keys.oldestHint == key.hint
     }
 
-    /// Whom to give the ring now.
+    /// Returns the peers to send the ring to now, and schedules the next attempt with backoff.
     mutating func takeDueRecipients(at now: Instant) -> [SocketAddress] {
         guard let due = sendAt, due <= now else { return [] }
         sendAt = outdatedPeers.isEmpty ? nil : now.advanced(by: backoff)
@@ -131,7 +131,7 @@ struct KeyRotation: Sendable {
         return outdatedPeers
     }
 
-    /// Ends the time of the dropped keys, if it is over.
+    /// Discards the retiring keys if their grace period is over, and returns whether it did.
     mutating func expireRetiringKeys(at now: Instant) -> Bool {
         guard let end = retiringUntil, end <= now else { return false }
         retiringKeys = []
@@ -139,27 +139,27 @@ struct KeyRotation: Sendable {
         return true
     }
 
-    // MARK: - What changes the ring
+    // MARK: - Ring changes
 
-    /// Another ring is to be in force: it has to be on the disk first. Nil if nothing changes by it.
+    /// Makes `next` the pending ring and returns it for storing; nil if nothing changes.
     mutating func stage(_ next: KeyRing) -> KeyRing? {
         guard next != pending ?? ring else { return nil }
         pending = next
         return next
     }
 
-    /// A member handed its ring over.
+    /// Merges a member's ring. Returns the ring to store, or nil if nothing changes.
     mutating func receive(_ other: KeyRing, from source: SocketAddress) -> KeyRing? {
         let merged = (pending ?? ring).merged(with: other)
         if merged.hasUpdates(for: other), !replyTo.contains(source), replyTo.count < 64 { replyTo.append(source) }
         return stage(merged)
     }
 
-    /// The ring that was to be stored is on the disk. Whom to send it; nil if it was another one.
+    /// Puts the pending ring into effect now that it is on disk. Returns false if `stored` is not the pending ring.
     mutating func commit(_ stored: KeyRing, at now: Instant) -> Bool {
         guard stored == pending else { return false }
         let gone = ring.entries.map(\.key).filter { key in !stored.entries.contains { $0.key == key } }
-        // Of another cluster's keys none fades: the node has been moved away from them.
+        // A node that was moved to another cluster stops accepting its old keys at once.
         let isSameCluster = stored.entries.contains { entry in ring.entries.contains { $0.key == entry.key } }
         retiringKeys =
             isSameCluster ? (retiringKeys + gone).filter { key in !stored.entries.contains { $0.key == key } } : []
@@ -169,10 +169,10 @@ struct KeyRotation: Sendable {
         return true
     }
 
-    /// It could not be stored. Whoever gave it gives it again.
+    /// Discards a pending ring that could not be stored. Its sender will send it again.
     mutating func discardPending(_ ring: KeyRing) { if ring == pending { pending = nil } }
 
-    /// Those whose ring lacks something of the one in force.
+    /// Removes and returns the senders that are owed the merged ring. Empty while a write is pending.
     mutating func takeReplyRecipients() -> [SocketAddress] {
         guard pending == nil else { return [] }
         defer { replyTo = [] }
@@ -181,7 +181,7 @@ struct KeyRotation: Sendable {
 }
 
 extension Session {
-    /// Whether this is a later run than `other`, or one of another node.
+    /// Whether this is a later session than `other`, or belongs to a different node.
     fileprivate func isLater(than other: Session?) -> Bool {
         guard let other, other.node == node else { return true }
         return bootCounter > other.bootCounter

@@ -1,35 +1,35 @@
 public import Membership
 public import Wire
 
-/// Why keys stay as they are.
+/// Why a request to rotate or drop keys was rejected.
 public enum KeyRotationError: Error, Hashable, Sendable {
-    /// These members have not got the newest key yet, so an earlier rotation is under way.
+    /// An earlier rotation is in progress: these members do not have the newest key yet.
     case rotationInProgress([String])
-    /// These members run a version that cannot be given a key.
+    /// These members run a version that cannot receive keys.
     case unsupportedMembers([String])
-    /// There are so many keys already.
+    /// The ring is full, with this many keys.
     case tooManyKeys(Int)
-    /// There is but one key, or none that a rotation has replaced.
+    /// There is only one key, or there has been no rotation.
     case nothingToDrop
-    /// These members would be locked out: their names, and whether they are up.
+    /// Dropping the old keys would lock out these members.
     case wouldLockOut([OutdatedMember])
-    /// All that are up have the newest key, but some do not seal with it yet.
+    /// All present members have the newest key, but some do not seal with it yet.
     case notConverged
     /// The node is stopping.
     case stopping
 
-    /// A member that lacks the newest key, or of whom that is not known.
+    /// A member that lacks the newest key, or is not known to have it.
     public struct OutdatedMember: Hashable, Sendable {
-        /// Which.
+        /// The member's node ID.
         public let node: NodeID
-        /// Its name.
+        /// The member's name.
         public let name: String
-        /// What is believed of it. Whoever has not been heard since this node started is as good as dead.
+        /// The membership state. A peer that has not been seen since this node started counts as dead.
         public let state: Member.State
-        /// Whether its version can be given keys.
+        /// Whether the member's version can receive keys.
         public let canReceiveKeys: Bool
 
-        /// A member of this name in this state.
+        /// Creates an entry for a member.
         public init(node: NodeID, name: String, state: Member.State, canReceiveKeys: Bool = true) {
             self.node = node
             self.name = name
@@ -40,10 +40,12 @@ public enum KeyRotationError: Error, Hashable, Sendable {
 }
 
 extension Node {
-    // MARK: - What people ask
+    // MARK: - Operator commands
 
-    /// Begins to replace the cluster's key by this fresh one. It goes to every member sealed under a key that this member
-    /// has, and seals once all that are present have it on their disks.
+    /// Starts rotating the cluster key to `key`.
+    ///
+    /// Each member receives it sealed with a key that it already has. The new key is used once all present members have
+    /// stored it.
     public mutating func rotateKey(to key: ClusterKey, at now: Instant) throws(KeyRotationError) -> [Action] {
         guard !isStopped, !isStopping else { throw .stopping }
         let present = membershipView.presentMembers
@@ -60,10 +62,10 @@ extension Node {
         return actions
     }
 
-    /// Drops every key but the newest, here and at every member. Refused while a member lacks that one, unless forced.
+    /// Drops all keys but the newest, on every member. Fails while a member lacks the newest key, unless forced.
     public mutating func dropOldKeys(force: Bool = false, at now: Instant) throws(KeyRotationError) -> [Action] {
         guard !isStopped, !isStopping else { throw .stopping }
-        // By force also while a newer key is on its way to the disk.
+        // With `force`, this also works while a newer key is being stored.
         guard let next = (keys.pending ?? keys.ring).droppingOldKeys() else { throw .nothingToDrop }
         if !force {
             let lacking = membersLackingKey
@@ -76,8 +78,8 @@ extension Node {
         return actions
     }
 
-    /// Who would be locked out if the older keys were dropped now: the dead, and those that a person has stopped, come back.
-    /// Before the first rotation there is nobody: each one's file says what it has.
+    /// The members that dropping the old keys would lock out, including dead and stopped ones, which may return. Empty
+    /// before the first rotation, when each node's keys come from its own file.
     var membersLackingKey: [KeyRotationError.OutdatedMember] {
         unsortedMembersLackingKey.sorted { NameOrder.isBefore($0.name, $1.name) }
     }
@@ -91,47 +93,47 @@ extension Node {
             KeyRotationError.OutdatedMember(
                 node: $0.id, name: $0.info.name, state: $0.state, canReceiveKeys: $0.info.keys != nil)
         }
-        // What those have that were not heard yet, nobody can tell.
+        // The keys of peers not seen since startup are unknown.
         guard keys.ring.entries.count > 1 else { return known }
         return known
             + membership.unseenPeers.map { KeyRotationError.OutdatedMember(node: $0.id, name: $0.name, state: .dead) }
     }
 
-    // MARK: - What happens
+    // MARK: - Events
 
-    /// The ring is on the disk, as was asked for.
+    /// Reports that `Action.storeKeys` has written the ring to disk.
     public mutating func keysStored(_ ring: KeyRing, at now: Instant) -> [Action] {
         let before = keys.ring
         guard !isStopped, keys.commit(ring, at: now) else { return [] }
         var actions: [Action] = []
         applyKeyChange(replacing: before, at: now, into: &actions)
-        // With another cluster's key there may be others to be heard.
+        // Another cluster's key may make new peers reachable.
         if keys.ring.newest.key != before.newest.key { membership.restartDiscovery(at: now) }
         reconcile(at: now, into: &actions)
-        // Only now: what this node says of its keys goes first.
+        // Reply last, so that this node's updated key summary is sent first.
         for address in keys.takeReplyRecipients() { sendKeyRing(to: address, into: &actions) }
         return actions
     }
 
-    /// The ring could not be written to the disk.
+    /// Reports that `Action.storeKeys` has failed.
     public mutating func keysNotStored(_ ring: KeyRing, at now: Instant) -> [Action] {
         keys.discardPending(ring)
         guard !isStopped else { return [] }
-        // Nobody else would give this node the key of the cluster that it joins.
+        // Retry locally: no peer will resend the key of the cluster being joined.
         if pairingStorage.awaitedOffer != nil, keys.pending == nil { pairingStorage.scheduleRetry(at: now) }
         guard !keyNotifications.hasLoggedStoreFailure else { return [] }
         keyNotifications.hasLoggedStoreFailure = true
         return [.log(.keys(.notStored))]
     }
 
-    /// The configuration names these keys now, and this ring follows from them (`KeyRing.applying(file:)`).
+    /// Applies the ring that results from a changed configuration (see `KeyRing.applying(file:)`).
     public mutating func setKeyRing(_ ring: KeyRing, at now: Instant) -> [Action] {
         guard !isStopped, ring != keys.ring else { return [] }
         var actions: [Action] = []
         if ring.isRotated {
             stageKeyRing(ring, into: &actions)
         } else {
-            // Nothing is stored of what the file says by itself.
+            // A ring that comes from the configuration alone is not stored.
             let before = keys.ring
             keys = KeyRotation(ring)
             applyKeyChange(replacing: before, at: now, into: &actions)
@@ -140,12 +142,12 @@ extension Node {
         return actions
     }
 
-    /// Replaces the keys by those that the configuration names: the first seals, each one opens.
+    /// Applies the keys from the configuration. The first one seals, and all are accepted.
     public mutating func rotate(to sealingKeys: SealingKeys, at now: Instant) -> [Action] {
         setKeyRing(keys.ring.applying(file: sealingKeys).ring, at: now)
     }
 
-    /// The keys that are in force.
+    /// The key ring in effect.
     public var keyRing: KeyRing { keys.ring }
 
     mutating func receiveKeys(_ payload: [UInt8], from source: SocketAddress, into actions: inout [Action]) {
@@ -159,7 +161,7 @@ extension Node {
         for address in keys.takeDueRecipients(at: now) { sendKeyRing(to: address, into: &actions) }
     }
 
-    /// Draws the conclusions from what the members say of their keys, if something has changed.
+    /// Updates key selection and distribution from the members' key summaries, if anything has changed.
     mutating func reconcileKeys(at now: Instant, into actions: inout [Action]) {
         guard keyNotifications.isStale else { return }
         keyNotifications.isStale = false
@@ -170,7 +172,7 @@ extension Node {
             keyNotifications.lastLoggedActiveKey = newest
             actions.append(.log(.keys(.activated(newest.fingerprint))))
         }
-        // Own news makes them stale again, but tells nothing new.
+        // Gossiping this node's own update sets the flag again, but changes nothing.
         keyNotifications.isStale = false
         for address in keys.takeDueRecipients(at: now) { sendKeyRing(to: address, into: &actions) }
     }
@@ -199,9 +201,9 @@ extension Node {
         send(KeyMessage(keys.ring).encoded, to: .address(address), into: &actions)
     }
 
-    // MARK: - What seals
+    // MARK: - Key selection
 
-    /// The keys that a payload for this destination is sealed with, one datagram for each.
+    /// The keys to seal a payload with for this destination. One datagram is sent per key.
     mutating func selectKeys(for destination: Destination) -> [ClusterKey] {
         switch destination {
         case .address(let address): keys.keys(for: address, lastSeen: link.observedKey(at: address))

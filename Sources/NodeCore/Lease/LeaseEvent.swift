@@ -1,20 +1,20 @@
 public import DHCP
 public import Wire
 
-/// Something about the cluster's lease that people are told.
+/// A log event about the cluster's DHCP lease.
 public enum LeaseEvent: Equatable, Sendable {
-    /// A server gave the cluster an address, which this node or another one asked for.
+    /// A server leased an address to the cluster, at the request of this node or another.
     case obtained(DHCPLease)
-    /// The address is the cluster's no more.
+    /// The cluster lost its address.
     case lost(IPAddress, reason: String)
-    /// This node asks for an address, and nobody has answered yet.
+    /// No server has responded to this node's requests yet.
     case unanswered
-    /// An offer came that cannot be taken.
+    /// A server made an offer that cannot be used.
     case unusable(DHCPLease.OfferError)
-    /// The server does not give the cluster the address that it had before, in these words if it gave any.
+    /// The server rejected the request for the cluster's previous address. `message` is its explanation, or empty.
     case rejected(IPAddress, message: String)
 
-    /// How loud it is.
+    /// The log level.
     public var level: Event.Level {
         switch self {
         case .obtained, .rejected: .notice
@@ -22,7 +22,7 @@ public enum LeaseEvent: Equatable, Sendable {
         }
     }
 
-    /// The line that a person reads.
+    /// The log message.
     public var text: String {
         switch self {
         case .obtained(let lease):
@@ -44,12 +44,12 @@ public enum LeaseEvent: Equatable, Sendable {
     }
 }
 
-/// What is said wherever there is no address: what is unaffected, and what to do.
+/// Text fragments for messages about a missing DHCP address.
 public enum LeaseAdvice {
-    /// What is unaffected.
+    /// What still works.
     public static let stillServing = "Each node still serves the site at its own address."
-    /// What to look at.
+    /// What to check.
     public static let checkServer = "Check that your network's DHCP server is on (usually the router)"
-    /// What to do instead, the end of a sentence.
+    /// The alternative to DHCP, as the end of a sentence.
     public static let useStaticAddress = "or set a free address of your network in [floating] addresses, on every node."
 }

@@ -1,17 +1,17 @@
 public import DHCP
 internal import Wire
 
-/// Where a node can ask for an address.
+/// The network link on which a node can run the DHCP client.
 public struct LeaseLink: Hashable, Sendable {
-    /// The interface's own Ethernet address, where the link takes no frames from another: then it stands in the
-    /// messages, and answers come by broadcast. Nil where frames may come from the cluster's own.
+    /// The interface's own MAC address, if the link rejects frames from other source addresses. DHCP messages then
+    /// carry this address and ask for broadcast replies. Nil if the cluster's MAC address can be used.
     public var ownHardwareAddress: [UInt8]?
     /// The IPv4 networks of the link.
     public var networks: [DHCPClient.Network]
-    /// The IPv4 addresses that this machine has for itself.
+    /// This machine's own IPv4 addresses.
     public var localAddresses: Set<UInt32>
 
-    /// A link with all that is known of it.
+    /// Creates a link description.
     public init(ownHardwareAddress: [UInt8]?, networks: [DHCPClient.Network], localAddresses: Set<UInt32>) {
         self.ownHardwareAddress = ownHardwareAddress
         self.networks = networks
@@ -19,69 +19,71 @@ public struct LeaseLink: Hashable, Sendable {
     }
 }
 
-/// A DHCP message on its way out.
+/// An outgoing DHCP message.
 public struct DHCPRequest: Hashable, Sendable {
-    /// What UDP carries, from port 68 to port 67.
+    /// The UDP payload, sent from port 68 to port 67.
     public var message: [UInt8]
-    /// Where it goes.
+    /// Where to send the message.
     public var destination: DHCPClient.Destination
-    /// The Ethernet address that the frame comes from.
+    /// The source MAC address of the frame.
     public var hardwareAddress: [UInt8]
 }
 
-/// What one node knows of the cluster's lease, and its part in it.
+/// One node's state for the cluster's DHCP lease.
 ///
-/// Only one node need speak with the server at a time: the holder of the address, or while there is none the one that
-/// searches. Two that do it at once get the same address, for they are one client to the server.
+/// Only one node needs to run the DHCP client at a time: the holder of the address or, without a lease, the node that
+/// is searching for one. Two nodes that do so at once get the same address, because the server sees them as one client.
 struct LeaseManager: Sendable {
     /// The VRID of the leased address.
     let virtualRouterID: UInt8
-    /// What is known.
+    /// The current lease record.
     var record: LeaseRecord
-    /// What was stored last.
+    /// The record last written to disk.
     var storedRecord: LeaseRecord?
-    /// The client; nil while others speak with the server.
+    /// The DHCP client; nil while this node does not talk to the server.
     var client: DHCPClient?
-    /// Where this node can ask.
+    /// The link for DHCP, if this node has one.
     var link: LeaseLink?
-    /// Why it cannot.
+    /// Why `link` is nil.
     var linkProblem = "the network hasn't been checked yet"
-    /// When this node begins to search, unless another does.
+    /// When this node starts searching for an address, unless another node does first.
     var searchAt: Instant?
-    /// When this node says again what it knows, while it is the one that speaks with the server.
+    /// When to resend the record to peers, while this node runs the client.
     var resendAt: Instant?
-    /// The address for which there is a virtual router.
+    /// The leased address that currently has a virtual router.
     var installedAddress: FloatingAddress?
-    /// When this node declined addresses that somebody else uses.
+    /// When this node recently declined addresses that were already in use.
     private var recentDeclines: [Instant] = []
-    /// Another node that searches.
     var peerSearch: PeerSearch?
-    /// What was wrong with the last offer here.
+    /// Why the last offer to this node was unusable.
     var offerProblem: DHCPLease.OfferError?
-    /// Whether people have been told that nobody answers.
+    /// Whether the lack of a server response has been logged.
     var hasLoggedNoResponse = false
     var random: SeededGenerator
 
-    /// Another node that searches, and until when that is believed.
+    /// Another node's search for an address.
     struct PeerSearch: Sendable {
         let node: NodeID
         let search: LeaseMessage.Search
         let expiresAt: Instant
     }
 
-    /// How often the one that speaks with the server tells the others what it knows.
+    /// How often the node that runs the client sends its record to peers.
     static let resendInterval = Duration.seconds(3)
-    /// How long a searcher that is not heard is believed in.
+    /// How long a silent peer is assumed to be still searching.
     static let peerSearchTimeout = Duration.seconds(10)
-    /// How long a node listens to the others before it searches; a node of a lower rank gives those before it more.
+    /// How long a node listens to peers before it searches. Each rank adds `rankDelay`.
     static let listenDelay = Duration.seconds(1)
     static let rankDelay = Duration.seconds(5)
-    /// After how many questions in vain, a minute or so, a node lets another one ask; and for how long, if none does.
+    /// After this many unanswered requests (about a minute), a node lets another try, and itself waits
+    /// `searchCooldown`.
     static let maxUnansweredRequests = 4
     static let searchCooldown = Duration.seconds(60)
 
-    /// A node that hears nothing of its own cluster takes the holder for a stranger; it must not decline its way through
-    /// all that the server has. Three addresses in an hour are enough for machines that are in the way.
+    /// Counts one DHCPDECLINE against the limit of three per hour, and returns whether it is allowed.
+    ///
+    /// A node cut off from its cluster mistakes the holder for a foreign host, and must not decline the server's whole
+    /// pool.
     mutating func consumeDeclineQuota(at now: Instant) -> Bool {
         recentDeclines.removeAll { $0.advanced(by: .seconds(3600)) <= now }
         guard recentDeclines.count < 3 else { return false }
@@ -97,12 +99,12 @@ struct LeaseManager: Sendable {
         self.random = random
     }
 
-    /// The address that may be used.
+    /// The leased address, while the lease is valid.
     var address: FloatingAddress? {
         record.liveLease.map { FloatingAddress(ip: .v4($0.address), virtualRouterID: virtualRouterID) }
     }
 
-    /// This node's search, if it is the one that searches.
+    /// The progress of this node's search; nil if it is not searching.
     var search: LeaseMessage.Search? {
         guard let client, client.lease == nil else { return nil }
         return LeaseMessage.Search(unanswered: UInt16(clamping: client.unansweredCount), offerProblem: offerProblem)
@@ -116,7 +118,7 @@ struct LeaseManager: Sendable {
         .compactMap { $0 }.min()
     }
 
-    /// A new client on this link, which knows the addresses that members have.
+    /// Creates a DHCP client for the link that rejects offers of the members' own addresses.
     mutating func makeClient(on link: LeaseLink, members: [SocketAddress]) -> DHCPClient {
         let identity = DHCPClient.Identity(
             clientIdentifier: record.identity.clientIdentifier,

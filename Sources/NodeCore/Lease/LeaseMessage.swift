@@ -1,19 +1,19 @@
 internal import DHCP
 internal import Wire
 
-/// What a node tells the others of the cluster's lease: its record, and whether it asks for an address.
+/// The message that replicates the lease record, and says whether the sender is searching for an address.
 struct LeaseMessage: Hashable, Sendable {
-    /// A search that goes on.
+    /// The progress of a search for an address.
     struct Search: Hashable, Sendable {
-        /// How many questions were not answered.
+        /// The number of unanswered requests.
         var unanswered: UInt16
-        /// What was wrong with the last offer.
+        /// Why the last offer was unusable.
         var offerProblem: DHCPLease.OfferError?
     }
 
-    /// The record. On the way a lease has an age in place of an instant: clocks differ.
+    /// The lease record. On the wire, the lease carries its age instead of a timestamp, because clocks differ.
     var record: LeaseRecord
-    /// The sender's search, if it asks.
+    /// The sender's search, if it is searching.
     var search: Search?
 
     private enum Flag {
@@ -22,7 +22,7 @@ struct LeaseMessage: Hashable, Sendable {
         static let search: UInt8 = 4
     }
 
-    /// The message at `now`: kind, flags, body.
+    /// Encodes the message as kind, flags and body, with the lease's age measured at `now`.
     func encoded(at now: Instant) -> [UInt8] {
         var writer = ByteWriter(capacity: 96)
         writer.writeInteger(MessageKind.lease)
@@ -41,7 +41,7 @@ struct LeaseMessage: Hashable, Sendable {
         return writer.bytes
     }
 
-    /// Reads a message whose kind is known to be `lease`. Bytes at its end are a newer version's.
+    /// Decodes a message of kind `lease`. Trailing bytes from newer versions are ignored.
     init(decoding payload: [UInt8], at now: Instant) throws(DecodeError) {
         var reader = ByteReader(payload.dropFirst())
         let flags = try reader.readInteger(UInt8.self)
@@ -97,7 +97,7 @@ struct LeaseMessage: Hashable, Sendable {
             rebindingTime: rebinding, obtainedAt: now.advanced(by: .zero - age))
     }
 
-    /// Beyond any lease: an endless one has 2³² seconds.
+    /// Longer than any lease: an infinite one has 2³² seconds.
     private static let maxMilliseconds: UInt64 = 1 << 43
 
     private static func encodeOfferProblem(_ offerProblem: DHCPLease.OfferError?) -> (UInt8, UInt32) {

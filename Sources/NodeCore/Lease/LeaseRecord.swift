@@ -1,20 +1,21 @@
 public import DHCP
 public import Wire
 
-/// What a cluster knows of the address that it has from a DHCP server. Every node has a copy, in memory and on disk;
-/// where two differ, one of them supersedes the other on every node alike.
+/// The replicated record of the cluster's DHCP lease.
+///
+/// Every node has a copy in memory and on disk. When two copies differ, all nodes agree on which supersedes the other.
 public struct LeaseRecord: Hashable, Sendable {
-    /// Raised by whoever hears something new from a server.
+    /// Incremented by the node that learns something new from a server.
     public var version: UInt64
-    /// Who the cluster is to the server. It stays the same when the cluster key is replaced.
+    /// The cluster's DHCP client identity. It survives key rotation.
     public var identity: LANIdentity
-    /// The lease; when it was obtained is told by this node's clock. Nil if the server took it back, or never gave one.
+    /// The lease, timed by this node's clock. Nil if the server revoked it or never granted one.
     public var lease: DHCPLease?
-    /// Whether this is a server's word that still stands. What was read from disk, and a lease that has ended, are
-    /// memories: an address to ask for, but not to use.
+    /// Whether the record reflects a server response that is still valid. False after loading from disk or after
+    /// expiry: the address may then be requested again, but not used.
     public var isLive: Bool
 
-    /// A record with all that is known.
+    /// Creates a record.
     public init(version: UInt64, identity: LANIdentity, lease: DHCPLease?, isLive: Bool) {
         self.version = version
         self.identity = identity
@@ -22,14 +23,14 @@ public struct LeaseRecord: Hashable, Sendable {
         self.isLive = isLive
     }
 
-    /// Nothing is known but who the cluster is.
+    /// Creates a record without a lease.
     init(identity: LANIdentity) { self.init(version: 0, identity: identity, lease: nil, isLive: false) }
 
     /// The lease, if it may be used.
     var liveLease: DHCPLease? { isLive ? lease : nil }
 
-    /// Whether this record is to be believed rather than `other`: what a server said in the cluster's present life
-    /// before any memory, then the later word. The rest settles what cannot be told apart, the same way everywhere.
+    /// Whether this record wins over `other`: a live record first, then the higher version, then a deterministic
+    /// tie-break.
     func supersedes(_ other: LeaseRecord) -> Bool {
         if isLive != other.isLive { return isLive }
         if version != other.version { return version > other.version }
@@ -37,7 +38,7 @@ public struct LeaseRecord: Hashable, Sendable {
         return other.sortKey.lexicographicallyPrecedes(sortKey)
     }
 
-    /// Whether both come to the same address of the same server, for the same client: then nothing need be stored.
+    /// Whether both records have the same client, address and server, so that no write to disk is needed.
     func hasSameContent(as other: LeaseRecord) -> Bool { sortKey == other.sortKey }
 
     private var sortKey: [UInt8] {
@@ -51,8 +52,9 @@ public struct LeaseRecord: Hashable, Sendable {
 }
 
 extension LeaseRecord {
-    /// Reads the text that `text` writes; nil for anything else. It is a memory: a clock that stood still while the
-    /// machine was off cannot tell whether the lease has ended.
+    /// Parses the format that `text` writes; nil if it is malformed.
+    ///
+    /// The result is never live: the clock stops while the machine is off, so the lease may have expired.
     public init?(text: String) {
         var values: [Substring: Substring] = [:]
         for line in text.split(separator: "\n") {
@@ -74,7 +76,7 @@ extension LeaseRecord {
             rebindingTime: .zero, obtainedAt: .zero)
     }
 
-    /// The record as a file keeps it: a line for each value.
+    /// The file format of the record, one line per value.
     public var text: String {
         var lines = ["version \(version)", "identity \(Self.hexadecimal(identity.seed))"]
         if let lease {

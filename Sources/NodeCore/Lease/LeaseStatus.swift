@@ -1,30 +1,31 @@
 public import DHCP
 public import Wire
 
-/// How it stands with the address that the cluster asks a DHCP server for, as seen from one node.
+/// The status of the cluster's DHCP lease, as seen from one node.
 public struct LeaseStatus: Sendable {
-    /// What is going on.
+    /// The stage of obtaining a lease.
     public enum Phase: Hashable, Sendable {
         /// The cluster has an address.
         case leased(DHCPLease)
-        /// A node asks for one: so many of its questions were not answered, and this was wrong with the last offer.
+        /// A node is requesting an address. Carries its count of unanswered requests, and why the last offer was
+        /// unusable.
         case searching(NodeID, unanswered: Int, offerProblem: DHCPLease.OfferError?)
-        /// Nobody asks yet; or this node, which would, cannot, and why.
+        /// No node is searching yet. Carries the reason if this node cannot search.
         case waiting(String?)
     }
 
-    /// What is going on.
+    /// The current stage.
     public let phase: Phase
-    /// Who the cluster is to the server.
+    /// The cluster's DHCP client identity.
     public let identity: LANIdentity
-    /// The address that the cluster had last, if it has none now.
+    /// The cluster's previous address, if it has none now.
     public let previousAddress: IPAddress?
-    /// Whether this node speaks with the server.
+    /// Whether this node runs the DHCP client.
     public let runsClient: Bool
 }
 
 extension Node {
-    /// How it stands with the leased address; nil if addresses are configured.
+    /// The lease status; nil if the cluster does not use DHCP.
     var leaseStatus: LeaseStatus? {
         guard let leaseManager else { return nil }
         let phase: LeaseStatus.Phase

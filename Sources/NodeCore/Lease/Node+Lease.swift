@@ -4,23 +4,23 @@ internal import VRRP
 public import Wire
 
 extension Node {
-    // MARK: What happens
+    // MARK: Events
 
-    /// Where this node can ask for an address; or nil, and why it cannot.
+    /// Sets the link for DHCP, or nil with the reason why there is none.
     public mutating func setLeaseLink(_ link: LeaseLink?, problem: String = "", at now: Instant) -> [Action] {
         guard !isStopped, leaseManager != nil, leaseManager?.link != link || leaseManager?.linkProblem != problem else {
             return []
         }
         leaseManager?.link = link
         leaseManager?.linkProblem = problem
-        // What was asked on another link is not answered any more; on one that has just come up it is asked at once.
+        // Reset the client: requests on the old link get no response, and a new link should be tried at once.
         leaseManager?.client = nil
         var actions: [Action] = []
         reconcile(at: now, into: &actions)
         return actions
     }
 
-    /// A DHCP message came in, in a frame from this Ethernet address.
+    /// Handles a DHCP message. `hardware` is the source MAC address of its frame.
     public mutating func receiveDHCP(_ message: [UInt8], from hardware: [UInt8], at now: Instant) -> [Action] {
         guard !isStopped, var client = leaseManager?.client else { return [] }
         let clientActions = client.receive(message, from: hardware, at: now)
@@ -31,10 +31,10 @@ extension Node {
         return actions
     }
 
-    /// Whether an answer of a DHCP server may come.
+    /// Whether a response from a DHCP server is expected.
     public var isAwaitingDHCP: Bool { leaseManager?.client?.isAwaitingReply ?? false }
 
-    /// The floating addresses now: those of the configuration, and the one that the cluster has been given.
+    /// The current floating addresses: the configured ones and the leased one.
     public var floatingAddresses: [FloatingAddress] { addresses }
 
     mutating func receiveLease(
@@ -54,7 +54,8 @@ extension Node {
         if message.record.supersedes(leaseManager.record) {
             applyLeaseRecord(message.record, into: &actions)
         } else if leaseManager.record.supersedes(message.record) {
-            // A memory from before: its number must not win once this word has become a memory, too.
+            // Move past the version of the sender's stale record, so that it cannot win once the local record is stale
+            // too.
             if message.record.version >= leaseManager.record.version {
                 self.leaseManager?.record.version = message.record.version + 1
             }
@@ -62,13 +63,13 @@ extension Node {
         }
     }
 
-    /// A member has come: it is told what is known.
+    /// Sends the lease record to a member that has just joined.
     mutating func sendLeaseToNewMember(_ member: Member, at now: Instant, into actions: inout [Action]) {
         guard leaseManager != nil, let address = member.address else { return }
         sendLease(to: [address], at: now, into: &actions)
     }
 
-    /// This node is of another cluster from now on, whose address it will hear of. What it had by itself it lets go.
+    /// Discards the lease because this node has joined another cluster, whose members will send their own.
     mutating func resetLease(for key: ClusterKey, at now: Instant, into actions: inout [Action]) {
         guard let before = leaseManager else { return }
         if let address = before.installedAddress { removeLeasedRouter(address, at: now, into: &actions) }
@@ -92,9 +93,9 @@ extension Node {
         }
     }
 
-    // MARK: Conclusions
+    // MARK: Reconciliation
 
-    /// Draws the conclusions: whether the address floats, and whether this node speaks with the server.
+    /// Updates the leased address's virtual router, and decides whether this node runs the DHCP client.
     mutating func reconcileLease(at now: Instant, into actions: inout [Action]) {
         guard leaseManager != nil else { return }
         declineIfInConflict(at: now, into: &actions)
@@ -113,7 +114,7 @@ extension Node {
         leaseManager?.resendAt = now.advanced(by: LeaseManager.resendInterval)
     }
 
-    /// Takes up a virtual router for the leased address, and puts down that of another one.
+    /// Adds a virtual router for the leased address, and removes the one for a previous address.
     private mutating func reconcileLeasedRouter(at now: Instant, into actions: inout [Action]) {
         let leased = leaseManager?.address
         if let before = leaseManager?.installedAddress, before != leased {
@@ -122,7 +123,8 @@ extension Node {
         if let leased { addLeasedRouter(leased, into: &actions) }
     }
 
-    /// The shell has to ask the network for strangers first: until it says that it has, the address is left alone.
+    /// Adds the virtual router with a `.starting` fault, so that it stays idle until the daemon has probed for
+    /// conflicts.
     private mutating func addLeasedRouter(_ address: FloatingAddress, into actions: inout [Action]) {
         guard leaseManager?.installedAddress != address else { return }
         leaseManager?.installedAddress = address
@@ -148,7 +150,7 @@ extension Node {
         routers.contains { $0.contains(ip) && $0.vrrp.state == .active }
     }
 
-    /// Somebody who is no member answers for the address. The first in rank tells the server.
+    /// Sends a DHCPDECLINE if a foreign host uses the leased address. Only the first node in rank sends it.
     private mutating func declineIfInConflict(at now: Instant, into actions: inout [Action]) {
         guard let lease = leaseManager?.record.liveLease, conflicts[.v4(lease.address)] != nil, health.isServing,
             leaseSearchRank == 0, let link = leaseManager?.link, leaseManager?.consumeDeclineQuota(at: now) == true,
@@ -160,7 +162,8 @@ extension Node {
         perform(clientActions, at: now, into: &actions)
     }
 
-    /// The first in rank among those that can serve begins to search, and the others if it does not.
+    /// Starts or stops this node's search. The first serving node in rank searches, and the others follow if it does
+    /// not.
     private mutating func reconcileLeaseSearch(at now: Instant, into actions: inout [Action]) {
         guard health.isServing, !isDraining, !isStopping, now >= startupDelayEndsAt, let link = leaseManager?.link
         else {
@@ -170,7 +173,8 @@ extension Node {
         }
         if leaseManager?.client?.lease != nil { leaseManager?.client = nil }
         if let peerSearch = leaseManager?.peerSearch {
-            // Two that search at once settle it by rank; one that is heard is left to it.
+            // If two nodes search at once, the higher node ID continues. A node that has not started defers to the
+            // peer.
             if leaseManager?.client == nil || peerSearch.node > session.node {
                 leaseManager?.client = nil
                 leaseManager?.searchAt = nil
@@ -201,9 +205,9 @@ extension Node {
     /// How many members would search before this node.
     private var leaseSearchRank: Int { membershipView.candidates.count { $0.node > session.node } }
 
-    // MARK: What is learned
+    // MARK: Record updates
 
-    /// Carries out what the client wants.
+    /// Executes the DHCP client's actions.
     private mutating func perform(
         _ clientActions: [DHCPClient.Action], at now: Instant, into actions: inout [Action]
     ) {
@@ -239,15 +243,15 @@ extension Node {
         }
     }
 
-    /// Lets another node ask: this one may be where no answer comes, as behind a switch port that lets one address
-    /// through, or on the very machine that the server runs on, which does not hear its own broadcasts.
+    /// Stops searching so that another node can try. Responses may not reach this node: it may be behind a switch port
+    /// that allows only one address, or run on the DHCP server's machine, which does not receive its own broadcasts.
     private mutating func yieldLeaseSearch(at now: Instant, into actions: inout [Action]) {
         leaseManager?.client = nil
         leaseManager?.searchAt = now.advanced(by: LeaseManager.searchCooldown)
         sendLeaseToAll(at: now, into: &actions)
     }
 
-    /// A server has spoken to this node.
+    /// Records a server's response in a new version of the record, and sends it to peers.
     private mutating func recordLease(_ lease: DHCPLease?, at now: Instant, into actions: inout [Action]) {
         guard var record = leaseManager?.record else { return }
         record.version += 1
@@ -257,7 +261,7 @@ extension Node {
         sendLeaseToAll(at: now, into: &actions)
     }
 
-    /// Takes over a record that supersedes this node's.
+    /// Replaces the local record with one that supersedes it, and logs and stores the change.
     private mutating func applyLeaseRecord(_ record: LeaseRecord, into actions: inout [Action]) {
         let before = leaseManager?.record
         leaseManager?.record = record
@@ -276,7 +280,7 @@ extension Node {
         actions.append(.storeLease(record))
     }
 
-    /// A lease has ended; its address is a memory from now on.
+    /// Marks the lease as expired. Its address is kept only to be requested again.
     private mutating func expireLease(_ lease: DHCPLease, into actions: inout [Action]) {
         leaseManager?.record.isLive = false
         logLeaseLost(lease, "\(DHCPClient.LossReason.expired)", into: &actions)

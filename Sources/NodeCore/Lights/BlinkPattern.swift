@@ -1,18 +1,18 @@
 internal import Wire
 
-/// How a light behaves over time. Times count from when the signal began to be shown.
+/// The on/off sequence of one light, timed from the start of the signal.
 public struct BlinkPattern: Hashable, Sendable {
-    /// A stretch in which the light doesn't change.
+    /// A period in which the light does not change.
     public struct Step: Hashable, Sendable {
-        /// Whether it is lit.
+        /// Whether the light is on.
         public let isOn: Bool
-        /// For how long, in milliseconds.
+        /// The duration in milliseconds.
         public let milliseconds: Int64
     }
 
-    /// What the pattern is called in the table.
+    /// The pattern's name in the signal table.
     public let name: String
-    /// The stretches of one round, which repeats for ever. One stretch alone never changes.
+    /// The steps of one cycle, which repeats forever. A single step means a constant level.
     public let steps: [Step]
 
     private init(_ name: String, on steps: Int64...) {
@@ -25,17 +25,17 @@ public struct BlinkPattern: Hashable, Sendable {
         self.steps = steps
     }
 
-    /// Dark.
+    /// Always off.
     public static let off = BlinkPattern("off", steps: [Step(isOn: false, milliseconds: 1000)])
-    /// Lit without a change.
+    /// Always on.
     public static let steady = BlinkPattern("steady", on: 1000)
-    /// On and off once a second: something is going on, no hurry.
+    /// Blinks once per second, for normal activity.
     public static let slow = BlinkPattern("slow blink", on: 500, 500)
-    /// On and off four times a second: look here.
+    /// Blinks four times per second, to draw attention.
     public static let fast = BlinkPattern("fast blink", on: 125, 125)
-    /// Two short flashes and a long pause: a heartbeat.
+    /// Two short flashes and a long pause.
     public static let heartbeat = BlinkPattern("heartbeat", on: 100, 150, 100, 1050)
-    /// Three short flashes and a long pause: a heart that stumbles.
+    /// Three short flashes and a long pause.
     public static let tripleHeartbeat = BlinkPattern("limping heartbeat", on: 100, 150, 100, 150, 100, 1050)
     /// Lit for two seconds, dark for two.
     public static let long = BlinkPattern("long blink", on: 2000, 2000)
@@ -45,7 +45,7 @@ public struct BlinkPattern: Hashable, Sendable {
     /// Lit, with two short dark moments every two seconds.
     public static let doubleWink = BlinkPattern("double wink", on: 1400, 200, 200, 200)
 
-    /// A number to be counted: this many flashes, then a pause that can't be taken for one between flashes.
+    /// A blink code: `count` flashes, then a pause that is clearly longer than the gaps between them.
     public static func flashes(_ count: Int) -> BlinkPattern {
         let flash = [Step(isOn: true, milliseconds: 200), Step(isOn: false, milliseconds: 300)]
         let row = Array(repeating: flash, count: max(count, 1)).flatMap { $0 }.dropLast()
@@ -53,10 +53,10 @@ public struct BlinkPattern: Hashable, Sendable {
         return BlinkPattern(name, steps: row + [Step(isOn: false, milliseconds: 1800)])
     }
 
-    /// Whether the light is lit this long after the signal began.
+    /// Whether the light is on at `time` after the start of the signal.
     public func level(at time: Duration) -> Bool { position(at: time).step.isOn }
 
-    /// When, after the signal began, the light changes next; nil if never.
+    /// The time of the next change, measured from the start of the signal; nil if the level is constant.
     public func nextChange(after time: Duration) -> Duration? {
         guard steps.count > 1 else { return nil }
         return .nanoseconds(position(at: time).end)

@@ -1,35 +1,35 @@
 public import Wire
 
-/// A person's wish that another node show itself: told again until that node answers, or has been asked long enough.
+/// An operator's request that another node blink its lights. It is resent until that node responds or it times out.
 public struct IdentifyRequest: Hashable, Sendable {
-    /// What came of it.
+    /// The state of a request.
     public enum Outcome: Hashable, Sendable {
-        /// It has been told, and has not answered yet.
+        /// The request was sent, and there is no response yet.
         case pending
-        /// It does as it was told; its lights show it if it has any that are on.
+        /// The node complied. `hasLights` is whether it has enabled lights to show it.
         case acknowledged(hasLights: Bool)
-        /// It has not answered: it is not there any more, or is of a version that knows no answer.
+        /// The node did not respond: it is gone, or its version sends no response.
         case timedOut
-        /// It had not answered when another wish for the same node came, and is asked for that alone.
+        /// A newer request for the same node replaced this one before a response arrived.
         case superseded
     }
 
-    /// What the wish is called between the two nodes.
+    /// The sequence number that matches the response to the request.
     public let number: UInt32
-    /// Who is to show itself.
+    /// The node to identify.
     public let node: NodeID
-    /// How long (seconds); 0 to end it.
+    /// How long to blink, in seconds; 0 stops the blinking.
     public let seconds: UInt16
-    /// What came of it.
+    /// The current state of the request.
     public fileprivate(set) var outcome = Outcome.pending
     fileprivate var retryAt: Instant
     fileprivate let expiresAt: Instant
 
-    /// How long a node is asked.
+    /// How long the request is retried.
     public static let timeout = Duration.seconds(3)
-    /// The longest that lights may show it (seconds): who has not found the shelf by then asks again.
+    /// The longest blinking time, in seconds.
     public static let maxSeconds: UInt16 = 3600
-    /// As long as it takes to walk to the shelf (seconds).
+    /// The default blinking time, in seconds: enough to walk to the shelf.
     public static let defaultSeconds: UInt16 = 30
 
     var command: NodeCommand {
@@ -37,28 +37,28 @@ public struct IdentifyRequest: Hashable, Sendable {
     }
 }
 
-/// Who is to show itself: this node, and others by its word.
+/// Tracks this node's own identify blinking, and its identify requests to other nodes.
 struct IdentifyTracker: Sendable {
-    /// Until when this node's own lights show which one it is.
+    /// When this node's lights stop showing the identify signal.
     private(set) var blinksUntil: Instant?
-    /// The last wish of another node that this one show itself.
+    /// The last identify request received from another node.
     private var lastReceived: (sender: Session, number: UInt32)?
-    /// The wishes that others show themselves: those that are under way, and the latest that were.
+    /// Outgoing requests, both pending and recently finished.
     private var requests: [IdentifyRequest] = []
     private var lastNumber: UInt32 = 0
 
     private static let retryInterval = Duration.milliseconds(250)
     private static let maxRequests = 8
 
-    /// When to ask again, or to give up; or when this node has shown itself long enough.
+    /// The next retry or timeout, or the end of this node's blinking.
     var nextDeadline: Instant? {
         let nextRetry = requests.lazy.filter { $0.outcome == .pending }.map(\.retryAt).min()
         guard let blinksUntil, let nextRetry else { return blinksUntil ?? nextRetry }
         return min(blinksUntil, nextRetry)
     }
 
-    /// This node shows itself for so many seconds, or with 0 not any more.
-    /// - Returns: until when, if that is news.
+    /// Starts blinking for `seconds`, or stops for 0.
+    /// - Returns: The end time; nil when stopping or for a duplicate command.
     mutating func blink(for seconds: UInt16, at now: Instant) -> Instant? {
         let before = blinksUntil
         guard seconds > 0 else {
@@ -67,16 +67,16 @@ struct IdentifyTracker: Sendable {
         }
         let end = now.advanced(by: .seconds(Int64(min(seconds, IdentifyRequest.maxSeconds))))
         blinksUntil = end
-        // A copy of the command that was just obeyed: an older version sends three, without a number.
+        // A duplicate of the previous command: older versions send three copies without a sequence number.
         if let before, before.duration(to: end) < .seconds(1), before <= end { return nil }
         return end
     }
 
-    /// Ends that when its time has come.
+    /// Stops blinking if the time is up.
     mutating func expireBlinking(at now: Instant) { if let end = blinksUntil, end <= now { blinksUntil = nil } }
 
-    /// What a wish of another node is to this one. One that comes late must not undo a newer one: datagrams may pass each
-    /// other.
+    /// Records an incoming request, and classifies it as late, new or (neither) a retry. Datagrams can be reordered,
+    /// and a late request must not undo a newer one.
     mutating func recordIncoming(_ number: UInt32, from sender: Session) -> (isLate: Bool, isNew: Bool) {
         let last = lastReceived?.sender == sender ? lastReceived?.number ?? 0 : 0
         guard number >= last else { return (true, false) }
@@ -87,7 +87,7 @@ struct IdentifyTracker: Sendable {
     subscript(number: UInt32) -> IdentifyRequest? { requests.first { $0.number == number } }
 
     mutating func startRequest(_ node: NodeID, seconds: UInt16, at now: Instant) -> IdentifyRequest {
-        // 0 is the number of an older version's wish, to which nobody answers.
+        // Skip 0, which marks a request from an older version and gets no response.
         lastNumber = lastNumber == .max ? 1 : lastNumber + 1
         for index in requests.indices where requests[index].node == node && requests[index].outcome == .pending {
             requests[index].outcome = .superseded
@@ -99,7 +99,7 @@ struct IdentifyTracker: Sendable {
         return request
     }
 
-    /// Those to be told now; what has been told long enough is given up.
+    /// Returns the requests to resend now, and times out the expired ones.
     mutating func takeDueRetries(at now: Instant) -> [IdentifyRequest] {
         var due: [IdentifyRequest] = []
         for index in requests.indices where requests[index].outcome == .pending && requests[index].retryAt <= now {
@@ -113,7 +113,7 @@ struct IdentifyTracker: Sendable {
         return due
     }
 
-    /// A node has answered; what nobody waits for is passed over.
+    /// Records a response. Responses to unknown or superseded requests are ignored.
     mutating func recordResponse(_ number: UInt32, from node: NodeID, hasLights: Bool) {
         guard let index = requests.firstIndex(where: { $0.number == number && $0.node == node }),
             requests[index].outcome != .superseded

@@ -1,7 +1,8 @@
 public import Wire
 
-/// Turns the signal that is shown into levels of lights over time. No output, no clock: the control loop asks for the
-/// levels when `nextDeadline` has come, and drives whatever lights there are.
+/// Converts the current signal into on/off levels over time.
+///
+/// It has no clock or output: the control loop calls `levels(at:)` at `nextDeadline` and drives the hardware.
 public struct LightController: Hashable, Sendable {
     /// Which lights are lit.
     public struct Levels: Hashable, Sendable {
@@ -10,20 +11,20 @@ public struct LightController: Hashable, Sendable {
         /// The ACT light, for a board with nothing wired.
         public let act: Bool
 
-        /// None.
+        /// All lights off.
         public static let dark = Levels(lamps: Lamps(green: false, yellow: false, red: false), act: false)
     }
 
-    /// What is shown.
+    /// The current signal.
     public private(set) var signal: Signal
-    /// Since when it is shown: its patterns begin here.
+    /// When the signal started. Its patterns are timed from this instant.
     public private(set) var since: Instant
-    /// When to ask for the levels again; nil if they never change by themselves. At once after a new signal.
+    /// When to call `levels(at:)` next; nil if the levels are constant. Due immediately after a new signal.
     public private(set) var nextDeadline: Instant?
 
     /// The hours in which the lights stay dark; nil for none.
     public private(set) var quietHours: QuietHours?
-    /// The minute of the day, by the clocks of people; nil while that is not known.
+    /// The local time as minute of the day; nil while it is unknown.
     private var minute: Int?
 
     /// Shows `signal` from `now` on.
@@ -33,34 +34,34 @@ public struct LightController: Hashable, Sendable {
         nextDeadline = now
     }
 
-    /// Shows `signal` from `now` on. If it is shown already, its patterns go on undisturbed.
+    /// Shows `signal` from `now` on. If it is already shown, its patterns are not restarted.
     public mutating func show(_ signal: Signal, at now: Instant) {
         guard signal != self.signal else { return }
         (self.signal, since, nextDeadline) = (signal, now, now)
     }
 
-    /// Keeps the lights dark in these hours from now on; nil for none.
+    /// Sets the hours in which the lights stay dark; nil for none.
     public mutating func setQuietHours(to hours: QuietHours?, at now: Instant) {
         quietHours = hours
         nextDeadline = now
     }
 
-    /// It is this minute of the day (0 to 1439) where the node is; nil if the clock has not been set, as after the start of
-    /// a board without a battery: then no hour is quiet.
+    /// Updates the local minute of the day (0 to 1439). Nil means that the clock is not set, as after booting a board
+    /// without a battery; quiet hours then do not apply.
     public mutating func update(minuteOfDay minute: Int?, at now: Instant) {
         let before = quietHoursStatus
         self.minute = minute
         if quietHoursStatus != before { nextDeadline = now }
     }
 
-    /// Whether the lights are dark because of the hour.
+    /// Whether quiet hours currently keep the lights dark.
     public var quietHoursStatus: QuietHours.Status {
         guard let quietHours else { return .lit }
         guard let minute else { return .unknownTime }
         return quietHours.contains(minute) && !quietHours.shows(signal) ? .dark : .lit
     }
 
-    /// The levels now, however late it is asked; sets `nextDeadline` to the next change.
+    /// Returns the levels at `now`, even if called late, and sets `nextDeadline` to the next change.
     public mutating func levels(at now: Instant) -> Levels {
         guard quietHoursStatus != .dark else {
             nextDeadline = nil

@@ -1,13 +1,12 @@
 internal import Membership
 public import Wire
 
-/// Lights that show which node is which: a person asks any node, of any node.
+/// The identify command, which blinks a node's lights. It can be issued on any node, for any node.
 extension Node {
-    /// Makes the lights of a node show which one it is for so many seconds, or with 0 not any more; `nil` is this node.
+    /// Blinks a node's lights for `seconds`, or stops them for 0. A nil `node` means this node.
     ///
-    /// Another node is told again and again until it answers: `identification` says what came of it.
-    /// - Returns: nil when no member that can be reached has that ID (it is unknown, dead, or has left), or this node is
-    ///   stopped.
+    /// A request to another node is retried until it responds; `identifyRequest(_:)` returns the outcome.
+    /// - Returns: Nil if the member is unknown, dead or has left, or if this node is stopped.
     public mutating func identify(
         _ node: NodeID?, seconds: UInt16 = IdentifyRequest.defaultSeconds, at now: Instant
     ) -> (actions: [Action], number: UInt32?)? {
@@ -24,10 +23,10 @@ extension Node {
         return (actions, request.number)
     }
 
-    /// What came of a wish; nil for one that is long ago.
+    /// The outgoing request with this number; nil if it is too old to be remembered.
     public func identifyRequest(_ number: UInt32) -> IdentifyRequest? { identifyTracker[number] }
 
-    /// Tells those again who have not answered.
+    /// Ends expired blinking, and resends unanswered requests.
     mutating func handleIdentifyDeadline(at now: Instant, into actions: inout [Action]) {
         identifyTracker.expireBlinking(at: now)
         for request in identifyTracker.takeDueRetries(at: now) { sendIdentifyRequest(request, into: &actions) }
@@ -38,7 +37,7 @@ extension Node {
         send(request.command.encoded, to: .address(address), into: &actions)
     }
 
-    /// Another node asks this one to show itself, or not any more (0).
+    /// Handles another node's request to blink, or to stop blinking (0 seconds).
     mutating func handleIdentifyRequest(
         seconds: UInt16, number: UInt32, of sender: Session, from source: SocketAddress, at now: Instant,
         into actions: inout [Action]

@@ -4,14 +4,14 @@ internal import VRRP
 internal import Wire
 
 extension Node {
-    /// When the node has listened long enough to run for Active.
+    /// The end of the startup delay, during which the node only listens and does not run for Active.
     var startupDelayEndsAt: Instant {
         startup.time.advanced(by: startup.isPairing ? configuration.pairingStartupDelay : configuration.startupDelay)
     }
-    /// When a node that has met no one is called alone.
+    /// When a node that has found no peers switches from `joining` to `alone`.
     var joinDeadline: Instant { startup.time.advanced(by: configuration.joinTimeout) }
 
-    /// Shows the first signal of the table that holds.
+    /// Shows the highest-priority signal that applies, if it has changed.
     mutating func updateSignal(at now: Instant, into actions: inout [Action]) {
         let signal = signal(at: now)
         guard signal != currentSignal else { return }
@@ -19,14 +19,14 @@ extension Node {
         actions.append(.showSignal(signal))
     }
 
-    /// A function of its own that changes nothing: where the node may change, the closure would copy it whole.
+    /// The signal to show. Kept non-mutating, because in a mutating function the closure would copy the whole node.
     private func signal(at now: Instant) -> Signal { Signal.first { applies($0, at: now) } }
 
     private func applies(_ signal: Signal, at now: Instant) -> Bool {
         switch signal {
         case .identify: identifyTracker.blinksUntil != nil
         case .duplicateIdentity: duplicateIdentity != nil
-        // The stranger may be the very cluster that this node is not in yet, or not any more.
+        // The foreign host may be the very cluster that this node has not joined yet, or has lost.
         case .addressConflict: !conflicts.isEmpty && !isOutsideCluster
         case .split: routers.contains { $0.isContested }
         case .cannotServe:
@@ -56,10 +56,10 @@ extension Node {
         }
     }
 
-    /// Whether another node could not take over: it is dead, or lacks the release that this one serves.
+    /// Whether some other node could not take over, because it is dead or lacks the release that this node serves.
     private var isDegraded: Bool { membershipView.hasDeadPeers || site.isAhead }
 
-    /// Whether a member is of another version. Whoever has no key cannot be believed, unless there is nobody else.
+    /// Whether a node uses an unsupported protocol version. Unauthenticated senders count only if there are no peers.
     private var hasVersionMismatch: Bool {
         let isAlone = !membershipView.hasPresentPeers
         return diagnosis.hasProblem { problem in
@@ -67,26 +67,26 @@ extension Node {
         }
     }
 
-    /// Whether this is the node that serves another version of the site than the rest.
+    /// Whether this node serves a different release than the rest.
     private var servesDifferentRelease: Bool {
         diagnosis.hasProblem { $0 == .releaseMismatch(session.node, isOwn: true) }
     }
 
-    /// Whether floating addresses are wanted and none can be held here. The site is served all the same, but nobody
-    /// who looks for it at a floating address would find it here.
+    /// Whether there are floating addresses and this node can hold none of them. It still serves the site at its own
+    /// address.
     private var cannotHoldAnyAddress: Bool {
         !routers.isEmpty && routers.allSatisfy { $0.fault != nil && $0.fault != .starting }
     }
 
-    /// Whether this node is by itself, and has no key yet, or hears those of another.
+    /// Whether this node has no peers, and is either unpaired or receiving datagrams sealed with an unknown key.
     private var isOutsideCluster: Bool {
         !membershipView.hasPresentPeers && (isPairingOrUnpaired || diagnosis.hasProblem(\.indicatesUnknownKey))
     }
 
-    /// Whether it has no key in its file, and gathers others, or asks to be let in.
+    /// Whether this node's pairing window is open, or it is waiting to be admitted.
     private var isPairingOrUnpaired: Bool { pairing?.closesAt != nil || pairing?.record.state == .alone }
 
-    /// Whether a cable, or what stands for one, is all that is missing.
+    /// Whether a link that is down is this node's only fault.
     private var isOnlyLinkDown: Bool {
         guard health.isServing else { return health.reasons.allSatisfy(\.isLinkDown) }
         return !routers.isEmpty && routers.allSatisfy { $0.fault?.isLinkDown == true }

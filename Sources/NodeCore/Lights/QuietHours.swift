@@ -1,41 +1,40 @@
-/// Hours in which the lights stay dark, as by night: from one minute of the day to another, over midnight or not, by the
-/// time that people's clocks show.
+/// A daily period of local time in which the lights stay dark. It may span midnight.
 ///
-/// Where daylight saving time begins or ends, a minute that comes twice counts twice, and one that is left out not at all.
+/// At a daylight saving change, a repeated minute counts twice and a skipped minute not at all.
 public struct QuietHours: Hashable, Sendable {
-    /// The minute of the day (0 to 1439) with which they begin.
+    /// The first quiet minute of the day (0 to 1439).
     public let start: Int
-    /// The minute of the day (0 to 1439) with which they are over.
+    /// The minute of the day (0 to 1439) at which the period ends, exclusive.
     public let end: Int
-    /// Whether signals of trouble, those that light the red lamp, are shown all the same.
+    /// Whether fault signals, which use the red light, are shown even during quiet hours.
     public var showsFaults = false
 
     private static let minutesOfDay = 0..<1440
 
-    /// Hours of these minutes; nil if a day has no such minute, or if they begin when they end.
+    /// Creates a period; nil if a minute is out of range or both are equal.
     public init?(start: Int, end: Int) {
         guard Self.minutesOfDay.contains(start), Self.minutesOfDay.contains(end), start != end else { return nil }
         self.start = start
         self.end = end
     }
 
-    /// Whether this minute of the day is one of them.
+    /// Whether the minute of the day is within the period.
     public func contains(_ minute: Int) -> Bool {
         start < end ? (start..<end).contains(minute) : minute >= start || minute < end
     }
 
-    /// Whether a signal is shown in them: when a person asks which node this is, and trouble if that is wanted.
+    /// Whether a signal is shown during quiet hours: `identify` always, and faults if `showsFaults` is set.
     func shows(_ signal: Signal) -> Bool {
         signal == .identify || showsFaults && SignalTable.row(signal).lamps.red != .off
     }
 
-    /// How things stand with them.
+    /// The current effect of quiet hours on the lights.
     public enum Status: Hashable, Sendable {
-        /// None are wanted, or the signal is shown.
+        /// Quiet hours are not configured, or do not suppress the current signal.
         case lit
-        /// The lights are dark because of them.
+        /// Quiet hours keep the lights dark.
         case dark
-        /// It is not known what time it is: the lights show signals until it is.
+        /// The time is unknown, so the lights work normally until it is set.
         case unknownTime
     }
 }

@@ -1,45 +1,44 @@
-/// What the status lights say now. The cases stand in order of priority: the first that holds is shown.
+/// The node state that the status lights show. Cases are in priority order, and the first that applies is shown.
 ///
-/// The order: first a person who asks; then what harms the whole cluster, the cause before its consequences; then what
-/// harms this node alone; then what is wanted or passes by itself; then what is well. A fault that is put right
-/// uncovers the next.
+/// Operator requests come first, then cluster-wide faults (causes before consequences), local faults, intended or
+/// transient states, and healthy states. Fixing one fault reveals the next.
 public enum Signal: Int, CaseIterable, Comparable, Sendable {
-    /// Someone asked which machine this is. It lasts as long as was asked for.
+    /// An operator asked this node to identify itself. Lasts for the requested time.
     case identify
-    /// Another machine is alive with this node's identity. It stands first of the faults because it causes the others.
+    /// Another running machine has this node's ID. It is the first fault because it causes the others.
     case duplicateIdentity
-    /// A member's machine is reached by TCP, but no datagram passes. Two nodes that do not hear each other both lead, and
-    /// take each other for the stranger.
+    /// A member is reachable over TCP but not UDP. Both nodes then lead, and each sees the other as an address
+    /// conflict.
     case blocked
-    /// A stranger, no node of this cluster, has the floating address.
+    /// A host outside the cluster uses the floating address.
     case addressConflict
-    /// A part of the cluster is heard from but does not hear, or two nodes hold the address at once.
+    /// Split brain: another node keeps holding an address that this node holds.
     case split
-    /// The site can't be served from here. Holds only once the start is over, else nothing could be told from it.
+    /// This node cannot serve the site. Not shown during startup, when that is normal.
     case cannotServe
-    /// Members are known and none is heard: this node's own cable, switch port or Wi-Fi is the likely cause.
+    /// No known member is reachable. This node's own cable, switch port or Wi-Fi is the likely cause.
     case isolated
-    /// A member is heard and does not hear, or the other way round.
+    /// Datagrams to and from a member pass in one direction only.
     case oneWay
-    /// Nodes without a key are being gathered.
+    /// The pairing window is open for nodes without a key.
     case pairing
-    /// Serving; found nobody while nodes were gathered, and asks the clusters that it hears to let it in.
+    /// Serving; pairing found no other node, so this node asks nearby clusters for admission.
     case asking
-    /// Somebody speaks a version of the protocol that is not understood here.
+    /// Another node uses an unsupported protocol version.
     case otherVersion
-    /// No member is there, and somebody sends what does not open with this node's keys.
+    /// No peer is present, and datagrams arrive that this node's keys do not open.
     case otherKey
-    /// Large datagrams do not reach a member that small ones reach.
+    /// An MTU problem: small datagrams reach a member, but large ones do not.
     case narrow
-    /// The node serves, and something of its own needs a person: its configuration file, its card.
+    /// Serving, but a local problem, such as the configuration file or the SD card, needs an operator.
     case attention
-    /// Taken out of service by a person, or on the way to a stop.
+    /// Drained by an operator, or about to stop.
     case draining
     /// The daemon has started and is not ready to serve.
     case starting
-    /// Serving; others are heard, but it is not a member yet.
+    /// Serving; still discovering its peers after startup.
     case joining
-    /// Serving; no other node has ever been heard, so it leads itself.
+    /// Serving; no other node has ever been seen, so this node is its own leader.
     case alone
     /// Serving, and holds a floating address; a member is dead, or lacks the newest release.
     case leaderOfFewer
@@ -50,23 +49,23 @@ public enum Signal: Int, CaseIterable, Comparable, Sendable {
     /// Serving, a member, and ready to take over.
     case member
 
-    /// Whether `left` is shown rather than `right` when both hold.
+    /// Whether `left` takes priority over `right` when both apply.
     public static func < (left: Signal, right: Signal) -> Bool { left.rawValue < right.rawValue }
 
-    /// The signal to show: the first by priority that holds. `starting` if none does.
+    /// The highest-priority signal that applies, or `starting` if none does.
     public static func first(where applies: (Signal) -> Bool) -> Signal { allCases.first(where: applies) ?? .starting }
 }
 
-/// The three lights of the default wiring.
+/// One value for each of the three lights in the default wiring.
 public struct Lamps<Value: Hashable & Sendable>: Hashable, Sendable {
-    /// This node.
+    /// The light for this node's state.
     public var green: Value
-    /// The cluster.
+    /// The light for the cluster's state.
     public var yellow: Value
-    /// Trouble.
+    /// The light for faults.
     public var red: Value
 
-    /// The three values.
+    /// Creates the three values.
     public init(green: Value, yellow: Value, red: Value) {
         self.green = green
         self.yellow = yellow

@@ -1,28 +1,27 @@
-/// The one table of signals: what the lights show for each, and what a person should think. The code shows it, the
-/// manual prints it (docs/lights.md), the tests hold the two together.
+/// The light patterns and the meaning of each signal. Tests check that the manual (docs/lights.md) matches this table.
 ///
-/// Green is this node: steady serves, a heartbeat leads, slow is not in service. Yellow is the cluster: steady is
-/// together, slow is incomplete, fast meets others, dark is none. Red is trouble: steady is a node, slow the network, fast is two of
-/// something of which there may be only one; yellow then tells of what.
+/// - Green is this node: steady is serving, heartbeat is leading, slow is out of service.
+/// - Yellow is the cluster: steady is complete, slow is incomplete, fast is joining, off is no peers.
+/// - Red is a fault: steady is a node, slow is the network, fast is a duplicate (yellow then shows of what).
 public enum SignalTable {
-    /// One signal's line.
+    /// The table row for one signal.
     public struct Row: Hashable, Sendable {
         /// The signal.
         public let signal: Signal
-        /// Its name for people.
+        /// The display name.
         public let name: String
-        /// What the three lights do.
+        /// The patterns of the three lights.
         public let lamps: Lamps<BlinkPattern>
-        /// What the board's own ACT light does when it has to stand for all three.
+        /// The pattern of the board's ACT light, when it is the only light.
         public let act: BlinkPattern
-        /// What it means, and what to do if anything.
+        /// What the signal means, and what to do if anything.
         public let meaning: String
     }
 
-    /// All lines, in order of priority.
+    /// All rows, in priority order.
     public static let rows: [Row] = Signal.allCases.map(row)
 
-    /// The line of `signal`.
+    /// The row for `signal`.
     public static func row(_ signal: Signal) -> Row {
         switch signal {
         case .identify:
@@ -119,7 +118,7 @@ public enum SignalTable {
         }
     }
 
-    /// The table in Markdown, as the manual has it.
+    /// The table in Markdown, as printed in the manual.
     public static var markdown: String {
         let head = "| Signal | Green | Yellow | Red | ACT light alone | What it means |\n|---|---|---|---|---|---|\n"
         let dark = "| (none) | off | off | off | off | The program or the Pi is dead, or has no power. |\n"

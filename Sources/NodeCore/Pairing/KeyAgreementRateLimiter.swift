@@ -1,13 +1,13 @@
 internal import Wire
 
-/// How much a node computes for others in a second: a small processor has other work.
+/// Limits the X25519 key agreements per second that other hosts can trigger, to protect a small CPU.
 ///
-/// What a person asked for has a share of its own, so that no stranger uses it up; and no address has all that is there for
-/// strangers.
+/// Nodes that an operator named have their own quota, which unknown peers cannot exhaust. No single address can use the
+/// whole quota for unknown peers.
 struct KeyAgreementRateLimiter: Sendable {
-    /// How many agreements there are for strangers, and as many more for those that a person named.
+    /// The quota for all unknown peers together, and separately for operator-named nodes.
     static let maxPerSecond = 20
-    /// How many of them one address has.
+    /// The quota for one unknown address.
     static let maxPerAddress = 5
 
     private var windowStart = Instant.zero
@@ -15,7 +15,7 @@ struct KeyAgreementRateLimiter: Sendable {
     private var unknownCountsByAddress: [IPAddress: Int] = [:]
     private var unknownCount = 0
 
-    /// Whether there is time for one more.
+    /// Counts one key agreement, and returns whether it is within the limit.
     mutating func tryAcquire(_ source: IPAddress, isApproved: Bool, at now: Instant) -> Bool {
         if windowStart.advanced(by: .seconds(1)) <= now {
             self = KeyAgreementRateLimiter()

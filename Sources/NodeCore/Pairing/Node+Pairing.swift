@@ -1,13 +1,14 @@
 internal import Membership
 public import Wire
 
-/// Nodes that were given no key.
+/// Pairing: how nodes without a configured key join a cluster.
 extension Node {
-    // MARK: - What people ask
+    // MARK: - Operator commands
 
-    /// Lets in the node that asks with this fingerprint, all of it, for a part of one can be forged: it is given the
-    /// cluster's key, sealed for it alone.
-    /// - Returns: its name for people, and what is to be done.
+    /// Admits the requesting node with this fingerprint, by sending it the cluster key sealed for it alone.
+    ///
+    /// The full fingerprint is required, because a partial one can be forged.
+    /// - Returns: The admitted node, and the actions to perform.
     public mutating func admit(
         _ fingerprint: String, at now: Instant
     ) throws(PairingError) -> (admitted: Pairing.Candidate, actions: [Action]) {
@@ -16,17 +17,17 @@ extension Node {
         guard let other = others.first(where: { $0.key.fingerprint == fingerprint }) else {
             throw .unknownFingerprint(fingerprint)
         }
-        // It may bring the keys of a cluster along.
+        // The node may bring its own cluster's keys.
         if other.isEstablished { try checkKeyRingCapacity() }
         return (other, try updatePairing(at: now) { $0.admit(fingerprint, at: now) ?? [] })
     }
 
-    /// Gathers nodes without a key again, for a while.
+    /// Reopens the pairing window for nodes without a key.
     public mutating func openPairing(at now: Instant) throws(PairingError) -> [Action] {
         try updatePairing(at: now) { $0.reopen(at: now) }
     }
 
-    /// Gathers no more, on any node of the cluster.
+    /// Closes the pairing window on every node of the cluster.
     public mutating func closePairing(at now: Instant) throws(PairingError) -> [Action] {
         var actions = try updatePairing(at: now) { $0.closeNow() }
         let message = [MessageKind.pairingComplete, 1]
@@ -34,9 +35,9 @@ extension Node {
         return actions
     }
 
-    /// Asks another cluster to admit this node, and with it all of its own cluster.
+    /// Asks another cluster to admit this node, together with the rest of its own cluster.
     ///
-    /// `fingerprint` is the one that the node shows which is to admit it.
+    /// `fingerprint` identifies the node that is expected to admit it.
     public mutating func requestAdmission(
         by fingerprint: String, at now: Instant
     ) throws(PairingError) -> [Action] {
@@ -48,7 +49,8 @@ extension Node {
         return try updatePairing(at: now) { $0.requestAdmission(by: fingerprint, at: now) }
     }
 
-    /// Two clusters that have no more keys than commands make find room for all of them.
+    /// Throws unless the ring is at most half full, which ensures that the keys of two merging clusters fit in one
+    /// ring.
     private func checkKeyRingCapacity() throws(PairingError) {
         let count = keys.ring.entries.count
         guard count <= KeyRing.maxKeysFromCommands else { throw .tooManyKeys(count) }
@@ -67,10 +69,10 @@ extension Node {
         return actions
     }
 
-    // MARK: - What happens
+    // MARK: - Events
 
-    /// A datagram that begins as those of pairing do. Nothing proves where it comes from: every one has the same length, so
-    /// that no answer is longer than what provoked it.
+    /// Handles a datagram with the pairing prefix. Its source is unauthenticated, so all pairing datagrams have the
+    /// same length to prevent amplification.
     mutating func receivePairing(
         _ datagram: [UInt8], from source: SocketAddress, at now: Instant, into actions: inout [Action]
     ) {
@@ -87,17 +89,17 @@ extension Node {
         if let pairingActions = pairing?.deadlineReached(at: now) { perform(pairingActions, at: now, into: &actions) }
     }
 
-    /// Pairing has to know whom the node has met.
+    /// Passes the current peer counts to the pairing state machine.
     mutating func reconcilePairing(at now: Instant, into actions: inout [Action]) {
         let pairingActions = pairing?.updateMemberCounts(
             total: membershipView.peerCount, present: membershipView.presentPeers.count, at: now)
         if let pairingActions, !pairingActions.isEmpty { perform(pairingActions, at: now, into: &actions) }
-        // That of the start waits for the first event.
+        // A record staged in `init` is written on the first event.
         storePairing(into: &actions)
     }
 
-    /// A member takes nobody in by itself any more, and neither does this node: one that gathers on could be taken in by
-    /// another group, or was off when its own was complete.
+    /// Closes the pairing window because a member has closed its own. A node that stayed open could be absorbed by
+    /// another group, or may have been off when its own group closed.
     mutating func receivePairingComplete(_ payload: [UInt8], at now: Instant, into actions: inout [Action]) {
         let isOperatorCommand = payload.count > 1 && payload[1] == 1
         let pairingActions = isOperatorCommand ? pairing?.closeNow() : pairing?.handleGroupComplete(at: now)
@@ -124,7 +126,8 @@ extension Node {
         storePairing(into: &actions)
     }
 
-    /// It may be a stranger's address, or a member's that a stranger has forged.
+    /// Sends a rate-limited `pairingComplete`. The address may belong to a foreign host, or be a spoofed member
+    /// address.
     private mutating func sendPairingComplete(to address: SocketAddress, at now: Instant, into actions: inout [Action])
     {
         guard pairingCompleteLimiter.tryAcquire(for: address, among: membershipView.presentAddresses, at: now) else {
@@ -133,10 +136,10 @@ extension Node {
         send([MessageKind.pairingComplete, 0], to: .address(address), into: &actions)
     }
 
-    /// Whether this node has, or had when it last ran, others beside it.
+    /// Whether this node has peers, or had some in its previous run.
     private var hasCluster: Bool { membership.members.count > 1 || !membership.unseenPeers.isEmpty }
 
-    /// The configuration, read anew, names the key.
+    /// Pins the node to its current key, because the reloaded configuration now names it.
     public mutating func pinConfiguredKey() -> [Action] {
         var actions: [Action] = []
         let before = pairing?.record
@@ -149,21 +152,21 @@ extension Node {
     /// Whether the configuration names the key, so that this node joins no other group.
     public var isKeyConfigured: Bool { pairing?.isKeyConfigured ?? true }
 
-    /// Takes the key of another group. Members come along: they are given it as in a rotation, sealed under the key that
-    /// they have. A node by itself leaves nothing behind.
+    /// Adopts another group's key. With `bringsMembers`, this node's peers receive it as in a rotation, sealed with
+    /// their current key. Otherwise the node replaces its whole key ring.
     private mutating func joinGroup(
         by offer: PairingOffer, _ bringsMembers: Bool, at now: Instant, into actions: inout [Action]
     ) {
-        // It came by gossip already.
+        // The key has already arrived by gossip.
         guard offer.key != keys.ring.newest.key else { return }
         leaveSite(for: offer.key, at: now, into: &actions)
-        // Those of an earlier run that were not heard yet come along, too, when they are.
+        // Stored peers that have not been seen yet will follow when they return.
         if bringsMembers, hasCluster {
             pairingStorage.wait(for: offer)
             stageJoinKey(from: offer, into: &actions)
         } else {
             let before = keys.ring
-            // Those, too, that are on their way to the disk.
+            // Also archive keys that are still being written.
             if before.isRotated || keys.pending != nil { actions.append(.archiveKeys) }
             keys = KeyRotation(KeyRing(SealingKeys(offer.key)))
             keyNotifications.lastLoggedActiveKey = offer.key
@@ -177,9 +180,9 @@ extension Node {
         stageKeyRing((keys.pending ?? keys.ring).joining(offer.key, generation: offer.generation), into: &actions)
     }
 
-    // MARK: - What is kept
+    // MARK: - Persistence
 
-    /// The keys in force have changed: whoever is admitted gets the newest.
+    /// Updates pairing after a key change, so that admitted nodes get the newest key.
     mutating func updatePairingKeys(into actions: inout [Action]) {
         pairing?.updateKeyHistory(keys.ring)
         guard pairingStorage.keyRingStored(keys.ring) else { return }
@@ -193,21 +196,21 @@ extension Node {
         if let record = pairingStorage.takeNextWrite() { actions.append(.storePairing(record)) }
     }
 
-    /// The record is on the disk, as was asked for.
+    /// Reports that `Action.storePairing` has written the record to disk.
     public mutating func pairingStored(_ record: PairingRecord) -> [Action] {
         guard !isStopped, record == pairingStorage.pending else { return [] }
         pairing?.markRecordStored()
         return pairingStorage.completeWrite()
     }
 
-    /// The record could not be written to the disk. It is tried again.
+    /// Reports that `Action.storePairing` has failed. The write is retried with backoff.
     public mutating func pairingNotStored(_ record: PairingRecord, at now: Instant) -> [Action] {
         guard !isStopped, record == pairingStorage.pending else { return [] }
         pairingStorage.scheduleRetry(at: now)
         return pairingStorage.markFailureLogged() ? [.log(.pairing(.notStored))] : []
     }
 
-    /// What of pairing is kept on disk; nil where nobody is let in.
+    /// The persistent pairing state; nil if pairing is disabled.
     public var pairingRecord: PairingRecord? { pairing?.record }
 
     var pairingStatus: PairingStatus? {

@@ -1,9 +1,9 @@
 public import Wire
 
-/// What people say.
+/// Operator commands.
 extension Pairing {
-    /// Lets in the node with this fingerprint, if it asks within the time of a window.
-    /// - Returns: nil if none of another group that is heard has it.
+    /// Admits the node with this fingerprint. The approval lasts for one pairing window.
+    /// - Returns: Nil if no candidate from another group has the fingerprint.
     public mutating func admit(_ fingerprint: String, at now: Instant) -> [Action]? {
         let match = candidates.all.first { $0.group != record.group && $0.key.fingerprint == fingerprint }
         guard let key = match?.key else { return nil }
@@ -11,7 +11,7 @@ extension Pairing {
         return candidates.indices { $0.key == key }.flatMap { makeOffer(to: $0, at: now) }
     }
 
-    /// The configuration names the key from now on.
+    /// Pins the node to a key from the configuration, and stops pairing.
     public mutating func pin(_ key: ClusterKey) {
         isKeyConfigured = true
         record = PairingRecord(configured: key)
@@ -19,10 +19,10 @@ extension Pairing {
         endAdmissionRequest()
     }
 
-    /// Asks to be admitted by another group, though this one is complete.
+    /// Requests admission to another group, even if this node's own group is closed.
     ///
-    /// `fingerprint` is that of the node which is to let it in: without it the first stranger could. Meanwhile it takes no
-    /// other key.
+    /// `fingerprint` identifies the only node whose key is accepted meanwhile; otherwise any host could admit this
+    /// node.
     public mutating func requestAdmission(by fingerprint: String, at now: Instant) -> [Action] {
         expectedFingerprint = fingerprint
         expectedKey = candidates.all.first { $0.key.fingerprint == fingerprint }?.key
@@ -32,14 +32,14 @@ extension Pairing {
         return []
     }
 
-    /// Takes nobody in by itself any more.
+    /// Closes the pairing window, so that no more nodes join automatically.
     public mutating func closeNow() -> [Action] {
         var actions: [Action] = []
         if isOpen || hasPeers, record.state != .closed { close(into: &actions) }
         return actions
     }
 
-    /// Gathers nodes again, for a while.
+    /// Reopens the pairing window.
     public mutating func reopen(at now: Instant) -> [Action] {
         record.state = .open
         isReopened = true
@@ -49,7 +49,7 @@ extension Pairing {
         return [.store(record), .log(.opened)]
     }
 
-    /// People are told of who begins to ask, but not of each one where somebody makes up thousands: the status lists them.
+    /// Logs an admission request, at most once per ten seconds to withstand floods. The status lists all requests.
     mutating func logAdmissionRequest(from other: Candidate, at now: Instant) -> [Action] {
         if let lastLoggedAt, now < lastLoggedAt.advanced(by: .seconds(10)) { return [] }
         lastLoggedAt = now

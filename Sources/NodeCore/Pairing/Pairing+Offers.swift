@@ -1,8 +1,8 @@
 internal import Wire
 
-/// How a key goes from one node to another: an announcement is answered by an offer, and that by an acceptance.
+/// The pairing handshake, which transfers a cluster key: announcement, offer, acceptance.
 extension Pairing {
-    // MARK: - Offers to others
+    // MARK: - Outgoing offers
 
     mutating func handleAnnouncement(
         _ announcement: PairingMessage.Announcement, _ message: PairingMessage, from source: SocketAddress,
@@ -11,7 +11,8 @@ extension Pairing {
         matchExpectedKey(message.sender)
         let wasRequesting = candidates.all.contains { $0.key == message.sender && needsAdmission($0) }
         let candidate = Candidate(key: message.sender, announcement, message.nonce, source, at: now)
-        // Those that go before strangers. With all of `self` in it the candidates would be copied each time.
+        // Known nodes take precedence over unknown peers. Capturing `self` would copy the candidate table on every
+        // call.
         let isKnown = { [verifiedPeers, admitted, expectedKey] key in
             verifiedPeers.contains(key) || admitted[key] != nil || key == expectedKey
         }
@@ -19,19 +20,19 @@ extension Pairing {
         let other = candidates[index]
         var actions: [Action] = !wasRequesting && needsAdmission(other) ? logAdmissionRequest(from: other, at: now) : []
         if joinsAutomatically(other) || admitted[other.key] != nil { actions += makeOffer(to: index, at: now) }
-        // One that has not heard yet that its group is complete.
+        // The sender does not know yet that its group has closed.
         if record.state == .closed, other.isOpen, other.group == record.group {
             actions.append(.sendComplete(to: source))
         }
         return actions
     }
 
-    /// Whether a person has named this node.
+    /// Whether an operator has named this node, either to admit it or to request admission from it.
     private func isApproved(_ key: PairingPublicKey) -> Bool {
         admitted[key] != nil || key == expectedKey
     }
 
-    /// Notes whether this is the one that is to let this node in.
+    /// Caches the key if it belongs to the node that this node expects admission from.
     private mutating func matchExpectedKey(_ key: PairingPublicKey) {
         if let expectedFingerprint, expectedKey == nil, key.fingerprint == expectedFingerprint { expectedKey = key }
     }
@@ -69,24 +70,24 @@ extension Pairing {
             rateLimiter.tryAcquire(other.address.ip, isApproved: isApproved(other.key), at: now)
         else { return ignore(.tooMany) }
         let acceptedGroup = identity.openAcceptance(sealed, by: other.key, nonce: message.nonce, offerNonce: offered)
-        // One offer is worth one computation, whoever answers it.
+        // Each offer allows only one key agreement, no matter who responds.
         other.offerNonce = nil
         other.group = acceptedGroup ?? other.group
         candidates[index] = other
         guard let group = acceptedGroup else { return ignore(.forged) }
-        // It was heard from several addresses, perhaps, and asks from none of them any more.
+        // Update all of the node's entries, because it may have announced from several addresses.
         for index in candidates.indices(where: { $0.key == other.key }) { candidates[index].group = group }
         admitted[other.key] = nil
         guard group == record.group else { return [] }
-        // One that has several addresses answers from each.
+        // A node with several addresses accepts from each of them; report it only once.
         guard markVerified(other.key, at: now) else { return [] }
         var actions = recordPeersIfNeeded()
-        // Who was alone and has let somebody in is a cluster.
+        // A lone node that has admitted another is now a cluster.
         if record.state == .alone { close(into: &actions) }
         return actions + [.log(.nodeJoined(other, count: groupSize))]
     }
 
-    /// This one is in the group. Returns whether that is new.
+    /// Records that a node has proven to be in this group. Returns whether it was newly added.
     @discardableResult
     private mutating func markVerified(_ key: PairingPublicKey, at now: Instant) -> Bool {
         guard verifiedPeers.count < configuration.maxCandidates, verifiedPeers.insert(key).inserted else {
@@ -96,7 +97,7 @@ extension Pairing {
         return true
     }
 
-    // MARK: - Offers of others
+    // MARK: - Incoming offers
 
     mutating func handleOffer(
         _ sealed: [UInt8], _ message: PairingMessage, from source: SocketAddress, at now: Instant
@@ -127,30 +128,32 @@ extension Pairing {
         return actions + (acceptance.map { [.sendAfterStore($0, to: source)] } ?? [])
     }
 
-    /// Whether it takes the key of whoever admits it; where a person has named one, of that one alone.
+    /// Whether this node accepts an admission offer. If an operator named the admitting node, only that node's offer
+    /// counts.
     var acceptsAdmission: Bool {
         !isKeyConfigured && (requestExpiresAt != nil || (!isEstablished && !hasPeers && record.state != .closed))
     }
 
     private func shouldAccept(_ offer: PairingOffer, from sender: PairingPublicKey, at now: Instant) -> Bool {
         guard offer.isAdmission else {
-            // Who asks by a person's word goes nowhere else meanwhile.
+            // While an operator's admission request is pending, the node joins no other group.
             return isOpen && !isEstablished && requestExpiresAt == nil && takesPrecedence(offer)
                 && (!hasPeers || canSwitchGroup(sender, at: now))
         }
-        // Of two that admit each other the higher group goes: they must not change places.
+        // If two nodes admit each other, only the higher group moves, so that they do not swap groups.
         if admitted[sender] != nil, record.group < offer.group { return false }
         return acceptsAdmission && (requestExpiresAt == nil || sender == expectedKey)
     }
 
-    /// Whether that group goes before its own. The order of all groups is the same for all nodes, so nobody goes in circles.
+    /// Whether the offering group takes precedence over this one. All nodes use the same order, which prevents cycles.
     private func takesPrecedence(_ offer: PairingOffer) -> Bool {
         let isLower = offer.group < record.group
         guard offer.isEstablished else { return isLower && !hasJoinedEstablishedGroup }
         return isLower || (!hasJoinedEstablishedGroup && offer.group != record.group)
     }
 
-    /// Whether its company has the time to come along before it is complete. One of them that has gone already is followed.
+    /// Whether this node's peers have time to follow it before the window closes. Always true if the sender is one of
+    /// them.
     private func canSwitchGroup(_ sender: PairingPublicKey, at now: Instant) -> Bool {
         verifiedPeers.contains(sender)
             || closesAt.map { now.advanced(by: configuration.followGracePeriod) < $0 } ?? false

@@ -1,45 +1,45 @@
 public import Wire
 
 extension Pairing {
-    /// The times.
+    /// Pairing timers and limits.
     public struct Configuration: Hashable, Sendable {
-        /// How long after the last newcomer a group closes.
+        /// How long a group stays open after the last node joined.
         public var window = Duration.seconds(180)
-        /// How long it is open at most, whoever comes.
+        /// The longest that a group stays open, even if nodes keep joining.
         public var maxWindow = Duration.seconds(1800)
         /// The time between two announcements of an open node.
         public var announceInterval = Duration.seconds(1)
-        /// The same of one that asks to be admitted.
+        /// The time between two announcements of a node that requests admission.
         public var requestInterval = Duration.seconds(5)
-        /// The least time between two offers to one node.
+        /// The minimum time between two offers to one node.
         public var minOfferInterval = Duration.milliseconds(500)
-        /// Who was not heard for so long is not shown any more.
+        /// How long a silent candidate is kept.
         public var candidateTimeout = Duration.seconds(60)
-        /// For how long a node that has joined others gathers with them at least: those that it was with come along.
+        /// The minimum time that a node stays open after switching groups, so that its former peers can follow.
         public var followGracePeriod = Duration.seconds(10)
-        /// How many others are remembered.
+        /// The maximum number of candidates, and of verified peers.
         public var maxCandidates = 64
 
-        /// The defaults.
+        /// Creates the default configuration.
         public init() {}
     }
 
-    /// What the shell has to do, in this order.
+    /// A side effect for the node to perform, in order.
     public enum Action: Hashable, Sendable {
         /// Send to this address.
         case send([UInt8], to: SocketAddress)
-        /// Send to this address as soon as all is on the disk that was to be stored.
+        /// Send to this address once all pending writes are on disk.
         case sendAfterStore([UInt8], to: SocketAddress)
-        /// Send to everyone on every interface.
+        /// Broadcast on every interface.
         case broadcast([UInt8])
-        /// Keep this on disk in place of what was kept before.
+        /// Replace the pairing record on disk.
         case store(PairingRecord)
-        /// Seal with the key of this offer from now on, and open with no other. Where a person has wanted it, the members
-        /// of this node's cluster come along, and their keys go on opening; others find the open group by themselves.
+        /// Switch to the offer's key. With `bringsMembers` (an operator's request), this node's peers follow and their
+        /// keys stay valid. Otherwise no other key is accepted, and former peers find the open group themselves.
         case useKey(PairingOffer, bringsMembers: Bool)
-        /// Tell the member at this address, sealed, that the group takes nobody in by itself any more; or all members.
+        /// Send a sealed `pairingComplete` message to the member at this address, or to all members if nil.
         case sendComplete(to: SocketAddress?)
-        /// Tell people.
+        /// Log an event for the operator.
         case log(PairingEvent)
     }
 }

@@ -1,37 +1,36 @@
 public import Wire
 
-/// How nodes that were given no key agree on one.
+/// The state machine by which nodes without a configured key agree on a cluster key.
 ///
-/// At first each node is a group of its own, with a key of its own, and *open*. Of two open groups that hear each other
-/// the one with the higher number joins the other, unless it is a cluster already (*established*) and the other is not: a
-/// node of the group that stays offers the key, sealed for the other alone by X25519. So all nodes of one network end up
-/// in the group with the lowest number, in whatever order they start. Some minutes after the last one came the group
-/// *closes*, all of it as soon as one of it does. From then on a person has to admit whoever comes.
+/// Each node starts as an *open* group of one, with its own key. When two open groups meet, the higher group number
+/// joins the lower, except that an *established* group (an existing cluster) wins over one that is not. A node of the
+/// winning group offers its key, sealed for the recipient with X25519. So all nodes on a network converge on the lowest
+/// group, in any start order. A few minutes after the last node joined, the group *closes*, on all nodes as soon as on
+/// one. After that, an operator must admit new nodes.
 ///
-/// Whoever comes to an established group that gathers is *led* there: it takes its former group along, whatever the numbers.
-/// But that the group is established is a mere word, and a stranger may say it of a group for each node. So between groups of
-/// led nodes the lower number wins again, until they close.
+/// A node that joins an open, established group brings its former group along, regardless of group numbers. But the
+/// established flag is unauthenticated, and an attacker could announce a different such group to each node. So between
+/// nodes that joined this way, the lower number wins again until they close.
 ///
-/// Whoever is on the network while a group is open can join it, or gather its nodes in a group of its own. That is the price
-/// of having nothing to type. And whoever goes on and on can part nodes: by a flood, or by two keys for one group. But single
-/// offers do not part those who have found each other while they gather:
+/// Anyone on the network can join an open group, or draw its nodes into another; that is the price of zero
+/// configuration. A persistent attacker can split nodes by flooding, or by offering two keys for one group. But single
+/// offers cannot split nodes that have already found each other:
 ///
-/// - Only who has proven by an agreement that the owner of a key is in the group, and the members of the cluster, count as
-///   found, and keep it open.
-/// - Who has company goes to another group only where that one gathers, and gathers there as well for a while, so that
-///   its company is offered the same; and not when its own group is about to be complete, but for following one of it. An
-///   admission would part it from them: it takes one only when it is by itself, or from the node that a person has named.
+/// - Only cluster members, and nodes verified by a key agreement, count as found and keep the window open.
+/// - A node with peers switches only to an open group, and stays open for a while so that its peers get the same offer.
+/// - It does not switch shortly before its own group closes, except to follow one of its peers.
+/// - Admission would separate it from its peers, so it accepts that only when alone, or from an operator-named node.
 public struct Pairing: Sendable {
-    /// What this node keeps on disk.
+    /// The persistent state.
     public internal(set) var record: PairingRecord
     /// When the group closes; nil unless it is open.
     public internal(set) var closesAt: Instant?
     /// How many datagrams had no effect, by reason.
     public internal(set) var ignored: [PairingIgnoreReason: UInt64] = [:]
 
-    /// In which rotation the group's key came.
+    /// The generation of the group's key.
     var generation: UInt32 = 0
-    /// The hints of the keys that the group has dropped: it takes none of them again.
+    /// The hints of the keys that the group has dropped. Offers of these keys are rejected.
     var droppedKeyHints: [UInt32] = []
 
     let configuration: Configuration
@@ -39,49 +38,49 @@ public struct Pairing: Sendable {
     private let name: String
     private var random: SeededGenerator
     let makeSecureNonce: @Sendable () -> PairingNonce
-    /// What offers to this run have to name.
+    /// The nonce in this node's announcements, which offers must echo.
     var announcedNonce: PairingNonce
-    /// Whether a person has said by the configuration where the node belongs: then it takes nobody's key.
+    /// Whether the key comes from the configuration, in which case the node accepts no offers.
     var isKeyConfigured: Bool
     var rateLimiter = KeyAgreementRateLimiter()
     var candidates: PairingCandidates
-    /// Who has proven to be in this group.
+    /// The nodes that have proven by key agreement to be in this group.
     var verifiedPeers: Set<PairingPublicKey> = []
-    /// The other members of the cluster: all that it has had, and those that are present.
+    /// The number of other cluster members: all known ones, and the present ones.
     var memberCounts = (ever: 0, present: 0)
-    /// Whom a person has admitted, and until when that holds.
+    /// The nodes that an operator has admitted, and when each approval expires.
     var admitted: [PairingPublicKey: Instant] = [:]
-    /// Until when it asks another group to admit it, though its own is complete.
+    /// When this node's operator-issued admission request expires; nil if there is none.
     var requestExpiresAt: Instant?
-    /// Whose key it takes meanwhile: nobody else proves to be of that group.
+    /// The fingerprint of the only node whose admission offer is accepted during the request.
     var expectedFingerprint: String?
-    /// The key with that fingerprint, once it was heard: to make one of every key that is heard again is a lot of work.
+    /// The public key with that fingerprint, once seen. Cached, because fingerprinting every announcement is expensive.
     var expectedKey: PairingPublicKey?
-    /// Whether a person has opened the group again: then it stays open though other members are closed.
+    /// Whether an operator reopened the group, which then stays open even if other members are closed.
     var isReopened = false
-    /// Whether an earlier run has had company in this group. It gathers on for now, for its company may have gone to another
-    /// group meanwhile, and be gathering there; but it goes nowhere, for it may be complete as well.
+    /// Whether the node restarted in an open group in which it had peers. It stays open, because they may be pairing in
+    /// another group by now. It does not switch groups, because its own may have closed.
     var restartedWithPeers: Bool
-    /// Whether it was taken in, while it gathers, by a group that is established by the word of whoever took it in.
+    /// Whether the node joined, in the current window, a group whose offer claimed to be established.
     var hasJoinedEstablishedGroup = false
-    /// Until when it gathers though the group that it joined is complete.
+    /// Until when the node stays open after switching groups, even if the new group has closed.
     var staysOpenUntil = Instant.zero
-    /// Whether the disk knows of the group that it has joined. Until then a power cut takes it back, so it leads nobody there.
+    /// Whether the current group is on disk. Until then a power cut would undo the join, so the node makes no offers.
     var isStored = true
-    /// When it closes at the latest.
+    /// The latest time at which the group closes.
     var latestCloseAt: Instant
     var announceAt: Instant
-    /// When people were told last of somebody who asks.
+    /// When an admission request was last logged.
     var lastLoggedAt: Instant?
 
-    /// A node that has just started.
+    /// Creates the pairing state of a node that has just started.
     /// - Parameters:
-    ///   - identity: its X25519 key, made at first start.
-    ///   - record: what an earlier run stored, or a fresh one, which the shell has stored.
-    ///   - name: its name for people.
-    ///   - isFixed: whether the key stands in its configuration.
-    ///   - random: when to announce; not for secrets.
-    ///   - nonces: makes a fresh nonce; from the system's random source outside of simulations.
+    /// - identity: The node's X25519 key, created at first start.
+    /// - record: The record of a previous run, or a fresh one that the daemon has already stored.
+    /// - name: The node's display name.
+    /// - isKeyConfigured: Whether the cluster key comes from the configuration.
+    /// - random: Jitter for announcements; not used for secrets.
+    /// - makeNonce: Returns a fresh nonce, from the system's random source except in simulations.
     public init(
         identity: PairingIdentity, record: PairingRecord, name: String, isKeyConfigured: Bool = false,
         configuration: Configuration = .init(),
@@ -102,22 +101,22 @@ public struct Pairing: Sendable {
         closesAt = record.state == .open ? now.advanced(by: configuration.window) : nil
     }
 
-    /// The key that people compare.
+    /// This node's public key, whose fingerprint operators compare.
     public var publicKey: PairingPublicKey { identity.publicKey }
 
-    /// The others that were heard lately, sorted by key.
+    /// The recently seen candidates, one per key, sorted by key.
     public var recentCandidates: [Candidate] { candidates.distinct() }
 
-    /// How many nodes of this group have been found, this one included: those that have proven it, or the members of the
-    /// cluster where they are more, for of two that others have let in neither has proven anything to the other.
+    /// The number of nodes found in this group, including this one. Uses the larger of the verified and the present
+    /// peer counts, because two nodes admitted by a third have not verified each other.
     public var groupSize: Int { 1 + max(verifiedPeers.count, memberCounts.present) }
 
-    /// The others that ask to be let in, and do not come by themselves.
+    /// The candidates that request admission and will not join automatically.
     public var awaitingAdmission: [Candidate] { candidates.distinct(where: needsAdmission) }
 
     /// When to call `deadlineReached`.
     public var nextDeadline: Instant {
-        // Asked at every event of the node, so it makes no arrays.
+        // Read on every node event, so avoid allocating arrays.
         let never = Instant(nanoseconds: .max)
         var next = min(closesAt ?? never, requestExpiresAt ?? never)
         if isAnnouncing { next = min(next, announceAt) }
@@ -125,18 +124,18 @@ public struct Pairing: Sendable {
         return next
     }
 
-    /// Whether it shows itself: while it may be taken in, or takes others in.
+    /// Whether the node sends announcements, which it does while it can join a group or let others join automatically.
     private var isAnnouncing: Bool { isStored && (record.state != .closed || requestExpiresAt != nil) }
 
     var isOpen: Bool { record.state == .open }
 
-    /// Whether there are others whom it would leave behind.
+    /// Whether this node has peers that it would leave behind by switching groups.
     var hasPeers: Bool { memberCounts.ever > 0 || !verifiedPeers.isEmpty }
 
-    /// Whether it goes to no open group, and open groups come to it.
+    /// Whether the group counts as an existing cluster: it joins no open group, and open groups join it.
     var isEstablished: Bool { record.isEstablished || restartedWithPeers }
 
-    /// Whether its group goes before others with lower numbers.
+    /// Whether this group wins even over groups with lower numbers.
     var hasPrecedence: Bool { isEstablished || hasJoinedEstablishedGroup }
 
     func needsAdmission(_ other: Candidate) -> Bool {
@@ -151,9 +150,9 @@ public struct Pairing: Sendable {
         return PairingMessage(sender: publicKey, nonce: announcedNonce, body: .announce(body)).encoded
     }
 
-    // MARK: - What happens
+    // MARK: - Events
 
-    /// Time has come to, or passed, `nextDeadline`.
+    /// Runs the timers that are due. Call it at or after `nextDeadline`.
     public mutating func deadlineReached(at now: Instant) -> [Action] {
         var actions: [Action] = []
         candidates.removeExpired(after: configuration.candidateTimeout, at: now)
@@ -168,7 +167,7 @@ public struct Pairing: Sendable {
         return actions
     }
 
-    /// A datagram that begins as those of pairing do came from this address.
+    /// Handles a datagram with the pairing prefix.
     public mutating func receive(_ datagram: [UInt8], from source: SocketAddress, at now: Instant) -> [Action] {
         let message: PairingMessage
         do {
@@ -189,54 +188,54 @@ public struct Pairing: Sendable {
         }
     }
 
-    /// So many other members has the cluster had, and so many are present.
+    /// Updates the number of other cluster members: all known ones, and the present ones.
     public mutating func updateMemberCounts(total ever: Int, present: Int, at now: Instant) -> [Action] {
         guard (ever, present) != memberCounts else { return [] }
         let before = groupSize
         memberCounts = (ever, present)
         if groupSize > before { extendWindow(at: now) }
         var actions = recordPeersIfNeeded()
-        // Who was alone and has let somebody in is a cluster.
+        // A lone node that has admitted another is now a cluster.
         if record.state == .alone, hasPeers { close(into: &actions) }
         return actions
     }
 
-    /// A run after this one has to know that there are others.
+    /// Stores, once, that this node has peers, so that it knows after a restart.
     mutating func recordPeersIfNeeded() -> [Action] {
         guard hasPeers, !record.isEstablished, !record.hasMetOthers else { return [] }
         record.hasMetOthers = true
         return [.store(record)]
     }
 
-    /// A member says, sealed, that the group takes nobody in by itself any more.
+    /// Handles a member's sealed message that the group has closed.
     public mutating func handleGroupComplete(at now: Instant) -> [Action] {
         guard isOpen, !isReopened, staysOpenUntil <= now else { return [] }
-        // There is at least that member, met or not.
+        // The sender is a member, even if it has not been counted yet.
         record.isEstablished = true
         var actions: [Action] = []
         close(into: &actions)
         return actions
     }
 
-    /// The record is on the disk, as was asked for.
+    /// Reports that the record has been written to disk.
     public mutating func markRecordStored() { isStored = true }
 
-    /// The key of the group is another from now on: it was rotated.
+    /// Updates the group's key after a rotation.
     public mutating func keyChanged(to key: ClusterKey) -> [Action] {
         guard key != record.key else { return [] }
         record.key = key
         return [.store(record)]
     }
 
-    /// What the group has besides its newest key.
+    /// Copies the newest generation and the dropped keys from the key ring.
     mutating func updateKeyHistory(_ ring: KeyRing) {
         generation = ring.newest.generation
         droppedKeyHints = ring.dropped.map(\.hint)
     }
 
-    // MARK: - How it stands
+    // MARK: - State changes
 
-    /// Somebody came, or it has just opened.
+    /// Restarts the pairing window, after a node has joined or the group has opened.
     mutating func extendWindow(at now: Instant) {
         closesAt = isOpen ? min(now.advanced(by: configuration.window), latestCloseAt) : nil
     }
@@ -247,16 +246,16 @@ public struct Pairing: Sendable {
         announcedNonce = makeSecureNonce()
         record.isEstablished = record.isEstablished || hasPeers
         record.state = record.isEstablished ? .closed : .alone
-        // Whoever was there has not come back: it asks like one that has never met anybody.
+        // If the former peers have not returned, request admission like a node that never had any.
         record.hasMetOthers = record.isEstablished
         actions += [.store(record), .log(.closed(isAlone: !record.isEstablished))]
         if record.state == .closed { actions.append(.sendComplete(to: nil)) }
     }
 
-    /// It has been let in, or nobody has heard it, or a person has decided otherwise.
+    /// Ends the admission request, after success, a timeout or an operator's override.
     mutating func endAdmissionRequest() {
         (requestExpiresAt, expectedFingerprint, expectedKey) = (nil, nil, nil)
-        // What was announced is worth nothing any more to whoever recorded it.
+        // A new nonce makes recorded announcements useless for replay.
         announcedNonce = makeSecureNonce()
     }
 

@@ -1,39 +1,38 @@
 internal import Wire
 
-/// The others that were heard lately.
+/// A bounded table of the nodes that recently sent pairing announcements.
 ///
-/// Nothing proves where an announcement comes from. So a key that was heard from two addresses is two candidates: whoever
-/// copies another's key takes nothing from what that one says from its own address. Of one key a few addresses are
-/// remembered, and one that has fallen silent makes room. There is room for so many in all, and whoever came first stays; but
-/// those whom a person has named, and those who have proven themselves, go before all others, and of the others the address
-/// that has most makes room. So nobody crowds out the rest from one address, and nobody at all those that are known already.
+/// Announcements are unauthenticated, so entries are keyed by public key and address: copying a node's key does not
+/// affect that node's own entry. Each key may have a few addresses, and a silent one is evicted to make room.
+///
+/// When the table is full, operator-named and verified nodes are kept first. Of the rest, the address with the most
+/// entries loses its newest. So one address cannot crowd out the others, and nothing can crowd out known nodes.
 struct PairingCandidates: Sendable {
-    /// From how many addresses one key is remembered.
     static let maxAddressesPerKey = 4
-    /// Who was not heard for so long has fallen silent: one that asks would have missed three times.
+    /// How long until a silent entry may be evicted: three missed admission requests.
     static let silenceTimeout = Duration.seconds(15)
 
-    /// In the order in which they came.
+    /// The entries, in arrival order.
     private(set) var all: [Pairing.Candidate] = []
     private let capacity: Int
 
     init(capacity: Int) { self.capacity = capacity }
 
-    /// One for each key, sorted by key: the one that came first of those which fit.
+    /// The first matching entry for each key, sorted by key.
     func distinct(where predicate: (Pairing.Candidate) -> Bool = { _ in true }) -> [Pairing.Candidate] {
         let first = Dictionary(all.filter(predicate).map { ($0.key, $0) }, uniquingKeysWith: { first, _ in first })
         return first.values.sorted { $0.key < $1.key }
     }
 
-    /// Notes what was heard.
-    /// - Returns: where it stands; nil if there is no room for it.
+    /// Inserts or updates an entry.
+    /// - Returns: The entry's index; nil if there is no room for it.
     mutating func upsert(_ candidate: Pairing.Candidate, isKnown: (PairingPublicKey) -> Bool) -> Int? {
         if let index = all.firstIndex(where: { $0.key == candidate.key && $0.address == candidate.address }) {
             all[index].update(by: candidate)
             return index
         }
         guard makeRoom(amongEntriesFor: candidate) else { return nil }
-        // Most of a flood ends here, before anything is computed.
+        // Reject most of a flood here, before the more expensive eviction.
         let isCrowded = all.count >= capacity && all.count { $0.address.ip == candidate.address.ip } >= capacity / 2
         guard !isCrowded || isKnown(candidate.key) else { return nil }
         all.append(candidate)
@@ -61,7 +60,7 @@ struct PairingCandidates: Sendable {
         return ranks.max { $0 < $1 }?.2
     }
 
-    /// The places of those which fit.
+    /// The indices of the matching entries.
     func indices(where predicate: (Pairing.Candidate) -> Bool) -> [Int] { all.indices.filter { predicate(all[$0]) } }
 
     subscript(index: Int) -> Pairing.Candidate {
@@ -69,7 +68,7 @@ struct PairingCandidates: Sendable {
         set { all[index] = newValue }
     }
 
-    /// Forgets those that were not heard for so long.
+    /// Removes the entries that have been silent for `timeout`.
     mutating func removeExpired(after timeout: Duration, at now: Instant) {
         all.removeAll { $0.lastSeenAt.advanced(by: timeout) <= now }
     }

@@ -1,13 +1,13 @@
 internal import Wire
 
-/// Whom this node has told that the group is complete. What provokes that proves nothing of its sender, so no member is told
-/// often.
+/// Rate-limits `pairingComplete` messages per member, because unauthenticated announcements trigger them.
 struct PairingCompleteLimiter: Sendable {
     private var cooldowns: [SocketAddress: Instant] = [:]
 
     private static let minInterval = Duration.seconds(10)
 
-    /// Whether to tell this address now. No more of them are noted than there are members.
+    /// Returns whether to send to this address now, and starts its cooldown. Only members qualify, which bounds the
+    /// table.
     mutating func tryAcquire(for address: SocketAddress, among members: [SocketAddress], at now: Instant) -> Bool {
         guard members.contains(address) else { return false }
         cooldowns = cooldowns.filter { now < $0.value && members.contains($0.key) }

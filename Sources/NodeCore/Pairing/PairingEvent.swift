@@ -1,30 +1,30 @@
 public import Wire
 
 extension Pairing {
-    /// Another node, as it presents itself from one address.
+    /// Another node, as it announces itself from one address.
     public struct Candidate: Hashable, Sendable {
-        /// What it is known by.
+        /// The node's public key.
         public let key: PairingPublicKey
-        /// Where it was heard.
+        /// The source address of its announcements.
         public let address: SocketAddress
-        /// Its name for people. Nothing proves it.
+        /// The node's display name, unauthenticated.
         public private(set) var name: String
-        /// The group that it is in, by its own word.
+        /// The group that the node claims to be in.
         public internal(set) var group: UInt64
-        /// Whether it joins others by itself.
+        /// Whether the node joins other groups automatically.
         public private(set) var isOpen: Bool
-        /// Whether its group is a cluster already.
+        /// Whether the node's group is already a cluster.
         public private(set) var isEstablished: Bool
-        /// Whether it takes the key of whoever admits it.
+        /// Whether the node accepts an admission offer.
         public private(set) var requestsAdmission: Bool
-        /// When it was heard last.
+        /// When its last announcement arrived.
         public private(set) var lastSeenAt: Instant
-        /// What offers to it have to name.
+        /// The nonce that offers to this node must echo.
         private(set) var nonce: PairingNonce
-        /// Our last offer to it, until it is accepted, and when it was.
+        /// The nonce of the last offer to this node, until it responds.
         var offerNonce: PairingNonce?
         var offeredAt: Instant?
-        /// Whether its last announcement was answered: one datagram is answered by one.
+        /// Whether the last announcement has been answered. Each gets at most one offer.
         var isAnswered = false
 
         init(
@@ -37,7 +37,7 @@ extension Pairing {
             requestsAdmission = announcement.requestsAdmission
         }
 
-        /// Takes over what a newer announcement says.
+        /// Replaces the announced values with newer ones, keeping the pending offer.
         mutating func update(by newer: Candidate) {
             var next = newer
             (next.offerNonce, next.offeredAt) = (offerNonce, offeredAt)
@@ -46,24 +46,24 @@ extension Pairing {
     }
 }
 
-/// Something of pairing that people are told.
+/// A log event about pairing.
 public enum PairingEvent: Hashable, Sendable {
-    /// Another node has joined; so many are in the group now.
+    /// Another node has joined. `count` is the new group size.
     case nodeJoined(Pairing.Candidate, count: Int)
     /// This node has joined another group.
     case joinedGroup(UInt64)
-    /// The group takes nobody in by itself any more; whether this node is all of it.
+    /// The pairing window has closed. `isAlone` is true if no other node was found.
     case closed(isAlone: Bool)
-    /// The group gathers nodes again.
+    /// The pairing window has reopened.
     case opened
-    /// A node asks to be admitted.
+    /// A node requests admission.
     case admissionRequested(Pairing.Candidate)
-    /// A cluster that was asked for admission has a key that this one has dropped.
+    /// The other cluster offered a key that this cluster has dropped.
     case droppedKeyOffered
-    /// What the group is could not be written to the disk.
+    /// The pairing record could not be written to disk.
     case notStored
 
-    /// How loud it is.
+    /// The log level.
     var level: Event.Level {
         switch self {
         case .admissionRequested, .droppedKeyOffered, .notStored: .warning
@@ -71,7 +71,7 @@ public enum PairingEvent: Hashable, Sendable {
         }
     }
 
-    /// The line that a person reads.
+    /// The log message.
     public var text: String {
         switch self {
         case .nodeJoined(let other, let count):
@@ -95,20 +95,20 @@ public enum PairingEvent: Hashable, Sendable {
     }
 }
 
-/// Why a datagram of pairing had no effect.
+/// Why a pairing datagram was ignored.
 public enum PairingIgnoreReason: String, Hashable, Sendable, CaseIterable {
-    /// It cannot be decoded.
+    /// The datagram cannot be decoded.
     case malformed
-    /// Our own broadcast.
+    /// The datagram is this node's own broadcast.
     case ownEcho
-    /// For another node, or for an earlier run of this one.
+    /// The datagram is for another node, or for an earlier run of this one.
     case notForUs
-    /// It does not open.
+    /// The datagram fails authentication.
     case forged
-    /// A group offers its key that this node does not join.
+    /// The offer comes from a group that this node does not join.
     case notWanted
-    /// There were too many in this second, or there is no room to remember the sender.
+    /// The rate limit is exceeded, or the candidate table is full.
     case tooMany
-    /// The sender's key agrees with every secret.
+    /// The sender's public key is weak: it yields the same shared secret with every private key.
     case badKey
 }

@@ -1,33 +1,34 @@
 public import Wire
 
-/// What a node keeps on disk of its pairing.
+/// The pairing state that a node keeps on disk.
 public struct PairingRecord: Hashable, Sendable {
-    /// Who takes others in by itself, and is taken in.
+    /// Whether nodes join the group automatically.
     public enum State: String, Hashable, Sendable, CaseIterable {
-        /// Nodes are being gathered: whoever is open joins whoever is open.
+        /// The pairing window is open: open groups merge automatically.
         case open
-        /// The time of gathering is over, and nobody was found. A group may still admit this node.
+        /// The window closed without finding another node. A group may still admit this node.
         case alone
-        /// The group is complete. Nobody comes in but by a person's word.
+        /// The group is complete. New nodes need an operator's approval.
         case closed
     }
 
-    /// The group that the node is in; a group of one at first.
+    /// The number of the node's group, which initially contains only this node.
     public var group: UInt64
     /// The cluster key of the group.
     public var key: ClusterKey
-    /// How it stands with newcomers.
+    /// Whether the group is open to new nodes.
     public var state: State
-    /// Whether the group was complete once while this node was in it: then it leaves it for no open group, and open groups
-    /// join it, whatever the numbers.
+    /// Whether the group has closed at least once with this node in it. The node then never leaves for an open group,
+    /// and open groups join it regardless of group numbers.
     public var isEstablished: Bool
-    /// Whether it has had company in this group, for a node that gathers: one that restarts waits for that company before it
-    /// goes elsewhere.
+    /// Whether the node has had peers in this group. If it restarts while open, it waits for them before it joins
+    /// another.
     public var hasMetOthers = false
-    /// Whether the key was the configuration's. One that names none any more has lost a line: the node stays where it was.
+    /// Whether the key came from the configuration. If the key later disappears from the file, the node stays in its
+    /// cluster.
     public var isConfigured = false
 
-    /// The record with these values.
+    /// Creates a record.
     public init(group: UInt64, key: ClusterKey, state: State, isEstablished: Bool = false) {
         self.group = group
         self.key = key
@@ -35,18 +36,18 @@ public struct PairingRecord: Hashable, Sendable {
         self.isEstablished = isEstablished
     }
 
-    /// A complete group of this key, which no other node need have paired with.
+    /// Creates a closed, established group for this key, without any pairing.
     public init(complete key: ClusterKey) {
         self.init(group: UInt64(key.hint), key: key, state: .closed, isEstablished: true)
     }
 
-    /// What a node is that has this key by its configuration.
+    /// Creates the record for a node whose key comes from the configuration.
     public init(configured key: ClusterKey) {
         self.init(complete: key)
         isConfigured = true
     }
 
-    /// A node that has never met another: a group of its own, with a fresh key.
+    /// Creates the record for a new node: an open group of one, with a fresh key.
     public init(using random: inout some RandomNumberGenerator) {
         self.init(group: random.next(), key: ClusterKey(using: &random), state: .open)
     }

@@ -1,19 +1,19 @@
 public import Wire
 
-/// What a node is given at its start so that it can pair.
+/// What a node needs at startup for pairing.
 public struct PairingSetup: Sendable {
-    /// Its X25519 key, made at first start and kept.
+    /// The node's X25519 key, created at first start and then stored.
     public var identity: PairingIdentity
-    /// What an earlier run stored; for a node whose configuration names a key, a closed group of that key.
+    /// The record of a previous run or, if the key is configured, a closed group for that key.
     public var record: PairingRecord
-    /// Whether the key stands in the configuration. Then the node joins no other group: a person has said where it belongs.
+    /// Whether the cluster key comes from the configuration, in which case the node joins no other group.
     public var isKeyConfigured: Bool
-    /// The times.
+    /// The pairing timers and limits.
     public var configuration = Pairing.Configuration()
-    /// Makes a fresh nonce: from the system's random source outside of simulations.
+    /// Returns a fresh nonce, from the system's random source except in simulations.
     public var makeNonce: @Sendable () -> PairingNonce
 
-    /// What a node without a key in its configuration starts with.
+    /// Creates the setup for a node without a configured key.
     public init(identity: PairingIdentity, record: PairingRecord, makeNonce: @escaping @Sendable () -> PairingNonce) {
         self.identity = identity
         self.record = record
@@ -21,7 +21,7 @@ public struct PairingSetup: Sendable {
         isKeyConfigured = false
     }
 
-    /// What one with this key in its configuration starts with.
+    /// Creates the setup for a node with a configured key.
     public init(identity: PairingIdentity, key: ClusterKey, makeNonce: @escaping @Sendable () -> PairingNonce) {
         self.identity = identity
         self.makeNonce = makeNonce

@@ -1,33 +1,33 @@
 public import Wire
 
-/// How it stands with nodes that have no key in common with this one.
+/// The pairing status of a node.
 public struct PairingStatus: Hashable, Sendable {
-    /// Who takes others in by itself.
+    /// Whether the group is open to new nodes.
     public let state: PairingRecord.State
-    /// When the group takes nobody in by itself any more; nil unless it is open.
+    /// When the pairing window closes; nil unless it is open.
     public let closesAt: Instant?
-    /// How many nodes of the group have been found, this one included: see `Pairing.found`.
+    /// The number of nodes found in the group, including this one: see `Pairing.groupSize`.
     public let groupSize: Int
-    /// What this node is known by where it asks to be let in.
+    /// The public key that identifies this node when it requests admission.
     public let publicKey: PairingPublicKey
-    /// Those that ask to be let in.
+    /// The nodes that request admission.
     public let awaitingAdmission: [Pairing.Candidate]
 
-    /// What people compare. Derived when it is asked for: snapshots are made many times a second.
+    /// The fingerprint that operators compare. Derived on demand, because snapshots are taken many times per second.
     public var fingerprint: String { publicKey.fingerprint }
 }
 
-/// Why nobody is let in, or nothing is opened.
+/// Why a pairing command was rejected.
 public enum PairingError: Error, Hashable, Sendable {
     /// The configuration says `pairing = false`.
     case disabled
-    /// No node that asks has this fingerprint.
+    /// No node that requests admission has this fingerprint.
     case unknownFingerprint(String)
-    /// The node with this fingerprint is this one, or of its own group.
+    /// The fingerprint belongs to this node, or to a node of its own group.
     case alreadyInGroup
-    /// The key stands in the configuration: where the node belongs is decided there.
+    /// The key comes from the configuration, which decides the node's cluster.
     case keyIsConfigured
-    /// There are so many keys already that those of another cluster may find no room beside them.
+    /// The ring has this many keys, so another cluster's keys might not fit in as well.
     case tooManyKeys(Int)
     /// The node is stopping.
     case stopping

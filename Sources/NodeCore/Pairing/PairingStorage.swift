@@ -1,18 +1,17 @@
 internal import Wire
 
-/// What of pairing is on its way to the disk, and who hears that it is there.
+/// Tracks the pending write of the pairing record, and holds back responses until it is durable.
 ///
-/// Who has offered a key takes the receiver for a member from the moment on in which it says that it has taken it. So it says
-/// that when the record is on the disk, and no power cut undoes it; until then it neither shows itself in the new group nor
-/// lets others into it. A node by itself speaks with the new key at once: a power cut leaves of that a dead member at most.
-/// Where members come along, the keys of both clusters are to be there before: a record of a key that no ring holds would
-/// leave the others behind.
+/// The offering node counts the receiver as a member as soon as it accepts. So the acceptance is sent only once the
+/// record is on disk, and until then the node neither announces the new group nor admits others. A lone node uses the
+/// new key at once: a power cut leaves at most a dead member behind. If peers follow, both clusters' keys must be
+/// stored before the record, because a record whose key is in no ring would strand them.
 struct PairingStorage: Sendable {
-    /// What is to be on the disk; nil if it is.
+    /// The record to be written; nil if the disk is up to date.
     private(set) var pending: PairingRecord?
-    /// The key that this node's cluster is to have before the record is stored.
+    /// The offer whose key must be in the stored ring before the record is written.
     private(set) var awaitedOffer: PairingOffer?
-    /// When to try again what has failed.
+    /// When to retry a failed write.
     private(set) var retryAt: Instant?
     private var isWriteRequested = false
     private var hasLoggedFailure = false
@@ -23,7 +22,7 @@ struct PairingStorage: Sendable {
     private static let maxBackoff = Duration.seconds(60)
     private static let maxDeferredResponses = 16
 
-    /// This is to be stored, in place of whatever was to be.
+    /// Queues a record for writing, replacing any pending one.
     mutating func stage(_ record: PairingRecord) {
         if record.group != pending?.group { (deferredResponses, awaitedOffer) = ([], nil) }
         pending = record
@@ -31,48 +30,48 @@ struct PairingStorage: Sendable {
         (retryAt, backoff) = (nil, Self.minBackoff)
     }
 
-    /// The record waits until the cluster has this key.
+    /// Delays the write until the offer's key is in the stored ring.
     mutating func wait(for offer: PairingOffer) { awaitedOffer = offer }
 
-    /// These keys are in force and on the disk. Whether the cluster has what it waited for.
+    /// Takes note of a newly stored ring. Returns whether the record no longer waits for a key.
     mutating func keyRingStored(_ ring: KeyRing) -> Bool {
         if let offer = awaitedOffer, ring.entries.contains(where: { $0.key == offer.key }) { awaitedOffer = nil }
         return awaitedOffer == nil
     }
 
-    /// What is to be written now, if anything is.
+    /// Returns the record to write now, if any, and marks the write as requested.
     mutating func takeNextWrite() -> PairingRecord? {
         guard awaitedOffer == nil, !isWriteRequested else { return nil }
         isWriteRequested = pending != nil
         return pending
     }
 
-    /// Says this as soon as everything is on the disk, which may be now.
+    /// Returns the response if no write is pending, and otherwise holds it back until the write completes.
     mutating func sendWhenStored(_ response: Action) -> [Action] {
         guard pending != nil else { return [response] }
         if deferredResponses.count < Self.maxDeferredResponses { deferredResponses.append(response) }
         return []
     }
 
-    /// It is on the disk. What is to be said.
+    /// Finishes the write, and returns the responses that were held back.
     mutating func completeWrite() -> [Action] {
         defer { self = PairingStorage() }
         return deferredResponses
     }
 
-    /// It is not, or the keys that it waits for are not.
+    /// Schedules a retry with backoff, after writing the record or its keys has failed.
     mutating func scheduleRetry(at now: Instant) {
         retryAt = now.advanced(by: backoff)
         backoff = min(backoff + backoff, Self.maxBackoff)
     }
 
-    /// Whether people are to be told of it: they are, once.
+    /// Marks the failure as logged. Returns true only the first time, when the caller should log it.
     mutating func markFailureLogged() -> Bool {
         defer { hasLoggedFailure = true }
         return !hasLoggedFailure
     }
 
-    /// Whether the time has come to try again.
+    /// Returns whether a retry is due, and if so allows the write to be requested again.
     mutating func takeDueRetry(at now: Instant) -> Bool {
         guard let due = retryAt, due <= now else { return false }
         (retryAt, isWriteRequested) = (nil, false)

@@ -1,102 +1,102 @@
 public import Balancing
 public import Wire
 
-/// What a node can do for the floating addresses while another node holds them: the shell finds it out.
+/// What a node can contribute to load sharing while another node holds the floating addresses. The daemon determines
+/// it.
 public struct ShareCapability: Hashable, Sendable {
-    /// Where packets for it go.
+    /// Where peers forward packets for this node.
     public var address: ShareAddress
-    /// How many of the web server's new connections it takes beside the others; nil if it answers them only while it holds the
-    /// addresses, and then alone.
+    /// The node's relative share of new web connections; nil if it serves them only as the holder, and then alone.
     public var weight: UInt8?
-    /// Which addresses and ports it answers at (`ShareAnnouncement.scope`).
+    /// A fingerprint of the addresses and ports that the node serves, as announced in `ShareAnnouncement`.
     public var scope: UInt32 = 0
     /// Whether there are services at the floating addresses.
     public var hasServices = false
-    /// Those that this node has, each by its port there.
+    /// The services that this node provides, by their port at the floating addresses.
     public var services: [UInt16] = []
-    /// Whether it may be answering visitors: it is in service, or has yet to finish.
+    /// Whether the node may have client connections, because it is in service or still finishing some.
     public var isBusy = false
 
-    /// A node with this part.
+    /// Creates a capability without services.
     public init(address: ShareAddress, weight: UInt8?) { (self.address, self.weight) = (address, weight) }
 }
 
-/// How a node stands with the others that answer for the floating addresses, for status pages.
+/// A node's load sharing status, for status pages.
 public struct ShareStatus: Hashable, Sendable {
-    /// Who answers for them; nil while nobody but the holder does.
+    /// The nodes that serve the floating addresses; nil while only the holder does.
     public let plan: SharePlan?
     /// Whether the network or a firewall drops this node's packets from or to a floating address.
     public let isBlocked: Bool
-    /// Whether a holder has other addresses or ports in its settings, and so passes nothing on to this node.
+    /// Whether a holder is configured with different addresses or ports, and so forwards nothing to this node.
     public let hasConfigurationMismatch: Bool
-    /// Whether the holders keep all visitors for themselves.
+    /// Whether the holders serve all clients themselves.
     public let isDisabledByHolders: Bool
-    /// The other nodes that haven't said that they have answered their last visitor.
+    /// The peers that have not reported finishing their last client connection.
     public let busyNodes: Set<NodeID>
 }
 
-/// This node's part in answering for the floating addresses, and that of the others.
+/// The load sharing state of this node and its peers.
 struct LoadSharingState: Sendable {
-    /// What another node says.
+    /// A peer's last announcement and its timers.
     struct Peer: Sendable {
         var announcement: ShareAnnouncement
         var lastSeenAt: Instant
-        /// Until when it gets no new connections: it has been silent.
+        /// Until when the peer gets no new connections, after it missed heartbeats.
         var cooldownUntil: Instant?
-        /// Since when it waits for its place in the ring.
+        /// Since when the peer has been waiting to join the forwarding ring.
         var waitingSince: Instant?
     }
 
-    /// Whether the network lets this node answer for an address that another one holds.
+    /// The state of the test whether the network lets this node use an address that another node holds.
     struct Probe: Sendable {
-        /// A holder has got what this node sent from its address, and its answer has come in for that address.
+        /// Whether a holder received the probe from its address, and its response arrived here.
         var hasSucceeded = false
-        /// It got nothing, however often that was tried.
+        /// Whether all attempts went unanswered.
         var isBlocked = false
         var attempts = 0
         var nextAt = Instant.zero
     }
 
     var capability: ShareCapability?
-    /// What the shell was told last.
+    /// The plan last passed to the daemon.
     var plan: SharePlan?
-    /// What the shell has brought into force last: by this, the node takes packets to the addresses.
+    /// The plan that the daemon last applied, by which this node handles packets.
     var appliedPlan: SharePlan?
-    /// Whether connections to the addresses are under way here that a node on its way out finishes first.
+    /// Whether connections to the floating addresses are open here, which a stopping node finishes first.
     var hasOpenConnections = false
     var probe = Probe()
     var peers: [NodeID: Peer] = [:]
-    /// What the others were told last, and which of them.
+    /// The last announcement sent.
     var lastSent: ShareAnnouncement?
     var lastRecipients: Set<NodeID> = []
-    /// When they are told again: a datagram may get lost.
+    /// When to resend the announcement, in case a datagram was lost.
     var resendAt = Instant.zero
-    /// When each holder was told last.
+    /// When each holder was last sent a heartbeat.
     var lastHeartbeatAt: [NodeID: Instant] = [:]
-    /// When the plan may be another without anything happening.
+    /// When a timeout may change the plan.
     var replanAt: Instant?
 
-    /// Between two notes to everyone that say the same.
+    /// The time between two unchanged announcements to all peers.
     static let resendInterval = Duration.seconds(2)
-    /// Who has said nothing for so long takes no connections.
+    /// How long a peer may be silent before it gets no new connections.
     static let announcementTimeout = Duration.seconds(7)
-    /// Between two notes to a holder, which has to know quickly when a node is gone.
+    /// The time between two heartbeats to a holder, which must detect a lost node quickly.
     static let heartbeatInterval = Duration.milliseconds(50)
-    /// Who was silent for too long gets connections again after so long.
+    /// How long a peer that missed heartbeats waits before it gets connections again.
     static let cooldown = Duration.seconds(1)
-    /// The holder is asked so often, with so much time between.
+    /// How many unanswered probes, `probeRetryInterval` apart, mean that the network blocks them.
     static let maxProbeAttempts = 20
     static let probeRetryInterval = Duration.milliseconds(300)
-    /// What works is tried again after so long: somebody may turn a firewall on.
+    /// When to probe again after a success, because someone may turn on a firewall.
     static let reprobeInterval = Duration.seconds(5)
-    /// A network that refuses may be another one later, and a holder that didn't answer may have had other things to do.
+    /// When to probe again after a failure. The network may change, or the holder may have been busy.
     static let blockedReprobeInterval = Duration.seconds(10)
-    /// Two parts of a cluster that meet again wait for each other: not for ever.
+    /// The longest wait to join the ring. Without it, two healed partitions would wait for each other forever.
     static let ringJoinTimeout = Duration.seconds(3)
-    /// The services of a node whose daemon has died are looked for there for so long: systemd starts it again.
+    /// How long a dead daemon's services stay in the plan, while systemd restarts it.
     static let lostMemberGracePeriod = Duration.seconds(10)
 
-    /// Another node says how it stands. `patience` is how long a holder waits for that; nil for who holds nothing.
+    /// Records a peer's announcement. `timeout` is the heartbeat timeout, or nil if this node holds no address.
     mutating func receive(_ announcement: ShareAnnouncement, from node: NodeID, timeout: Duration?, at now: Instant) {
         var other = Peer(announcement: announcement, lastSeenAt: now, waitingSince: peers[node]?.waitingSince)
         if let before = peers[node] {
@@ -109,8 +109,8 @@ struct LoadSharingState: Sendable {
         peers[node] = other
     }
 
-    /// This node holds an address from now on. All others have yet to show that they are there, and who had it before is not
-    /// believed in until it does.
+    /// Restarts the peers' heartbeat timers, because this node has become a holder. The former holder gets no
+    /// connections until it sends a heartbeat.
     mutating func didBecomeHolder(after former: NodeID?, at now: Instant) {
         for (node, other) in peers where other.lastSeenAt.advanced(by: Self.announcementTimeout) > now {
             peers[node]?.lastSeenAt = now
@@ -118,10 +118,10 @@ struct LoadSharingState: Sendable {
         }
     }
 
-    /// Whether another node may have its place in the ring, and else when it may in any case. `there`: who has one already.
+    /// Decides whether a peer may join the forwarding ring, and otherwise returns when its wait times out.
     ///
-    /// It must know all of them. Else it would not lead what it doesn't know to all of them, and then end a connection that one
-    /// of them has.
+    /// The peer must know all `ringMembers`. Otherwise it would skip some when it forwards an unknown packet, and then
+    /// reset a connection that one of them owns.
     mutating func admitToRing(_ node: NodeID, besides ringMembers: [NodeID], at now: Instant) -> (
         hasPlace: Bool, until: Instant?
     ) {
@@ -139,7 +139,7 @@ struct LoadSharingState: Sendable {
         return (true, nil)
     }
 
-    /// How many new connections another node takes now, and when that may change by itself.
+    /// A peer's current weight for new connections, and when a timeout may change it.
     func weight(of other: Peer, timeout: Duration?, at now: Instant) -> (weight: UInt8, until: Instant?) {
         guard other.announcement.isSharing, other.announcement.weight > 0 else { return (0, nil) }
         if let cooldownEnd = other.cooldownUntil, cooldownEnd > now { return (0, cooldownEnd) }

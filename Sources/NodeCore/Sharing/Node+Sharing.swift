@@ -3,14 +3,14 @@ internal import Membership
 internal import VRRP
 public import Wire
 
-/// All nodes answer for the floating addresses, though one holds them (`SharePlan`).
+/// Load sharing: all nodes serve connections to the floating addresses, although one node holds each (see `SharePlan`).
 extension Node {
-    // MARK: What the shell tells
+    // MARK: Input from the daemon
 
-    /// This is what the node can do for the addresses now; nil if nothing.
+    /// Sets what this node can contribute to load sharing; nil if it cannot share.
     public mutating func setShareCapability(_ capability: ShareCapability?, at now: Instant) -> [Action] {
         guard !isStopped, capability != sharing.capability else { return [] }
-        // Another network may allow what this one refuses, and the other way round.
+        // The probe result applies only to the network on which it was measured.
         if capability?.address.network != sharing.capability?.address.network {
             sharing.probe = LoadSharingState.Probe()
         }
@@ -18,34 +18,35 @@ extension Node {
         return reconcileActions(at: now)
     }
 
-    /// By this plan the node takes packets to the addresses now; nil if it can't.
+    /// Reports the plan that the daemon has applied; nil if it could not apply one.
     public mutating func didApplySharePlan(_ plan: SharePlan?, at now: Instant) -> [Action] {
         guard !isStopped else { return [] }
         sharing.appliedPlan = plan
         return reconcileActions(at: now)
     }
 
-    /// Whether connections to the addresses are under way here: then a node that is to stop stays a member until they aren't.
+    /// Sets whether connections to the floating addresses are still open here. A stopping node stays a member until
+    /// they close.
     public mutating func setHasOpenConnections(_ hasOpenConnections: Bool, at now: Instant) -> [Action] {
         guard !isStopped else { return [] }
         sharing.hasOpenConnections = hasOpenConnections
         return reconcileActions(at: now)
     }
 
-    /// Whether this node goes on with its connections when another one holds the floating address.
+    /// Whether this node can serve connections to a floating address while another node holds it.
     public var isSharing: Bool { sharing.appliedPlan != nil && sharing.plan != nil }
 
-    /// Where the gossip of another member comes from.
+    /// The gossip address of a present peer.
     public func address(of node: NodeID) -> SocketAddress? {
         membershipView.presentPeers.first { $0.node == node }?.address
     }
 
-    /// The node that was last heard to hold a floating address.
+    /// The last known holder of a floating address.
     public func holder(of ip: IPAddress) -> NodeID? {
         routers.first { $0.addresses.contains { $0.ip == ip } }?.holder
     }
 
-    /// How it stands with that.
+    /// The load sharing status; nil if this node cannot share.
     var shareStatus: ShareStatus? {
         guard sharing.capability != nil else { return nil }
         let busy = sharing.peers.filter { $0.value.announcement.isBusy }.map(\.key)
@@ -63,11 +64,11 @@ extension Node {
         return actions
     }
 
-    // MARK: What follows
+    // MARK: Reconciliation
 
     private var isHolder: Bool { routers.contains { $0.vrrp.state == .active } }
 
-    /// How long a holder waits for the next word of each other node: four of them may get lost.
+    /// How long a holder waits for each peer's next heartbeat: four intervals. Nil if this node holds no address.
     private var shareHeartbeatTimeout: Duration? {
         guard isHolder else { return nil }
         return max(LoadSharingState.heartbeatInterval, routers.first?.interval ?? .zero) * 4
@@ -88,13 +89,13 @@ extension Node {
         sendShareProbeIfDue(at: now, into: &actions)
     }
 
-    /// Who answers for the addresses, as far as this node knows; nil if nobody but their holder does.
+    /// Computes which nodes serve the floating addresses, from this node's view; nil if only the holder does.
     private mutating func computeSharePlan(at now: Instant) -> SharePlan? {
         sharing.replanAt = nil
         guard let capability = sharing.capability, !routers.isEmpty else { return nil }
-        // When a node is left alone, the others may be back in a moment.
+        // A node that has lost its peers keeps a plan, because they may be back in a moment.
         guard membershipView.hasPresentPeers || capability.hasServices || sharing.plan != nil else { return nil }
-        // Where nobody shares, there is nothing to pass on.
+        // If no node shares, there is nothing to forward.
         let others = membershipView.presentPeers.compactMap { sharing.peers[$0.node]?.announcement }
         guard capability.weight != nil || capability.hasServices || others.contains(where: \.isSharing) else {
             return nil
@@ -106,7 +107,7 @@ extension Node {
         ]
         let present = Set(membershipView.presentMembers.map(\.id))
         var ringMembers = (sharing.plan?.members ?? []).filter { !$0.isLost && present.contains($0.node) }.map(\.node)
-        // If each node wanted to be known first, none would begin.
+        // Only a holder requires peers to know it first. If every node did, they would all wait for each other.
         if isHolder { ringMembers.append(session.node) }
         for member in membershipView.presentMembers {
             let (isAdmitted, until) = sharing.admitToRing(member.id, besides: ringMembers, at: now)
@@ -126,8 +127,8 @@ extension Node {
         return SharePlan(of: session.node, members: members + lostMembers(besides: members, at: now))
     }
 
-    /// Nodes whose daemon has just died and which had a service that no other node has: the service may be there still, and the daemon is
-    /// back in a moment.
+    /// Members whose daemon has just died, and which had a service that no other node has. The service may still be
+    /// running, and the daemon should be back in a moment.
     private mutating func lostMembers(besides members: [SharePlan.Member], at now: Instant) -> [SharePlan.Member] {
         let availableServices = Set(members.flatMap(\.services))
         return membership.members.compactMap { member in
@@ -146,7 +147,7 @@ extension Node {
         }
     }
 
-    /// Tells the others what this node does, at once if that is news.
+    /// Sends this node's sharing state to peers: immediately on a change or a new peer, otherwise periodically.
     private mutating func announceShare(at now: Instant, into actions: inout [Action]) {
         guard
             let capability = sharing.capability
@@ -175,8 +176,8 @@ extension Node {
             to: membershipView.presentAddresses.map(Destination.address), into: &actions)
     }
 
-    /// Shows a holder that has just been heard that this node is there: it leads connections here. One of an earlier version, which
-    /// has said nothing of this, doesn't.
+    /// Responds to a holder's advertisement with a heartbeat, so that it keeps forwarding connections here. Skips
+    /// holders of earlier versions, which send no share announcements and do not forward.
     mutating func sendShareHeartbeat(_ holder: NodeID, at now: Instant, into actions: inout [Action]) {
         guard isSharing, let announcement = sharing.lastSent, announcement.weight > 0, sharing.peers[holder] != nil,
             sharing.lastHeartbeatAt[holder].map({ $0.advanced(by: LoadSharingState.heartbeatInterval) <= now }) ?? true,
@@ -193,10 +194,11 @@ extension Node {
         sharing.receive(announcement, from: sender.node, timeout: shareHeartbeatTimeout, at: now)
     }
 
-    // MARK: Whether the network allows it
+    // MARK: Source address probe
 
-    /// Some switches let a machine send from its own address alone. So the node sends something from a floating address to its
-    /// holder, and takes connections only while the holder answers.
+    /// Tests whether the network lets this node send from a floating address, which some switches block.
+    ///
+    /// The node sends a probe from that address to its holder, and accepts connections only while the holder responds.
     private mutating func sendShareProbeIfDue(at now: Instant, into actions: inout [Action]) {
         guard isSharing, !isStopping, sharing.probe.nextAt <= now, let (address, holder) = shareProbeTarget() else {
             return
@@ -204,7 +206,7 @@ extension Node {
         guard sharing.probe.attempts < LoadSharingState.maxProbeAttempts else {
             if !sharing.probe.isBlocked { actions.append(.log(.sharingBlocked(address, isBlocked: true))) }
             (sharing.probe.hasSucceeded, sharing.probe.isBlocked) = (false, true)
-            // From now on once in a while.
+            // From now on, send only an occasional probe.
             sharing.probe.attempts = LoadSharingState.maxProbeAttempts - 1
             sharing.probe.nextAt = now.advanced(by: LoadSharingState.blockedReprobeInterval)
             return
@@ -215,8 +217,8 @@ extension Node {
         actions.append(.sendFrom(address, datagram, to: holder))
     }
 
-    /// A floating address that another node holds, and where that one is in the same network. Nil if there is nothing to try. One that
-    /// knows nothing of this has said nothing of it.
+    /// A floating address that another node holds, and that holder's address on the same network. Nil if there is
+    /// nothing to probe, or no holder has announced that it shares.
     private func shareProbeTarget() -> (IPAddress, SocketAddress)? {
         guard let capability = sharing.capability, capability.weight != nil || capability.hasServices else {
             return nil
@@ -224,7 +226,8 @@ extension Node {
         return shareProbeRoute { $0.holder }
     }
 
-    /// A floating address to send from, and where the node is that `receiver` names for its router. IPv4 comes first, as for visitors.
+    /// A floating address to send from, and the address of the node that `receiver` picks for its router. Prefers IPv4,
+    /// as clients do.
     private func shareProbeRoute(to receiver: (FloatingRouter) -> NodeID?) -> (IPAddress, SocketAddress)? {
         var route: (IPAddress, SocketAddress)?
         for router in routers where route?.0.isIPv4 != true {
@@ -238,7 +241,7 @@ extension Node {
         return route
     }
 
-    /// Another node has sent this from a floating address, and it has arrived.
+    /// Acknowledges a probe that a peer sent from a floating address.
     mutating func respondToShareProbe(from sender: Session, into actions: inout [Action]) {
         guard let (address, prober) = shareProbeRoute(to: { $0.vrrp.state == .active ? sender.node : nil }),
             let datagram = try? link.seal([MessageKind.shareProbeAck])
@@ -254,7 +257,7 @@ extension Node {
             hasSucceeded: true, nextAt: now.advanced(by: LoadSharingState.reprobeInterval))
     }
 
-    /// When something is to be done about all this.
+    /// The next load sharing timer.
     var shareNextDeadline: Instant? {
         guard sharing.capability != nil else { return nil }
         var next = membershipView.hasPresentPeers && sharing.lastSent != nil ? sharing.resendAt : nil
@@ -266,6 +269,6 @@ extension Node {
 }
 
 extension ShareAddress {
-    /// What tells one network from another; the IPv6 address of an interface comes later than the other one.
+    /// The address that identifies the network. Prefers IPv4, because an interface gets its IPv6 address later.
     fileprivate var network: IPAddress? { ipv4 ?? ipv6 }
 }

@@ -1,13 +1,13 @@
 public import Publishing
 
-/// What people should know of the certificate for their public names.
+/// A warning for the operator about the ACME certificate for the public names.
 public struct CertificateWarning: Hashable, Sendable {
     /// What is wrong, as a sentence without its full stop.
     public let problem: String
     /// What to do about it, in sentences.
     public let advice: String
 
-    /// What to say of one failure.
+    /// Creates the warning for one failed attempt.
     public init(_ failure: IssuanceHistory.Failure, _ desired: CertificateSpec, failed: [FailedName] = []) {
         let names =
             failed.isEmpty ? desired : CertificateSpec(directoryURL: desired.directoryURL, names: failed.map(\.name))
@@ -18,22 +18,22 @@ public struct CertificateWarning: Hashable, Sendable {
 
     init(problem: String, advice: String) { (self.problem, self.advice) = (problem, advice) }
 
-    /// Both.
+    /// The problem, followed by the advice.
     public var text: String { "\(problem). \(advice)" }
 }
 
 extension Issuance {
-    /// People hear at once that there is no certificate. One that still holds is renewed weeks before its end, and the first failure may be
-    /// the last: so they hear of the second.
+    /// How many renewal failures are not reported. Renewal starts weeks before expiry, and one failure may be
+    /// transient. A missing certificate is reported immediately.
     private static let maxUnreportedFailures = 1
     private static let secondsPerDay: Int64 = 86400
     private static let expiryWarningDays: Int64 = 14
 
-    /// What people should know; nil while all is well. `time` is in seconds since 1970, nil on a node that doesn't know it.
+    /// The current warning; nil if all is well. `time` is Unix time in seconds, or nil if the clock is not set.
     public func warning(for desired: CertificateSpec, at time: Int64?) -> CertificateWarning? {
         guard !desired.names.isEmpty else { return nil }
         let history = history(for: desired)
-        // Another kind of failure concerns the working names, too, once their certificate is near its end.
+        // A different kind of failure also affects the working names, once their certificate is close to expiry.
         let areOthersSafe =
             issued.map { $0.validity.upperBound - (time ?? 0) > Self.expiryWarningDays * Self.secondsPerDay } ?? false
         let isPartial =
@@ -76,7 +76,7 @@ extension Issuance {
 }
 
 extension CertificateSpec {
-    /// Its names, in a few words.
+    /// The first name and a count of the others, for messages.
     var shortText: String {
         let first = names.first ?? ""
         return names.count <= 1 ? first : "\(first) and \(names.count - 1) more"

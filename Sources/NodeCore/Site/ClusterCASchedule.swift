@@ -2,16 +2,16 @@ internal import Membership
 internal import Publishing
 public import Wire
 
-/// Decides when this node makes the cluster's certificate authority, and when it notes how long the cluster has had it.
+/// Decides when this node creates the cluster's certificate authority (CA), and when it records the CA's age.
 ///
-/// Of the nodes that are alive, the one with the lowest ID does both. While nodes are still finding each other, none does: a node that joins
-/// gives up what it shared before.
+/// The live node with the lowest ID does both. No node does while nodes are still pairing or syncing, because a joining
+/// node discards its shared records.
 public struct ClusterCASchedule: Hashable, Sendable {
-    /// What this node is to do now.
+    /// The next step for this node.
     public enum Step: Hashable, Sendable {
-        /// Make an authority: the cluster has none.
+        /// Create a CA, because the cluster has none.
         case create
-        /// Note that the cluster has had it for this long, as a number that grows.
+        /// Record the CA's age, as the number of age thresholds that it has passed.
         case recordAge(age: UInt8)
     }
 
@@ -23,15 +23,15 @@ public struct ClusterCASchedule: Hashable, Sendable {
     private var observed: ObservedCA?
     private var missingSince: Instant?
 
-    /// How long a cluster must have been without an authority before a node makes one.
+    /// How long the cluster must be without a CA before a node creates one.
     static let creationDelay = Duration.seconds(5)
-    /// Two nodes that couldn't hear each other may each have made one. The one that has reached more of these ages stays.
+    /// Partitioned nodes may each have created a CA. The CA that has passed more of these ages wins.
     static let ageThresholds = [Duration.seconds(600), .seconds(86400), .seconds(7 * 86400)]
 
-    /// Care that begins now.
+    /// Creates a schedule with no history.
     public init() {}
 
-    /// Judges the node as it is at this time.
+    /// Updates the schedule from a snapshot, and returns the step that is due, if any.
     public mutating func advance(_ node: NodeSnapshot, at now: Instant) -> Step? {
         advance(node.site.authority, isResponsible: node.isResponsibleForCA, at: now)
     }

@@ -3,20 +3,20 @@ public import Publishing
 internal import VRRP
 public import Wire
 
-/// A member that a release can be fetched from.
+/// A peer that a release can be fetched from.
 public struct SitePeer: Hashable, Sendable {
-    /// Which.
+    /// The peer's node ID.
     public let node: NodeID
-    /// Where its gossip comes from.
+    /// The peer's gossip address.
     public let address: SocketAddress
 
-    /// The node at this address.
+    /// Creates a peer.
     public init(_ node: NodeID, at address: SocketAddress) { (self.node, self.address) = (node, address) }
 }
 
-/// The release that all nodes serve: `SiteReplication` decides, here it is told who the others are.
+/// Connects the node to `SiteReplication`, which decides the release that all nodes serve.
 extension Node {
-    /// Lets the shell, or a person, tell the site's part of the node something.
+    /// Applies an event from the daemon, or an operator command, to the site replication state.
     public mutating func updateSite(
         at now: Instant, _ change: (inout SiteReplication) -> [SiteReplication.Action]
     ) -> [Action] {
@@ -27,7 +27,7 @@ extension Node {
         return actions
     }
 
-    /// The shell has found out whether a release could be got from any other node. The others are told.
+    /// Sets whether the daemon is unable to fetch releases from any peer, and gossips the change.
     public mutating func setReleaseSourcesUnreachable(_ areUnreachable: Bool, at now: Instant) -> [Action] {
         guard !isStopped, areUnreachable != siteNotifications.areReleaseSourcesUnreachable else { return [] }
         siteNotifications.areReleaseSourcesUnreachable = areUnreachable
@@ -37,7 +37,7 @@ extension Node {
         return actions
     }
 
-    /// This node has other private pages from now on. The others are told.
+    /// Sets the fingerprint of this node's private pages, and gossips the change.
     public mutating func setPrivatePagesFingerprint(_ fingerprint: UInt32?, at now: Instant) -> [Action] {
         guard !isStopped, fingerprint != self.privatePagesFingerprint else { return [] }
         self.privatePagesFingerprint = fingerprint
@@ -46,13 +46,13 @@ extension Node {
         return actions
     }
 
-    /// What of the shared records is to be on the disk: for a node that starts anew under another ID.
+    /// The encoded replicated state, for a node that restarts with a new ID.
     public var storedSiteState: [UInt8] { site.encodedState }
 
     mutating func receiveSite(_ payload: [UInt8], sender: Session, at now: Instant, into actions: inout [Action]) {
         do {
             let siteActions = try site.receive(payload.dropFirst(), from: sender, at: now)
-            // Before the records get to the disk: see `restoreDraining`.
+            // Apply the drain state before the records are stored: see `restoreDraining`.
             applyDrainRecord(at: now, into: &actions)
             perform(siteActions, into: &actions)
         } catch {
@@ -60,7 +60,7 @@ extension Node {
         }
     }
 
-    /// Says who is there, if that has changed, and lets the members know if visitors get the site from this node.
+    /// Passes membership changes to site replication, and gossips whether this node serves the site.
     mutating func reconcileSite(at now: Instant, into actions: inout [Action]) {
         if siteNotifications.isStale {
             siteNotifications.isStale = false
@@ -71,7 +71,7 @@ extension Node {
             perform(site.update(members: members, leader: leader, at: now), into: &actions)
         }
         updateSyncState(at: now)
-        // One that was off, or is new, does not know yet what the others serve.
+        // A new or restarted node does not know yet which release its peers serve.
         let access: SiteAccess = site.isBehind ? .behind : isAwaitingPeerStatus(at: now) ? .awaitingPeers : .open
         if access != siteAccess {
             siteAccess = access
@@ -80,26 +80,28 @@ extension Node {
         if siteNotifications.lastGossipedOpen != (access == .open) { updateMemberInfo(at: now, into: &actions) }
     }
 
-    /// Whether others may serve a later release, for all that this node has heard.
+    /// Whether the node is still waiting to learn if its peers serve a newer release.
     func isAwaitingPeerStatus(at now: Instant) -> Bool {
-        // The sites of hosts follow from the shared records.
+        // Per-host sites are defined by the shared records.
         now < peerStatusDeadline && (site.hasNoPeerStatus || site.hasHostedSites && site.hasUnsyncedPeers)
     }
 
-    /// Until then, others may still be heard for the first time. One that knows of none, and has a site that was published, need
-    /// not wait as long as a new one; one that knows others gives them time to answer over a slow link.
+    /// How long after startup the node waits for its peers' site status.
+    ///
+    /// A node with a published site and no known peers waits less than a new node. A node with known peers gives them
+    /// time to respond over a slow link.
     var peerStatusDeadline: Instant {
         guard membershipView.peerCount > 0 || !startup.formerPeers.isEmpty else {
             return site.served == nil ? startupDelayEndsAt : startup.time.advanced(by: configuration.startupDelay)
         }
-        // Members of an earlier version have no answer to wait for.
+        // Members of an earlier version send no site status.
         let expectsResponse =
             !membershipView.hasPresentPeers || membershipView.presentMembers.contains(where: \.info.replicatesSite)
         return expectsResponse
             ? max(startupDelayEndsAt, startup.time.advanced(by: Self.peerStatusTimeout)) : startupDelayEndsAt
     }
 
-    /// How long the others may take to say what they serve.
+    /// How long peers may take to report which release they serve.
     private static let peerStatusTimeout = Duration.seconds(1)
 
     mutating func perform(_ siteActions: [SiteReplication.Action], into actions: inout [Action]) {
@@ -132,14 +134,16 @@ extension Node {
         return membership.members.first { $0.id == node }?.info.name ?? node.short
     }
 
-    // MARK: - Which cluster it is in
+    // MARK: - Changing clusters
 
-    /// The key of another cluster is to be this node's: what its own has published does not count there.
+    /// Leaves the current site replication because the node is joining another cluster, where its releases do not
+    /// count.
     mutating func leaveSite(for key: ClusterKey, at now: Instant, into actions: inout [Action]) {
         perform(site.joinCluster(withKey: KeyRing.DroppedKey.fingerprintValue(of: key), at: now), into: &actions)
     }
 
-    /// The keys in force have changed. Without one in common with those before, they are another cluster's.
+    /// Updates site replication after a key change. A ring with no key in common with the old one belongs to another
+    /// cluster.
     mutating func updateSiteKeys(replacing before: KeyRing, at now: Instant, into actions: inout [Action]) {
         let newest = keys.ring.newest.key
         guard newest != before.newest.key else { return }

@@ -2,23 +2,23 @@ internal import Membership
 public import Publishing
 public import Wire
 
-/// Decides when this node gets a certificate for public names from an issuer on the Internet, and what to do next for it.
+/// Decides when this node obtains or renews the ACME certificate for the public names, and which step comes next.
 ///
-/// Of the nodes that are alive and up to date, the one with the lowest ID does it. What it has got so far is shared, so the next one goes on
-/// from there when it dies. If the first one does nothing for long, the next one does it, too: the first may have an earlier version, or
-/// other settings.
+/// The live, up-to-date node with the lowest ID does the work. Its progress is replicated, so the next node can
+/// continue if it dies. The next node also steps in if the first stays idle for long, because the first may have an
+/// older version or different settings.
 public struct RenewalSchedule: Hashable, Sendable {
-    /// What this node is to do now.
+    /// The next ACME step for this node.
     public enum Step: Hashable, Sendable {
-        /// Have the issuer know the cluster's account.
+        /// Register the cluster's account with the ACME server.
         case register
-        /// Order a certificate, and share what the issuer asks for.
+        /// Order a certificate, and replicate the challenges.
         case order
-        /// All nodes can answer the issuer: have it ask, and get the certificate.
+        /// Request validation, now that all nodes can answer the challenges, and download the certificate.
         case finalize
     }
 
-    /// What was last waited for, and since when.
+    /// The state that the current delay applies to, and when the delay started.
     private struct Wait: Hashable {
         let desired: CertificateSpec
         let order: String?
@@ -27,23 +27,26 @@ public struct RenewalSchedule: Hashable, Sendable {
     }
 
     private var wait: Wait?
-    /// Whether this node has begun, and so goes on at once.
+    /// Whether this node has started the work, and so skips `rankDelay` for further steps.
     private var hasStarted = false
 
-    /// For so long, a node must have been in charge, and an order must have been there: the others hear of it at the same time, and their
-    /// web servers a little later.
+    /// How long this node must have been responsible, and an order must have existed, before the next step. Peers learn
+    /// of the order at the same time, and their web servers a little later.
     static let propagationDelay = Duration.seconds(3)
-    /// A node that lives and doesn't get the records is waited for no longer than this. The issuer may ask another one.
+    /// The longest wait for a live node that is not receiving the records. The ACME server may reach another node
+    /// instead.
     static let replicationTimeout = Duration.seconds(60)
 
-    /// For so long, each node leaves it to the one before it. No issuer takes as long.
+    /// How long each node defers to the one ranked before it. Longer than any ACME server takes.
     static let rankDelay = Duration.seconds(600)
 
-    /// Care that begins now.
+    /// Creates a schedule with no history.
     public init() {}
 
-    /// Judges the node as it is at this time. `time` is in seconds since 1970, nil on a node that doesn't know it: it can't tell whether a
-    /// certificate is old, or believe the issuer's own.
+    /// Updates the schedule from a snapshot, and returns the step that is due, if any.
+    ///
+    /// `time` is Unix time in seconds, or nil if the clock is not set. The node then does nothing, because it can
+    /// neither tell a certificate's age nor verify the ACME server's.
     public mutating func advance(
         _ node: NodeSnapshot, for desired: CertificateSpec, time: Int64?, at now: Instant
     ) -> Step? {
@@ -52,7 +55,7 @@ public struct RenewalSchedule: Hashable, Sendable {
             time: time, at: now)
     }
 
-    /// Whether this node is to ask the issuer now when to renew the certificate.
+    /// Whether this node should now ask the ACME server when to renew the certificate.
     public static func isCheckDue(_ node: NodeSnapshot, for desired: CertificateSpec, time: Int64) -> Bool {
         let issuance = node.site.issuance
         guard let rank = node.renewalRank, rank == 0 || issuance.isCompatible(with: desired),
@@ -61,7 +64,7 @@ public struct RenewalSchedule: Hashable, Sendable {
         return due + Int64(rank) * rankDelay.components.seconds <= time
     }
 
-    /// `turn`: how many nodes go before this one; nil if it can't do it.
+    /// `rank` is the number of nodes ahead of this one; nil if this node is not eligible.
     mutating func advance(
         _ issuance: Issuance, for desired: CertificateSpec, rank: Int?, isReplicated: Bool, time: Int64?,
         at now: Instant
@@ -90,19 +93,20 @@ public struct RenewalSchedule: Hashable, Sendable {
 }
 
 extension Issuance {
-    /// Whether nobody has got anything for other names: two nodes with different settings would take turns for ever.
+    /// Whether the replicated state holds nothing for a different request. Otherwise two nodes with different settings
+    /// would take turns forever.
     fileprivate func isCompatible(with desired: CertificateSpec) -> Bool {
         [order?.spec, issued?.spec, history?.spec].allSatisfy { $0 == nil || $0 == desired }
     }
 
-    /// When a new certificate is to be got, in seconds since 1970.
+    /// When to request a new certificate, as Unix time in seconds.
     public func nextAttempt(for desired: CertificateSpec, at time: Int64) -> Int64 {
         IssuanceSchedule(self, for: desired).nextTry(at: time)
     }
 }
 
 extension NodeSnapshot {
-    /// How many nodes go before this one. Those that are behind, or can't serve, come last.
+    /// The number of nodes ahead of this one; nil while it is pairing or syncing. Nodes that are not serving come last.
     fileprivate var renewalRank: Int? {
         guard pairing?.closesAt == nil, siteAccess != .awaitingPeers else { return nil }
         let alive = members.filter { $0.state == .alive && $0.info.replicatesSite }

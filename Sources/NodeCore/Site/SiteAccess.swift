@@ -1,9 +1,9 @@
-/// Whether visitors get the site from a node, if it has one.
+/// Whether a node serves its site, if it has one, to clients.
 public enum SiteAccess: Hashable, Sendable {
-    /// They do.
+    /// The node serves the site.
     case open
-    /// Not yet: it has just started, and has not heard what the others serve.
+    /// Not yet: the node has just started, and does not know which release its peers serve.
     case awaitingPeers
-    /// The others have a later release.
+    /// No: peers serve a newer release.
     case behind
 }

@@ -1,7 +1,7 @@
 public import Publishing
 
 extension SiteEvent {
-    /// How loud it is.
+    /// The log level.
     var level: Event.Level {
         switch self {
         case .live, .behind(false), .joinedCluster: .notice
@@ -9,7 +9,7 @@ extension SiteEvent {
         }
     }
 
-    /// The line that a person reads. `name` names the member that it is about.
+    /// The log message. `name` is the affected member's name.
     func text(naming name: String) -> String {
         switch self {
         case .live(let release):

@@ -1,9 +1,9 @@
-/// What of the site on this node others know, so that they are told what is new.
+/// Change tracking between site replication and gossip, so that only changes are passed on.
 struct SiteNotificationState: Sendable {
-    /// Whether the members or the leader have changed since the site's part of the node heard of them.
+    /// Whether the members or the leader have changed since `SiteReplication` was last updated.
     var isStale = true
-    /// Whether the members were told last that visitors get the site from this node.
+    /// Whether the last gossip said that this node serves the site.
     var lastGossipedOpen = false
-    /// Whether this node can't connect to any other to get the next release.
+    /// Whether this node cannot connect to any peer to fetch the next release.
     var areReleaseSourcesUnreachable = false
 }
