@@ -2,30 +2,30 @@ internal import CLinux
 internal import Glibc
 public import Wire
 
-/// Raw IP sockets of one protocol, IPv4 and IPv6, for packets that no router may pass on: what goes out has a hop limit
-/// of 255 (RFC 5082 §3), and what comes in is handed out with the hop limit that it arrived with.
+/// Raw IPv4 and IPv6 sockets for a link-local IP protocol such as VRRP.
 ///
-/// It never blocks, and no failure to send is fatal: networks come and go.
+/// Packets are sent with a hop limit of 255 (RFC 5082 §3), and received packets report the hop limit they arrived with.
+/// No call blocks. Send errors are not fatal, because links go up and down.
 public final class AdvertisementSocket {
-    /// A packet that came in, without its IP header.
+    /// A received packet, without its IP header.
     public struct Packet: Hashable, Sendable {
-        /// What followed the IP header and its options.
+        /// The bytes after the IP header and its options.
         public let payload: [UInt8]
-        /// The address that it says it came from. Nothing proves it.
+        /// The source address, which is not authenticated.
         public let source: IPAddress
-        /// The address it was sent to: a group, or one of this machine's.
+        /// The destination address: a multicast group or a local address.
         public let destination: IPAddress
-        /// Its TTL or hop limit on arrival; 255 if it came from this link.
+        /// The TTL or hop limit on arrival; 255 if the sender is on this link.
         public let hopLimit: UInt8
-        /// The index of the interface it came in by.
+        /// The index of the receiving interface.
         public let interface: UInt32
     }
 
-    /// What came in since the last call.
+    /// The result of one `drain` call.
     public struct Batch: Hashable, Sendable {
         /// The packets, oldest first for each family.
         public var packets: [Packet] = []
-        /// How many others could not be taken apart.
+        /// The number of packets that could not be parsed.
         public var malformedCount = 0
     }
 
@@ -35,15 +35,14 @@ public final class AdvertisementSocket {
     private var joined: Set<Membership> = []
     private var buffer = [UInt8](repeating: 0, count: maxPacketSize)
 
-    /// The longest advertisement, 255 IPv6 addresses after eight bytes, and the longest IPv4 header.
+    /// The largest advertisement (8 header bytes and 255 IPv6 addresses) plus the largest IPv4 header.
     private static let maxPacketSize = 8 + 255 * 16 + 60
 
-    /// Opens the sockets of an IP protocol in the calling thread's network namespace; they are in no group yet.
+    /// Opens raw sockets for an IP protocol in the calling thread's network namespace, without joining any group.
     ///
-    /// Without IPv6 in the kernel it does with IPv4 alone. Needs CAP_NET_RAW.
-    /// - Parameters:
-    ///   - protocolNumber: the IP protocol, such as 112 for VRRP.
-    ///   - groups: the multicast groups of that protocol, one for each family.
+    /// Falls back to IPv4 only if the kernel has no IPv6. Needs CAP_NET_RAW.
+    /// - Parameter protocolNumber: the IP protocol, such as 112 for VRRP.
+    /// - Parameter groups: the protocol's multicast groups, one per address family.
     public init(protocolNumber: UInt8, groups: [IPAddress]) throws(SystemError) {
         self.groups = groups
         ipv4Socket = try Self.open(AF_INET, protocolNumber)
@@ -55,7 +54,7 @@ public final class AdvertisementSocket {
         }
     }
 
-    /// To be watched for reading.
+    /// The file descriptors to poll for reading.
     public var descriptors: [Int32] {
         switch ipv6Socket {
         case .some(let ipv6Socket): [ipv4Socket.rawValue, ipv6Socket.rawValue]
@@ -63,11 +62,11 @@ public final class AdvertisementSocket {
         }
     }
 
-    /// Says on which interfaces the groups are to be heard from now on; on every other they are left.
+    /// Joins the multicast groups on the given interfaces and leaves them on all others.
     ///
-    /// To be called again whenever interfaces or addresses change: an interface that comes back is another one to the
-    /// kernel, and a family that an interface has lost has to be joined anew. Returns the groups that could not be
-    /// joined; they are tried again with the next call.
+    /// Call this whenever interfaces or addresses change: a recreated interface has a new index, and a group must be
+    /// rejoined after an interface has lost its address family. Returns an error for each failed join; the next call
+    /// retries those.
     public func update(interfaces: [Interface]) -> [SystemError] {
         let wanted = interfaces.filter(\.canMulticast).flatMap { interface in
             groups.filter { interface.sourceAddress(ipv4: $0.isIPv4) != nil }
@@ -75,7 +74,7 @@ public final class AdvertisementSocket {
         }
         for membership in joined.subtracting(wanted) {
             var group = membership.endpoint
-            // It fails where the kernel has forgotten the membership with the interface.
+            // Fails if the kernel already dropped the membership together with the interface.
             _ = bramble_leave(descriptor(isIPv4: membership.group.isIPv4), &group)
             joined.remove(membership)
         }
@@ -87,21 +86,21 @@ public final class AdvertisementSocket {
         }
     }
 
-    /// The packets that wait, at most `limit` for each family; never blocks.
+    /// Reads the queued packets, at most `limit` per address family; never blocks.
     public func drain(limit: Int = 64) -> Batch {
         var result = Batch()
         for socket in descriptors { drain(socket, limit: limit, into: &result) }
         return result
     }
 
-    /// Sends one payload in a packet of its own through an interface: nil, or why it could not leave.
+    /// Sends one packet on an interface. Returns nil on success, otherwise the error.
     ///
-    /// `source` is one of that interface's addresses. Our own groups do not hear it.
+    /// `source` must be an address of that interface. Multicast packets are not looped back.
     public func send(
         _ payload: [UInt8], from source: IPAddress, to destination: IPAddress, interface: UInt32
     ) -> SystemError? {
         var to = bramble_endpoint(destination, interface: interface)
-        // A raw socket takes a port in an IPv6 address for another protocol number; the endpoint's is 0.
+        // A raw IPv6 socket interprets a nonzero port as a protocol number, so the endpoint's port stays 0.
         var origin = bramble_endpoint(source, interface: interface)
         let sent = bramble_send(descriptor(isIPv4: destination.isIPv4), payload, payload.count, &to, &origin)
         guard sent != payload.count else { return nil }
@@ -116,7 +115,7 @@ public final class AdvertisementSocket {
             let count = bramble_receive(descriptor, &buffer, buffer.count, &source, &destination, &hopLimit)
             if count < 0 {
                 if errno == EAGAIN { break }
-                continue  // a signal, or an error that an earlier packet met on its way
+                continue  // EINTR, or an asynchronous error caused by an earlier packet
             }
             guard let from = source.ip, let to = destination.ip, let hopLimit = UInt8(exactly: hopLimit),
                 let payload = Self.payload(of: buffer.prefix(count), isIPv4: from.isIPv4)
@@ -131,7 +130,7 @@ public final class AdvertisementSocket {
         }
     }
 
-    /// What follows the header: an IPv4 raw socket delivers it, an IPv6 one does not.
+    /// Strips the IP header, which IPv4 raw sockets deliver and IPv6 raw sockets do not. Nil if it is malformed.
     static func payload(of packet: ArraySlice<UInt8>, isIPv4: Bool) -> ArraySlice<UInt8>? {
         guard isIPv4 else { return packet }
         guard let first = packet.first, first >> 4 == 4 else { return nil }
@@ -157,7 +156,7 @@ public final class AdvertisementSocket {
     }
 }
 
-/// A group that is heard on an interface.
+/// A multicast group membership on one interface.
 private struct Membership: Hashable {
     let group: IPAddress
     let interface: UInt32
@@ -181,13 +180,13 @@ extension AdvertisementSocket {
                 bramble_set_option(socket.rawValue, level, option, value),
                 "set up the socket for IP protocol \(protocolNumber)")
         }
-        // Precedence as network control (CS6, RFC 4594 §3.1), which helps and is not needed; also in this machine's own queue.
+        // Best effort: mark packets as network control (CS6, RFC 4594 §3.1) and prioritize them in the local queue.
         _ = bramble_set_option(socket.rawValue, level, family == AF_INET ? IP_TOS : IPV6_TCLASS, 0xC0)
         _ = bramble_set_option(socket.rawValue, SOL_SOCKET, SO_PRIORITY, 6)
         return socket
     }
 
-    /// Hop limit 255 whatever the destination, no echo of our own, no groups that only others on this machine joined.
+    /// Hop limit 255 for every destination, no multicast loopback, and no groups that only other sockets joined.
     private static let ipv4Options: [(Int32, Int32)] = [
         (IP_PKTINFO, 1), (IP_RECVTTL, 1), (IP_TTL, 255), (IP_MULTICAST_TTL, 255), (IP_MULTICAST_LOOP, 0),
         (IP_MULTICAST_ALL, 0),

@@ -1,8 +1,8 @@
 internal import Glibc
 
-/// Who may ask a daemon.
+/// Explains how to get access to the daemon's control socket.
 public enum SocketAccess {
-    /// What a user is to do who may not use the socket at `path`: a group that only root is in is none to join.
+    /// Advice for a user who was denied access to the socket at `path`. Never suggests joining root's group.
     public static func advice(_ path: String) -> String {
         var status = stat()
         guard stat(path, &status) == 0 else { return "Use sudo." }

@@ -3,29 +3,31 @@ internal import Glibc
 internal import Synchronization
 public import Wire
 
-/// A connection that carries lines of text and open files (SCM_RIGHTS), for a thread that may wait. Others may send on it, too.
+/// A blocking Unix socket connection that carries lines of text and file descriptors (SCM_RIGHTS).
+///
+/// Other threads may send while one thread receives.
 public final class UnixChannel: Sendable {
-    /// The longest line that is taken (bytes).
+    /// The maximum length of a received line, in bytes.
     public static let maxLineLength = 1 << 15
 
     private struct ReceiveState {
         var buffer = [UInt8](repeating: 0, count: UnixChannel.maxLineLength)
         var partialLine: [UInt8] = []
         var lines: ArraySlice<String> = []
-        /// Files that have come, each with the beginning of a line.
+        /// Received file descriptors. Each arrives with the first bytes of a line.
         var files: [Int32] = []
     }
 
     private let socket: Descriptor
     private let incoming = Mutex(ReceiveState())
 
-    /// The kernel lets a user have no more files under way than a process may have open, on all connections together.
+    /// Kept small because the kernel limits a user's in-flight descriptors, across all connections, to RLIMIT_NOFILE.
     private static let sendBufferSize: Int32 = 1 << 15
     private static let retryDelayMicroseconds: UInt32 = 2000
 
     init(_ socket: consuming Descriptor) {
         self.socket = socket
-        // Each line takes some 800 bytes of it, so a hundred files are under way at most.
+        // Each line uses about 800 bytes of the send buffer, so at most 100 descriptors are in flight.
         _ = bramble_set_option(self.socket.rawValue, SOL_SOCKET, SO_SNDBUF, Self.sendBufferSize)
     }
 
@@ -40,20 +42,21 @@ public final class UnixChannel: Sendable {
 
     deinit { for file in incoming.withLock({ $0.files }) { Glibc.close(file) } }
 
-    /// Whether the other side is still there.
+    /// Whether the peer is still connected.
     public var isOpen: Bool {
         var pollDescriptor = pollfd(fd: socket.rawValue, events: 0, revents: 0)
         return poll(&pollDescriptor, 1, 0) == 0
     }
 
-    /// To be watched for reading: ready also when the other side is gone.
+    /// The file descriptor to poll for reading. It also becomes ready when the peer disconnects.
     public var descriptor: Int32 { socket.rawValue }
 
-    /// Ends the connection, on any thread: whoever waits on it wakes up.
+    /// Shuts the connection down and wakes all threads blocked on it. Safe to call from any thread.
     public func close() { _ = shutdown(socket.rawValue, Int32(SHUT_RDWR)) }
 
-    /// Sends one line, and with it an open file, which stays the caller's. Without a deadline it waits for as long as the other
-    /// side is there. The error ETIMEDOUT after it.
+    /// Sends one line, optionally with a file descriptor that the caller still owns afterwards.
+    ///
+    /// Throws ETIMEDOUT after the deadline. Without a deadline, blocks for as long as the peer is connected.
     public func send(line: String, with file: Int32? = nil, until deadline: Instant? = nil) throws(SystemError) {
         var remaining = Array((line + "\n").utf8)[...]
         var file = file ?? -1
@@ -66,15 +69,17 @@ public final class UnixChannel: Sendable {
             switch errno {
             case EINTR: continue
             case EAGAIN: try wait(for: POLLOUT, until: deadline)
-            // Others of this user have files under way as well.
+            // Other connections of this user also have descriptors in flight.
             case ETOOMANYREFS: usleep(Self.retryDelayMicroseconds)
             default: throw .fromErrno("send to bramble")
             }
         }
     }
 
-    /// The next line; nil when the other side has finished. The error ETIMEDOUT after the deadline, EMSGSIZE for a line that is
-    /// too long, and EPROTO when more files come than lines.
+    /// Returns the next line, or nil at end of file.
+    ///
+    /// Throws ETIMEDOUT after the deadline, EMSGSIZE if a line is too long, and EPROTO if more descriptors than lines
+    /// arrive.
     public func receiveLine(until deadline: Instant? = nil) throws(SystemError) -> String? {
         while true {
             let (line, isEOF) = try incoming.withLock { (incoming) throws(SystemError) -> (String?, Bool) in
@@ -86,14 +91,14 @@ public final class UnixChannel: Sendable {
         }
     }
 
-    /// The next of the files that have come. The one that was sent with a line is there by the time the line is.
+    /// Removes and returns the next received file descriptor. A descriptor is available as soon as its line is.
     public func takeFile() -> Descriptor? {
         let file = incoming.withLock { $0.files.isEmpty ? nil : $0.files.removeFirst() }
         guard let file else { return nil }
         return Descriptor(owning: file)
     }
 
-    /// Takes what has come; says whether more may come.
+    /// Reads the available data without blocking. Returns false at end of file.
     private func receive(_ incoming: inout ReceiveState) throws(SystemError) -> Bool {
         while incoming.lines.isEmpty {
             var file: Int32 = -1
@@ -101,13 +106,13 @@ public final class UnixChannel: Sendable {
             if count < 0 {
                 if errno == EAGAIN { return true }
                 if errno == EINTR { continue }
-                // The other side is gone, and has not read all.
+                // The peer closed the connection with unread data.
                 if errno == ECONNRESET { return false }
                 throw .fromErrno("receive from bramble")
             }
             if file >= 0 { incoming.files.append(file) }
             if count == 0 { return false }
-            // One with the line before, which nobody took, and one with this.
+            // At most two: an unclaimed one from the previous line, and one for this line.
             guard incoming.files.count <= 2 else { throw SystemError(operation: "receive from bramble", code: EPROTO) }
             incoming.partialLine += incoming.buffer.prefix(count)
             incoming.lines = try LineBuffer.takeLines(from: &incoming.partialLine, maxLength: Self.maxLineLength)[...]

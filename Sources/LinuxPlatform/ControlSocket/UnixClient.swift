@@ -2,9 +2,9 @@ internal import CLinux
 internal import Glibc
 internal import Wire
 
-/// The asking side of a control socket: blocks, but never past its timeout.
+/// A blocking client for the control socket, with a timeout on every call.
 public final class UnixClient {
-    /// The longest line that is taken (bytes).
+    /// The maximum length of a received line, in bytes.
     public static let maxLineLength = 1 << 20
 
     private let socket: Descriptor
@@ -12,7 +12,7 @@ public final class UnixClient {
     private var partialLine: [UInt8] = []
     private var lines: [String] = []
 
-    /// Connects to the listener at `path`; each later call takes `timeout` at most.
+    /// Connects to the listener at `path`. `timeout` applies to each later call.
     public init(path: String, timeout: Duration = .seconds(5)) throws(SystemError) {
         socket = try .socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, "a control socket")
         self.timeout = timeout
@@ -36,7 +36,7 @@ public final class UnixClient {
         }
     }
 
-    /// The next line of the answer; nil when the other side has finished. The error ETIMEDOUT when none comes in time.
+    /// Returns the next line of the response, or nil at end of file. Throws ETIMEDOUT if none arrives in time.
     public func receiveLine() throws(SystemError) -> String? {
         let deadline = MonotonicClock.now().advanced(by: timeout)
         while lines.isEmpty {

@@ -1,19 +1,19 @@
 internal import CLinux
 internal import Glibc
 
-/// An accepted connection that carries lines of text, without ever blocking.
+/// An accepted, non-blocking Unix socket connection that carries lines of text.
 public final class UnixConnection {
-    /// What came in.
+    /// The result of one `receive` call.
     public struct Received: Hashable, Sendable {
-        /// Whole lines, without their ends.
+        /// Complete lines, without line terminators.
         public var lines: [String] = []
-        /// The other side will send no more; an unfinished last line is dropped.
+        /// Whether the peer has closed its sending side. An incomplete last line is dropped.
         public var isEOF = false
     }
 
-    /// The longest line that is taken (bytes).
+    /// The maximum length of a received line, in bytes.
     public static let maxLineLength = 4096
-    /// How much may wait for a peer that does not read (bytes).
+    /// The maximum number of bytes buffered for a peer that does not read.
     public static let maxPendingBytes = 1 << 20
 
     private let socket: Descriptor
@@ -22,17 +22,17 @@ public final class UnixConnection {
 
     init(_ socket: consuming Descriptor) { self.socket = socket }
 
-    /// To be watched for reading, and for writing while `hasPendingWrites`.
+    /// The file descriptor to poll for reading, and for writing while `hasPendingWrites` is true.
     public var descriptor: Int32 { socket.rawValue }
 
-    /// Whether something waits for room: `flush` when the descriptor can be written.
+    /// Whether output is buffered. If so, call `flush` when the descriptor becomes writable.
     public var hasPendingWrites: Bool { !pending.isEmpty }
 
-    /// The lines that have arrived. A line longer than `maxLineLength` is the error EMSGSIZE: close the connection.
+    /// Reads the available lines. Throws EMSGSIZE for a line longer than `maxLineLength`; close the connection then.
     public func receive() throws(SystemError) -> Received {
         var received = Received()
         var buffer = [UInt8](repeating: 0, count: Self.maxLineLength)
-        // A few buffers a turn: a peer that never stops writing does not keep the thread.
+        // Limit the reads per call, so that a peer that never stops writing cannot monopolize the thread.
         for _ in 0..<4 {
             let count = recv(socket.rawValue, &buffer, buffer.count, Int32(MSG_DONTWAIT))
             if count < 0 {
@@ -49,7 +49,7 @@ public final class UnixConnection {
         return received
     }
 
-    /// Sends text, as much as the other side takes now; the rest waits. More than `maxPendingBytes` is the error ENOBUFS.
+    /// Sends as much text as the socket accepts and buffers the rest. Throws ENOBUFS beyond `maxPendingBytes`.
     public func send(_ text: String) throws(SystemError) {
         guard pending.count + text.utf8.count <= Self.maxPendingBytes else {
             throw SystemError(operation: "answer on the control socket", code: ENOBUFS)
@@ -58,7 +58,7 @@ public final class UnixConnection {
         try flush()
     }
 
-    /// Sends on what waits.
+    /// Writes as much buffered output as the socket accepts.
     public func flush() throws(SystemError) {
         while !pending.isEmpty {
             let count = pending.withUnsafeBytes {
@@ -75,9 +75,9 @@ public final class UnixConnection {
     }
 }
 
-/// Cuts lines out of bytes as they arrive.
+/// Splits a byte stream into lines.
 enum LineBuffer {
-    /// Takes the whole lines from the front of `bytes`; bytes that are no UTF-8 are repaired.
+    /// Removes and returns the complete lines at the start of `bytes`. Invalid UTF-8 is replaced.
     static func takeLines(from bytes: inout [UInt8], maxLength: Int) throws(SystemError) -> [String] {
         let lines = bytes.split(separator: 10, omittingEmptySubsequences: false)
         guard lines.allSatisfy({ $0.count <= maxLength }) else {

@@ -1,7 +1,7 @@
 internal import CLinux
 internal import Glibc
 
-/// Accepts connections at a path.
+/// A non-blocking listener on a Unix domain socket.
 public final class UnixListener {
     private let socket: Descriptor
     private let path: String
@@ -10,18 +10,18 @@ public final class UnixListener {
     private static let maxLockAttempts = 400
     private static let lockRetryMicroseconds: UInt32 = 5000
 
-    /// Listens at `path`, with these permissions.
+    /// Listens at `path` with the given file mode.
     ///
-    /// A socket that a dead process left there is replaced, but only after a refused connection has shown that no one
-    /// listens. A living listener (EADDRINUSE) and a file that is no socket (ENOTSOCK) stay as they are.
+    /// A stale socket file is replaced, but only after ECONNREFUSED has shown that nothing listens on it. Throws
+    /// EADDRINUSE if another listener is active and ENOTSOCK if the file is not a socket; neither is touched.
     public init(path: String, mode: UInt32 = 0o660) throws(SystemError) {
         let operation = "listen at \(path)"
-        // Two processes that start at once must not take each other's fresh socket for a stale one.
+        // Lock the directory, so that two processes starting at once do not mistake each other's new socket for stale.
         let directoryLock = try Descriptor(open(Self.parent(of: path), O_RDONLY | O_DIRECTORY | O_CLOEXEC), operation)
         try Self.acquireLock(on: directoryLock, path)
         let flags = Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue)
         let socket = try Descriptor.socket(AF_UNIX, flags, 0, "a control socket")
-        // The mode of the unbound socket becomes that of the file, so no one gets in between bind and chmod.
+        // The socket file inherits the unbound socket's mode, which closes the race between bind and chmod.
         _ = fchmod(socket.rawValue, mode)
         try Self.removeStaleSocket(path)
         try check(bramble_bind_unix(socket.rawValue, path), operation)
@@ -35,7 +35,7 @@ public final class UnixListener {
         directoryLock.lock(LOCK_UN)
     }
 
-    /// The path is removed, unless another socket has taken its place.
+    /// Unlinks the path, unless another socket has replaced this one.
     deinit {
         var current = (device: UInt64(0), inode: UInt64(0))
         guard let identity, bramble_is_socket(path, &current.device, &current.inode) == 1, current == identity else {
@@ -44,16 +44,16 @@ public final class UnixListener {
         unlink(path)
     }
 
-    /// To be watched for reading.
+    /// The file descriptor to poll for reading.
     public var descriptor: Int32 { socket.rawValue }
 
-    /// The next connection that waits; nil if none does.
+    /// Accepts the next pending connection; nil if there is none.
     public func accept() throws(SystemError) -> UnixConnection? {
         guard let number = try acceptDescriptor() else { return nil }
         return UnixConnection(Descriptor(owning: number))
     }
 
-    /// The same, for a connection that carries open files, too.
+    /// Like `accept()`, but returns a connection that can also pass file descriptors.
     public func acceptChannel() throws(SystemError) -> UnixChannel? {
         guard let number = try acceptDescriptor() else { return nil }
         return UnixChannel(Descriptor(owning: number))
@@ -66,7 +66,8 @@ public final class UnixListener {
         throw .fromErrno("accept a connection at \(path)")
     }
 
-    /// Waits for its turn: whoever makes another socket in this folder is done in a moment, unless it hangs.
+    /// Locks the socket's directory, retrying for two seconds. Other processes hold the lock only briefly unless they
+    /// hang.
     private static func acquireLock(on directoryLock: borrowing Descriptor, _ path: String) throws(SystemError) {
         for _ in 0..<maxLockAttempts {
             if directoryLock.lock(LOCK_EX | LOCK_NB) == 0 { return }
@@ -75,7 +76,7 @@ public final class UnixListener {
         throw addressInUseError(path)
     }
 
-    /// Removes what a dead process left at the path.
+    /// Removes a socket file left behind by a dead process.
     private static func removeStaleSocket(_ path: String) throws(SystemError) {
         var identity = (device: UInt64(0), inode: UInt64(0))
         let found = bramble_is_socket(path, &identity.device, &identity.inode)

@@ -1,7 +1,7 @@
 internal import CLinux
 internal import Glibc
 
-/// A connection that carries bytes to a service and back, for a thread that may wait.
+/// A blocking byte stream to a service on a Unix domain socket.
 public struct UnixStream: ~Copyable {
     private let socket: Descriptor
 
@@ -15,10 +15,10 @@ public struct UnixStream: ~Copyable {
         self.socket = socket
     }
 
-    /// To be handed on, when all that comes from now on is for somebody else.
+    /// The socket's file descriptor, for passing the rest of the stream to another reader.
     public var descriptor: Int32 { socket.rawValue }
 
-    /// Sends all of it; false if the other side takes no more.
+    /// Sends all bytes. Returns false if the peer has closed the connection.
     public borrowing func send(_ bytes: ArraySlice<UInt8>) throws(SystemError) -> Bool {
         var remaining = bytes
         while !remaining.isEmpty {
@@ -33,7 +33,7 @@ public struct UnixStream: ~Copyable {
         return true
     }
 
-    /// Sends what `source` has, to its end or until the other side takes no more.
+    /// Sends the contents of the descriptor `source`, until end of file or until the peer closes the connection.
     public borrowing func send(contentsOf source: Int32) throws(SystemError) {
         var buffer = [UInt8](repeating: 0, count: Self.chunkSize)
         while true {
@@ -44,8 +44,9 @@ public struct UnixStream: ~Copyable {
         }
     }
 
-    /// What has come, once something has, up to the byte `end`: that is taken, too, and nothing behind it. Nil when the other side
-    /// has finished.
+    /// Blocks until data arrives, then returns it up to `delimiter`; nil at end of file.
+    ///
+    /// The delimiter is consumed, but nothing after it. `isEnd` is true if the delimiter was found.
     public borrowing func receive(upTo delimiter: UInt8) throws(SystemError) -> (bytes: ArraySlice<UInt8>, isEnd: Bool)?
     {
         var buffer = [UInt8](repeating: 0, count: Self.chunkSize)
@@ -64,7 +65,7 @@ public struct UnixStream: ~Copyable {
         while true {
             let received = recv(socket.rawValue, &buffer, count, flags)
             if received >= 0 { return received }
-            // The other side is gone, and has not read all.
+            // The peer closed the connection with unread data.
             if errno == ECONNRESET { return 0 }
             if errno != EINTR { throw .fromErrno("receive from a service") }
         }

@@ -1,14 +1,13 @@
 public import Wire
 
-/// DHCP in UDP in IPv4 in Ethernet, made and read by hand: a client without an address has no other way.
+/// Encodes and decodes Ethernet/IPv4/UDP frames for DHCP, because a client without an address cannot use a UDP socket.
 public struct DHCPFrame: Hashable, Sendable {
     /// The Ethernet address of the sender.
     public let source: MACAddress
-    /// What UDP carries.
+    /// The UDP payload.
     public let message: [UInt8]
 
-    /// The whole frame from UDP port 68 to port 67. From 0.0.0.0 to everyone (RFC 2131 §4.1), or from one address to
-    /// another.
+    /// Builds a frame from UDP port 68 to port 67. The default is a broadcast from 0.0.0.0 (RFC 2131 §4.1).
     public static func request(
         _ message: [UInt8], from mac: MACAddress, to: MACAddress = .broadcast, sourceIP: UInt32 = 0,
         destinationIP: UInt32 = .max
@@ -20,7 +19,7 @@ public struct DHCPFrame: Hashable, Sendable {
         datagram.writeInteger(UInt16(0))
         datagram.writeBytes(message)
         let sum = InternetChecksum.compute(pseudoHeader(sourceIP, destinationIP, datagram.bytes.count) + datagram.bytes)
-        // A sum of zero is sent as its other form: zero stands for none (RFC 768).
+        // A checksum of zero is sent as all ones, because zero means "no checksum" (RFC 768).
         let udp = checksummed(datagram.bytes, sum == 0 ? .max : sum, at: 6)
         var header = ByteWriter(capacity: 20)
         header.writeInteger(UInt16(0x4510))  // version 4, five words, low delay
@@ -35,9 +34,11 @@ public struct DHCPFrame: Hashable, Sendable {
         return EthernetFrame.ipv4(to: to, from: mac, ip + udp)
     }
 
-    /// Reads a frame to UDP port 68. Throws `truncated` or `badValue` for anything else, and for a wrong checksum;
-    /// padding behind the packet is passed over.
-    /// - Parameter isUnfinished: the frame comes from this machine, and its UDP checksum is not made yet.
+    /// Parses a frame addressed to UDP port 68, ignoring trailing padding.
+    ///
+    /// Throws `truncated` or `badValue` for any other frame and for a wrong checksum.
+    /// - Parameter isChecksumPending: the frame comes from this host and its UDP checksum has not been computed
+    ///   (checksum offload).
     public init(decoding bytes: [UInt8], isChecksumPending: Bool) throws(DecodeError) {
         var reader = ByteReader(bytes)
         _ = try reader.readBytes(6)

@@ -2,28 +2,29 @@ internal import CLinux
 internal import Glibc
 internal import Wire
 
-/// Speaks DHCP on one interface, for a client that is not the machine itself.
+/// A packet socket for a DHCP client that is separate from the host's own, on one interface.
 ///
-/// Frames come from an Ethernet address of the client's own, and the card is told to take frames for it as well, as a
-/// macvlan would tell it. There is no interface for it that other programs would find and set up, and nothing to clean
-/// up: the kernel forgets the address with the socket, however the process ends.
+/// Frames are sent from the client's own MAC address, which is added to the NIC's unicast filter as a macvlan would do.
+/// No interface is created that a network manager could pick up, and nothing needs cleanup: the kernel removes the
+/// address when the socket closes, however the process ends.
 ///
-/// What comes in is filtered in the kernel: nothing but answers to this client wakes anyone.
+/// A BPF filter drops everything but replies to this client.
 ///
-/// Opening and closing one takes the kernel ten milliseconds and more, because it sets up the network card.
+/// Opening and closing take ten milliseconds or more, because the kernel reconfigures the NIC.
 public final class DHCPSocket: Sendable {
     private let socket: Descriptor
     /// The index of the interface.
     public let interface: UInt32
-    /// The Ethernet address that frames come from.
+    /// The source MAC address of sent frames.
     public let hardwareAddress: MACAddress
 
-    /// Opens a socket on an interface. `hardwareAddress` is the interface's own or another, which it then takes frames
-    /// for, too. Needs CAP_NET_RAW.
+    /// Opens a socket on an interface. Needs CAP_NET_RAW.
+    ///
+    /// If `hardwareAddress` is not the interface's own, the interface also accepts frames for it.
     public init(on interface: Interface, hardwareAddress: MACAddress) throws(SystemError) {
         do throws(SystemError) {
             let type = Int32(SOCK_RAW.rawValue | SOCK_NONBLOCK.rawValue)
-            // The protocol comes with the bind, after the filter, so nothing else gets in between.
+            // The protocol is set by bind, after the filter is attached, so no unfiltered packet is queued.
             socket = try .socket(AF_PACKET, type, 0, "a packet socket for DHCP")
         } catch {
             throw error.withAdvice(error.code == EPERM ? rawSocketAdvice : nil)
@@ -42,16 +43,15 @@ public final class DHCPSocket: Sendable {
             "listen for DHCP on \(interface.name)")
     }
 
-    /// To be watched for reading.
+    /// The file descriptor to poll for reading.
     public var descriptor: Int32 { socket.rawValue }
 
-    /// Sends a message to everyone, from no address.
+    /// Broadcasts a message from 0.0.0.0.
     public func broadcast(_ message: [UInt8]) -> SystemError? {
         send(DHCPFrame.request(message, from: hardwareAddress))
     }
 
-    /// Sends a message to a server, from an address that this machine holds. A server whose Ethernet address is not
-    /// known is sent it by broadcast.
+    /// Sends a message to a server from a local address. Uses a link-layer broadcast if `mac` is nil.
     public func send(_ message: [UInt8], from source: UInt32, to server: UInt32, at mac: MACAddress?) -> SystemError? {
         send(
             DHCPFrame.request(
@@ -63,7 +63,7 @@ public final class DHCPSocket: Sendable {
         return sent == frame.count ? nil : .fromErrno("send DHCP on interface \(interface)")
     }
 
-    /// The messages since the last call, at most `limit` of them; never blocks. What is no DHCP is left out.
+    /// Reads at most `limit` queued frames, skipping any that are not valid DHCP frames; never blocks.
     public func drain(limit: Int = 16) -> [DHCPFrame] {
         var frames: [DHCPFrame] = []
         var buffer = [UInt8](repeating: 0, count: 2048)

@@ -1,20 +1,20 @@
 internal import Glibc
 
 extension Interface {
-    /// What kind of link it is.
+    /// The physical type of a link.
     public enum Medium: Int, Comparable, Sendable {
-        /// A card with a cable.
+        /// A wired NIC.
         case wired
-        /// A card without one. Its access point takes no frames from another Ethernet address than the card's own.
+        /// A wireless NIC. Its access point rejects frames from any MAC address but the NIC's own.
         case wireless
-        /// Made by software: a bridge, a VLAN, a tunnel.
+        /// A software device: a bridge, a VLAN or a tunnel.
         case virtual
 
-        /// Wired first.
+        /// Orders wired before wireless before virtual.
         public static func < (lhs: Medium, rhs: Medium) -> Bool { lhs.rawValue < rhs.rawValue }
     }
 
-    /// What kind of link it is, as the kernel tells in sysfs.
+    /// The physical type of the link, read from sysfs.
     public var medium: Medium {
         let path = "/sys/class/net/\(name)"
         if access(path + "/phy80211", F_OK) == 0 || access(path + "/wireless", F_OK) == 0 { return .wireless }

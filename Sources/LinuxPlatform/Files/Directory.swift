@@ -1,8 +1,8 @@
 internal import Glibc
 
-/// Directories and what is in them.
+/// Directory operations.
 public enum Directory {
-    /// Makes a directory and those above it that are missing; one that is there stays as it is.
+    /// Creates a directory and its missing parents, like `mkdir -p`. Existing directories are left unchanged.
     public static func create(_ path: String, mode: UInt32 = 0o750) throws(SystemError) {
         var current = path.hasPrefix("/") ? "" : "."
         for part in path.split(separator: "/") {
@@ -13,7 +13,7 @@ public enum Directory {
         }
     }
 
-    /// Its names but the hidden ones, in no order; none if it cannot be read.
+    /// Lists the non-hidden entries in no particular order; empty if the directory cannot be read.
     public static func names(in directory: String) -> [String] {
         guard let stream = opendir(directory) else { return [] }
         defer { closedir(stream) }
@@ -27,7 +27,7 @@ public enum Directory {
         return names
     }
 
-    /// What an ordinary user may still write there, in bytes; nil if the system does not say.
+    /// The free bytes available to unprivileged users on the file system of `path`; nil if statvfs fails.
     public static func freeBytes(in path: String) -> UInt64? {
         var status = statvfs()
         guard statvfs(path, &status) == 0 else { return nil }

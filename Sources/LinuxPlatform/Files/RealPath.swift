@@ -1,8 +1,8 @@
 internal import Glibc
 
-/// Where a path leads to.
+/// A wrapper around realpath(3).
 public enum RealPath {
-    /// The whole path, without links; the path as it is if there is nothing.
+    /// Returns the absolute path with symbolic links resolved, or `path` unchanged if it cannot be resolved.
     public static func resolve(_ path: String) -> String {
         guard let real = realpath(path, nil) else { return path }
         defer { free(real) }

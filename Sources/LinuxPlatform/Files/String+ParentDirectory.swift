@@ -1,5 +1,5 @@
 extension String {
-    /// The directory that holds what this path names.
+    /// The parent directory of this path, like dirname(3).
     public var parentDirectory: String {
         lastIndex(of: "/").map { $0 == startIndex ? "/" : String(self[..<$0]) } ?? "."
     }

@@ -1,15 +1,15 @@
 internal import Glibc
 
-/// Reads files that are small.
+/// Reads small files into memory.
 public enum WholeFile {
-    /// The file's bytes, `limit` at most.
+    /// Reads at most `limit` bytes of the file.
     public static func read(_ path: String, limit: Int) throws(SystemError) -> [UInt8] {
-        // Not to wait for a writer, should the path be a pipe.
+        // O_NONBLOCK avoids waiting for a writer if the path is a FIFO.
         let file = try Descriptor(open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), "read \(path)")
         return try read(file, as: path, limit: limit)
     }
 
-    /// The bytes of an open file, `limit` at most.
+    /// Reads at most `limit` bytes of an open file. `path` is used in error messages.
     public static func read(_ file: borrowing Descriptor, as path: String, limit: Int) throws(SystemError) -> [UInt8] {
         var bytes: [UInt8] = []
         var buffer = [UInt8](repeating: 0, count: 1 << 14)

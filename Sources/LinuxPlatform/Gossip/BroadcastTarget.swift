@@ -1,14 +1,14 @@
 internal import CLinux
 internal import Wire
 
-/// One way to reach everyone on an interface: where to send, and from where.
+/// A broadcast or multicast destination on one interface, with the source address to send from.
 struct BroadcastTarget {
     let destination: bramble_endpoint
     let source: bramble_endpoint
-    /// Whether it is a multicast group, and not a broadcast address.
+    /// Whether the destination is a multicast group rather than a broadcast address.
     let isMulticast: Bool
 
-    /// A multicast group that gossip listens to on an interface.
+    /// A membership in the gossip multicast group on one interface.
     struct Membership: Hashable, Comparable {
         let interface: UInt32
         let isIPv4: Bool
@@ -18,8 +18,9 @@ struct BroadcastTarget {
         }
     }
 
-    /// All ways of an interface: IPv4's where it has an address, else IPv6's. Both would show one node to its peers
-    /// under two addresses, and everything would be sent twice.
+    /// The interface's IPv4 targets if it has an IPv4 address, otherwise its IPv6 targets.
+    ///
+    /// Using both would send everything twice and show the node to its peers under two addresses.
     static func all(of interface: Interface, except floating: Set<IPAddress>, port: UInt16) -> [BroadcastTarget] {
         let ipv4Address = interface.sourceAddress(ipv4: true, except: floating)
         let ipv6Address = interface.sourceAddress(ipv4: false, except: floating)
@@ -27,7 +28,7 @@ struct BroadcastTarget {
             ? ipv6Targets(interface, ipv6Address, port) : ipv4Targets(interface, ipv4Address, port)
     }
 
-    /// The groups of all interfaces, in a fixed order.
+    /// The memberships needed on these interfaces, sorted.
     static func memberships(of interfaces: [Interface]) -> [Membership] {
         interfaces.filter(\.canMulticast).flatMap { interface in
             let families = Set(interface.addresses.map(\.ip.isIPv4))
@@ -64,6 +65,6 @@ struct BroadcastTarget {
             isMulticast: target == GossipSocket.ipv4Group || target == GossipSocket.ipv6Group)
     }
 
-    /// 255.255.255.255: everyone on the link, whatever their network.
+    /// 255.255.255.255, which reaches all hosts on the link regardless of subnet.
     private static let limitedBroadcast = IPAddress.v4(.max)
 }

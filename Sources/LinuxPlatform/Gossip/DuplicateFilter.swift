@@ -1,18 +1,20 @@
-/// Leaves out the copies of a datagram that came in by several ways: what goes to everyone is sent by broadcast and by
-/// multicast, and whoever hears both would take the second for a replay.
+/// Detects duplicates of a datagram that was sent by both broadcast and multicast.
+///
+/// Without this, a node that receives both would treat the second as a replay.
 public struct DuplicateFilter: Sendable {
-    /// How many copies there were.
+    /// The number of duplicates detected.
     public private(set) var duplicateCount: UInt64 = 0
     private var recent: [GossipSocket.Datagram] = []
 
-    /// Copies follow one another within microseconds: few others get between them.
+    /// Duplicates arrive within microseconds of each other, so a short history is enough.
     private static let historySize = 8
 
-    /// A filter that has seen nothing.
+    /// Creates an empty filter.
     public init() {}
 
-    /// Whether the same bytes have just come from the same node under another destination. The same bytes under the
-    /// same destination are none: somebody has sent them again.
+    /// Records the datagram and returns whether it duplicates a recent one sent to a different destination address.
+    ///
+    /// The same bytes to the same destination are a retransmission or a replay, not a duplicate.
     public mutating func checkForDuplicate(_ datagram: GossipSocket.Datagram) -> Bool {
         let isDuplicate = recent.contains {
             $0.destination != datagram.destination && $0.source == datagram.source && $0.bytes == datagram.bytes

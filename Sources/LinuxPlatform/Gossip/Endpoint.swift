@@ -3,7 +3,8 @@ internal import Glibc
 internal import Wire
 
 extension bramble_endpoint {
-    /// An endpoint for the C side; the interface counts for IPv6 link scope and for `origin`.
+    /// Creates an endpoint for the C shims. `interface` is the IPv6 scope, or the outgoing interface of a source
+    /// endpoint.
     init(_ ip: IPAddress, port: UInt16 = 0, interface: UInt32 = 0) {
         self.init()
         family = UInt16(ip.isIPv4 ? AF_INET : AF_INET6)
@@ -12,7 +13,7 @@ extension bramble_endpoint {
         withUnsafeMutableBytes(of: &address) { $0.copyBytes(from: ip.bytes) }
     }
 
-    /// The address, if the family is one of the two.
+    /// The IP address; nil unless the family is AF_INET or AF_INET6.
     var ip: IPAddress? {
         withUnsafeBytes(of: address) { bytes in
             func number<Integer: FixedWidthInteger>(at offset: Int) -> Integer {

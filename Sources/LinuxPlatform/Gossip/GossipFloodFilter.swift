@@ -1,42 +1,43 @@
 internal import CLinux
 internal import Wire
 
-/// Who is let into the queue of a gossip socket while more arrives than is read.
+/// Sheds load from unknown sources with a BPF filter while a gossip socket receives faster than it is read.
 ///
-/// What finds the queue full is lost, whoever sent it: a flood would take the places of the leader's advertisements. So
-/// the kernel lets in what comes from a member's address, and of the rest one datagram in eight, chosen by chance; in 64,
-/// and so on, until reading keeps up. Once a second it tries with more, for strangers may be new members. Where no member
-/// is known all are strangers, and let in alike.
+/// A full receive queue drops datagrams from any sender, so a flood would displace the leader's advertisements. Under
+/// load, the filter accepts everything from member addresses and a random 1 in 8 of the rest, then 1 in 64 and so on,
+/// until reading keeps up. It relaxes by one level per second, because unknown sources may be new members. While no
+/// member is known, all sources are treated alike.
 struct GossipFloodFilter {
     private static let relaxInterval = Duration.seconds(1)
-    /// What came in before a step has been read by then.
+    /// The minimum time between two level increases, enough to drain what was queued before the last change.
     private static let tightenInterval = Duration.milliseconds(20)
     private static let maxLevel = 4
 
     private let socket: Int32
     private let requiredPrefix: [UInt8]
-    /// Where the IP header has the last four bytes of the source.
+    /// The offset of the source address's last four bytes in the IP header.
     private let sourceOffset: Int32
-    /// These bytes of the members' addresses. An IPv6 address that ends alike is easily had; so is a member's own name by
-    /// whoever forges it.
+    /// The last four bytes of each member's address. This is no authentication: an IPv6 address with the same suffix is
+    /// easy to get, and a source address can be spoofed.
     private var memberSuffixes: Set<UInt32> = []
+    /// Unknown sources are sampled at 1 in 8^level; 0 accepts all.
     private var level = 0
     private var changedAt = Instant(nanoseconds: 0)
 
-    /// For a socket that lets in whatever begins with these bytes.
+    /// Creates a filter for a socket that accepts datagrams starting with `requiredPrefix`.
     init(to socket: Int32, isIPv4: Bool, requiredPrefix: [UInt8]) {
         (self.socket, self.requiredPrefix) = (socket, requiredPrefix)
         sourceOffset = isIPv4 ? 12 : 20
     }
 
-    /// To be called before the queue is read: lets fewer strangers in if much waits.
+    /// Raises the level if the receive queue is more than half full. Call this before reading the socket.
     mutating func tightenIfCongested() {
         guard level < Self.maxLevel, !memberSuffixes.isEmpty, bramble_is_crowded(socket) != 0 else { return }
         let now = MonotonicClock.now()
         if now >= changedAt.advanced(by: Self.tightenInterval) { setLevel(to: level + 1, at: now) }
     }
 
-    /// To be called several times a second, with the members' addresses.
+    /// Updates the member addresses and lowers the level when due. Call this several times a second.
     mutating func update(members addresses: Set<IPAddress>, at now: Instant) {
         let before = memberSuffixes
         memberSuffixes = Set(addresses.map(Self.suffix))
@@ -55,7 +56,8 @@ struct GossipFloodFilter {
         }
     }
 
-    /// Where the kernel has no memory for it, it stays as it was, and is tried again.
+    /// Switches to a new level. If the kernel has no memory for the filter, the old level stays and a later call
+    /// retries.
     private mutating func setLevel(to level: Int, at now: Instant) {
         guard attach(level) else { return }
         (self.level, changedAt) = (level, now)

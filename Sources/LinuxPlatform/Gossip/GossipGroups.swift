@@ -2,28 +2,31 @@ internal import CLinux
 internal import Glibc
 internal import Synchronization
 
-/// The multicast groups that a gossip socket hears.
+/// The multicast group memberships of a gossip socket.
 ///
-/// To join one, the kernel may wait for its lock over all network interfaces, which somebody who removes many of them holds for
-/// tens of milliseconds. So this may be used on another thread than the socket.
+/// Joining can block on the kernel's RTNL lock, which a process that deletes many interfaces holds for tens of
+/// milliseconds. This type can therefore be used on a different thread than the socket.
 public final class GossipGroups: Sendable {
     private let ipv4Socket: Descriptor
     private let ipv6Socket: Descriptor?
     private let joined = Mutex<Set<BroadcastTarget.Membership>>([])
 
-    /// The groups of these two sockets; no IPv6 if that is negative. They belong to the sockets and go with them.
+    /// Manages the groups of two sockets; `ipv6Socket` is negative without IPv6. The memberships end when the sockets
+    /// close.
     init(ipv4Socket: Int32, ipv6Socket: Int32) throws(SystemError) {
         self.ipv4Socket = try Self.duplicate(ipv4Socket)
         self.ipv6Socket = ipv6Socket < 0 ? nil : try Self.duplicate(ipv6Socket)
     }
 
-    /// A descriptor of its own: the number of one that is closed may be another's a moment later.
+    /// Duplicates a descriptor, because the original's number could be reused once it is closed.
     private static func duplicate(_ number: Int32) throws(SystemError) -> Descriptor {
         try Descriptor(fcntl(number, F_DUPFD_CLOEXEC, 0), "share a UDP socket")
     }
 
-    /// Joins the groups on those of these interfaces where that is not done yet. To be called again whenever interfaces or
-    /// addresses change. Returns the groups that could not be joined; broadcast works without them.
+    /// Joins the groups on any of these interfaces that have not joined yet.
+    ///
+    /// Call this whenever interfaces or addresses change. Returns an error for each failed join; broadcast still works
+    /// there.
     public func join(on interfaces: [Interface]) -> [SystemError] {
         let wanted = BroadcastTarget.memberships(of: interfaces)
         let known = joined.withLock { joined in

@@ -3,7 +3,7 @@ internal import Glibc
 internal import Wire
 
 extension GossipSocket {
-    /// A bound socket of one family with all its options.
+    /// Opens, configures and binds a UDP socket of one address family.
     static func open(
         _ family: Int32, _ wildcardAddress: IPAddress, _ port: UInt16, _ requiredPrefix: [UInt8]
     ) throws(SystemError) -> Descriptor {
@@ -23,9 +23,10 @@ extension GossipSocket {
         throw .fromErrno("bind UDP port \(port)") { advice(for: $0, port) }
     }
 
-    /// The hop limit of what no router has passed on: each takes one off (RFC 5082). IPv4 multicast alone goes out with 1,
-    /// for a router could pass its group on; what must come from this link goes by broadcast, too. The IPv6 group is of
-    /// the link by its address.
+    /// The hop limit that proves a packet was not routed, since each router decrements it (RFC 5082).
+    ///
+    /// Only IPv4 multicast is sent with TTL 1, because routers could forward that group; messages that must come from
+    /// this link are also broadcast. The IPv6 group has link-local scope.
     static let onLinkHopLimit: Int32 = 255
 
     private static func requiredOptions(_ family: Int32) -> [(Int32, Int32, Int32)] {
@@ -44,14 +45,14 @@ extension GossipSocket {
         ]
     }
 
-    /// What helps and is not needed: no groups but our own, precedence as network control (CS6, RFC 4594 §3.1), also in this machine's own
-    /// queue, where large downloads wait, and that something can be sent from an address that another machine has.
+    /// Best-effort options: receive only our own groups, mark packets as network control (CS6, RFC 4594 §3.1), queue
+    /// them ahead of large downloads, and allow sending from a non-local address (IP_TRANSPARENT).
     private static func bestEffortOptions(_ family: Int32) -> [(Int32, Int32, Int32)] {
         let (level, multicastAll, precedence, transparent) =
             family == AF_INET
             ? (Int32(IPPROTO_IP), IP_MULTICAST_ALL, IP_TOS, Int32(IP_TRANSPARENT))
             : (Int32(IPPROTO_IPV6), IPV6_MULTICAST_ALL, IPV6_TCLASS, Int32(IPV6_TRANSPARENT))
-        // 6 is the most that needs no right of its own. To set the precedence sets this, too, so it comes later.
+        // 6 is the highest unprivileged priority. Setting IP_TOS also sets SO_PRIORITY, so SO_PRIORITY comes second.
         return [
             (level, multicastAll, 0), (level, precedence, 0xC0), (SOL_SOCKET, SO_PRIORITY, 6), (level, transparent, 1),
         ]

@@ -2,37 +2,38 @@ internal import CLinux
 internal import Glibc
 public import Wire
 
-/// The UDP port that the nodes talk through: IPv4 and IPv6, unicast, broadcast and multicast.
+/// The UDP sockets for gossip between nodes: IPv4 and IPv6; unicast, broadcast and multicast.
 ///
-/// It never blocks, and no failure to send is fatal: networks come and go.
+/// No call blocks. Send errors are not fatal, because links go up and down.
 public final class GossipSocket {
-    /// A datagram that came in.
+    /// A received datagram.
     public struct Datagram: Hashable, Sendable {
-        /// What it holds: at most `maxDatagramSize` bytes, or one more when it was longer than that.
+        /// The payload: at most `maxDatagramSize` bytes, or one byte more if an oversized datagram was truncated.
         public let bytes: [UInt8]
-        /// Where it came from, and where an answer goes.
+        /// The sender's address, which replies go to.
         public let source: SocketAddress
-        /// The index of the interface it came in by.
+        /// The index of the receiving interface.
         public let interface: UInt32
-        /// The address it was sent to.
+        /// The destination address in the IP header.
         public let destination: IPAddress
     }
 
-    /// The longest datagram that the nodes send (bytes).
+    /// The largest datagram that nodes send, in bytes.
     public static let maxDatagramSize = 1200
-    /// The IPv4 multicast group, 239.255.73.73: in the local scope, which no router may pass on (RFC 2365 §6.1).
+    /// The IPv4 multicast group, 239.255.73.73, in the administratively scoped local range (RFC 2365 §6.1).
     public static let ipv4Group = IPAddress.v4(0xEFFF_4949)
-    /// The IPv6 multicast group, ff12::8000:7373: of this link, not assigned by anyone, with a group number from the
-    /// range that is free for such use (RFC 4291 §2.7, RFC 3307 §4.3).
+    /// The IPv6 multicast group, ff12::8000:7373: link-local and transient, with a group ID from the dynamic range (RFC
+    /// 4291 §2.7, RFC 3307 §4.3).
     public static let ipv6Group = IPAddress.v6(0xFF12_0000_0000_0000, 0x8000_7373)
 
     /// The UDP port.
     public let port: UInt16
-    /// Datagrams that were our own broadcasts, heard again: left out of `receive`.
+    /// The number of our own broadcasts that looped back and that `receive` dropped.
     public private(set) var loopedBackCount: UInt64 = 0
 
-    /// Datagrams that were left out of `receive` because a router may have passed them on: those of our own link that came
-    /// by IPv4 multicast are among them, which come by broadcast as well.
+    /// The number of link-only datagrams that `receive` dropped because they may have been routed.
+    ///
+    /// This includes on-link IPv4 multicast datagrams (TTL 1), which also arrive by broadcast.
     public private(set) var offLinkCount: UInt64 = 0
 
     private let linkOnlyPrefix: [UInt8]
@@ -42,17 +43,17 @@ public final class GossipSocket {
     private var ipv6FloodFilter: GossipFloodFilter?
     private var broadcastTargets: [BroadcastTarget] = []
     private var ownAddresses: Set<IPAddress> = []
-    /// The multicast groups that are heard, which another thread may see to.
+    /// The multicast group memberships, which another thread may manage.
     public let groups: GossipGroups
     private var buffer = [UInt8](repeating: 0, count: maxDatagramSize + 1)
 
-    /// Takes the UDP port on every address of the calling thread's network namespace (port 0: any free one).
+    /// Binds the UDP port on the wildcard addresses of the calling thread's network namespace; port 0 picks a free one.
     ///
-    /// Without IPv6 in the kernel it does with IPv4 alone. A port in use is an error that says so.
-    /// - Parameter beginning: what a datagram must begin with. The kernel drops every other before it takes a place in
-    ///   the queue, which good ones need too, and before it wakes anyone.
-    /// - Parameter local: what begins so is taken from this link alone, for nothing else tells where it comes from. Empty:
-    ///   everything comes from anywhere.
+    /// Falls back to IPv4 only if the kernel has no IPv6. Throws with advice if the port is in use.
+    /// - Parameter requiredPrefix: the bytes that a datagram must start with. The kernel drops all others before they
+    ///   use queue space or wake a thread.
+    /// - Parameter linkOnlyPrefix: datagrams that start with these bytes are accepted only from this link, because
+    ///   nothing else shows where they come from. If empty, there is no such restriction.
     public init(port: UInt16, requiredPrefix: [UInt8] = [], linkOnlyPrefix: [UInt8] = []) throws(SystemError) {
         self.linkOnlyPrefix = linkOnlyPrefix
         let ipv4Socket = try Self.open(AF_INET, .v4(0), port, requiredPrefix)
@@ -72,7 +73,7 @@ public final class GossipSocket {
             ipv4Socket: self.ipv4Socket.rawValue, ipv6Socket: Self.rawDescriptor(of: self.ipv6Socket))
     }
 
-    /// To be watched for reading; that of IPv4 first.
+    /// The file descriptors to poll for reading, IPv4 first.
     public var descriptors: [Int32] {
         switch ipv6Socket {
         case .some(let ipv6Socket): [ipv4Socket.rawValue, ipv6Socket.rawValue]
@@ -80,32 +81,32 @@ public final class GossipSocket {
         }
     }
 
-    /// How many datagrams the kernel has dropped: they began otherwise, or the queue was full.
+    /// The number of datagrams that the kernel dropped, because of the filter or a full receive queue.
     public var kernelDropCount: UInt64 {
         descriptors.reduce(0) { $0 + UInt64(bramble_dropped($1)) }
     }
 
-    /// Says which interfaces gossip uses from now on, and which of their addresses float and so are never sent from.
+    /// Sets the interfaces for gossip, and the floating addresses, which are never used as a source.
     ///
-    /// To be called again whenever interfaces or addresses change, as is `groups.join`. With `unicastOnly` nothing is sent to
-    /// everyone.
+    /// Call this and `groups.join` whenever interfaces or addresses change. `unicastOnly` disables broadcast and
+    /// multicast.
     public func update(interfaces: [Interface], floating: Set<IPAddress> = [], unicastOnly: Bool = false) {
         ownAddresses = Set(interfaces.flatMap(\.addresses).map(\.ip))
         broadcastTargets =
             unicastOnly ? [] : interfaces.flatMap { BroadcastTarget.all(of: $0, except: floating, port: port) }
     }
 
-    /// Says where the members are or were: while more arrives than is read, what comes from there is heard first.
+    /// Sets the addresses of current and former members, whose datagrams have priority during a flood.
     ///
-    /// To be called several times a second.
+    /// Call this several times a second.
     public func update(members: Set<IPAddress>, at now: Instant) {
         ipv4FloodFilter.update(members: members, at: now)
         ipv6FloodFilter?.update(members: members, at: now)
     }
 
-    /// The datagrams that wait, oldest first for each family, at most `limit` for each; never blocks.
+    /// Reads the queued datagrams in order, at most `limit` per address family; never blocks.
     ///
-    /// Who knows which descriptor is ready need not ask the other: `four` and `six` say which to read.
+    /// A caller that knows which descriptor is ready can skip the other with `ipv4` or `ipv6`.
     public func receive(limit: Int = 64, ipv4 readsIPv4: Bool = true, ipv6 readsIPv6: Bool = true) -> [Datagram] {
         var datagrams: [Datagram] = []
         if readsIPv4 {
@@ -119,24 +120,25 @@ public final class GossipSocket {
         return datagrams
     }
 
-    /// Sends one datagram: nil, or why it could not leave.
+    /// Sends one datagram. Returns nil on success, otherwise the error.
     ///
-    /// The kernel chooses where it is sent from, which is never a floating address as `FloatingAddresses` adds them,
-    /// unless `source` names one of this machine's addresses.
+    /// Unless `source` is given, the kernel selects the source address. It never selects an address added by
+    /// `FloatingAddresses`.
     public func send(_ bytes: [UInt8], to address: SocketAddress, from source: IPAddress? = nil) -> SystemError? {
         let endpoint = bramble_endpoint(address.ip, port: address.port, interface: address.interface)
         return send(bytes, endpoint, source.map { bramble_endpoint($0, interface: address.interface) })
     }
 
-    /// Sends one datagram to everyone on every interface of the last `update`: by IPv4 broadcast to the network and to
-    /// the link and by IPv4 multicast, or by IPv6 multicast where there is no IPv4, from the interface's own address.
+    /// Sends one datagram to all hosts on every interface of the last `update`, from the interface's own address.
     ///
-    /// Who hears several of them gets the same bytes again. Returns the sendings that failed.
+    /// Uses IPv4 directed broadcast, limited broadcast and multicast, or IPv6 multicast on interfaces without IPv4.
+    /// Receivers may get duplicates. Returns an error for each failed send.
     public func broadcast(_ bytes: [UInt8]) -> [SystemError] {
         broadcastTargets.compactMap { send(bytes, $0.destination, $0.source) }
     }
 
-    /// Sends one datagram by multicast alone, on every interface of the last `update`. Returns the sendings that failed.
+    /// Sends one datagram by multicast only, on every interface of the last `update`. Returns an error for each failed
+    /// send.
     public func multicast(_ bytes: [UInt8]) -> [SystemError] {
         broadcastTargets.filter(\.isMulticast).compactMap { send(bytes, $0.destination, $0.source) }
     }
@@ -149,7 +151,7 @@ public final class GossipSocket {
             let count = bramble_receive(descriptor, &buffer, buffer.count, &source, &destination, &hopLimit)
             if count < 0 {
                 if errno == EAGAIN { break }
-                continue  // a signal, or an error that an earlier datagram met on its way
+                continue  // EINTR, or an asynchronous error caused by an earlier datagram
             }
             guard let from = source.ip, let to = destination.ip else { continue }
             if source.port == port && ownAddresses.contains(from) {

@@ -1,12 +1,13 @@
 internal import CLinux
 
-/// The privileges of the calling thread.
+/// The capabilities(7) of the calling thread.
 public enum Capabilities {
-    /// Gives all capabilities of the calling thread away for good, and with them those of every program that it starts,
-    /// also where that runs as root. The other threads keep theirs, and so does this one where an ordinary user's process
-    /// may not call capset; its programs have none then, either. Where memory is locked and the limit of locked memory
-    /// cannot be lifted, CAP_IPC_LOCK stays: without it the thread would get no memory.
-    /// - Returns: nil also where the thread had none to begin with; else why it may have some still.
+    /// Permanently drops all capabilities of the calling thread and of every program it starts, even as root.
+    ///
+    /// Other threads keep theirs. If an unprivileged process may not call capset, this thread keeps its own too, but
+    /// its child programs still get none. If memory is locked and RLIMIT_MEMLOCK cannot be lifted, CAP_IPC_LOCK is
+    /// kept, because allocations would fail without it.
+    /// - Returns: nil on success or if there were none to drop; otherwise the error, and some may remain.
     public static func dropAll() -> SystemError? {
         let code = bramble_give_up_capabilities()
         guard code != 0 else { return nil }

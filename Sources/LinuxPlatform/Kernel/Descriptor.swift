@@ -1,15 +1,15 @@
 internal import CLinux
 internal import Glibc
 
-/// A file descriptor that has one owner and is closed when the owner goes away.
+/// A uniquely owned file descriptor that is closed on deinitialization.
 public struct Descriptor: ~Copyable, Sendable {
-    /// The number that the kernel knows it by; valid as long as this value lives.
+    /// The raw descriptor, valid for the lifetime of this value.
     public let rawValue: Int32
 
-    /// Takes over an open descriptor.
+    /// Takes ownership of an open descriptor.
     public init(owning rawValue: Int32) { self.rawValue = rawValue }
 
-    /// Takes over the result of a call, or throws the call's error if it is negative.
+    /// Takes ownership of a system call's result, or throws the current `errno` if the result is negative.
     public init(_ result: Int32, _ operation: @autoclosure () -> String) throws(SystemError) {
         guard result >= 0 else { throw .fromErrno(operation()) }
         rawValue = result
@@ -17,25 +17,25 @@ public struct Descriptor: ~Copyable, Sendable {
 
     deinit { _ = close(rawValue) }
 
-    /// Reads once; the borrow keeps the descriptor open for the time of the call.
+    /// Calls read(2) once. The borrow keeps the descriptor open during the call.
     borrowing func read(into buffer: inout [UInt8]) -> Int { Glibc.read(rawValue, &buffer, buffer.count) }
 
-    /// Writes once, and says whether all bytes went; if not, `errno` says why.
+    /// Calls write(2) once and returns whether all bytes were written. If not, `errno` is set.
     borrowing func writeAll(_ bytes: [UInt8]) -> Bool {
         let count = Glibc.write(rawValue, bytes, bytes.count)
-        // The kernel took some of them, and so gave no reason.
+        // A short write does not set errno.
         if (0..<bytes.count).contains(count) { errno = EIO }
         return count == bytes.count
     }
 
-    /// Connects a Unix socket: 0, or the error number.
+    /// Connects a Unix socket. Returns 0 or the errno.
     borrowing func connect(to path: String) -> Int32 { bramble_connect_unix(rawValue, path) == 0 ? 0 : errno }
 
-    /// Takes (LOCK_EX and so on) or gives back (LOCK_UN) the lock on an open file: 0, or the error number.
+    /// Calls flock(2) with an operation such as LOCK_EX or LOCK_UN. Returns 0 or the errno.
     @discardableResult
     borrowing func lock(_ operation: Int32) -> Int32 { flock(rawValue, operation) == 0 ? 0 : errno }
 
-    /// A socket that closes on exec; `type` may carry `SOCK_NONBLOCK`.
+    /// Opens a close-on-exec socket; `type` may include `SOCK_NONBLOCK`.
     static func socket(
         _ family: Int32, _ type: Int32, _ proto: Int32, _ purpose: String
     ) throws(SystemError) -> Descriptor {
@@ -43,7 +43,7 @@ public struct Descriptor: ~Copyable, Sendable {
     }
 }
 
-/// Throws `call` with the current error number if `result` is negative.
+/// Throws a `SystemError` for `operation` with the current `errno` if `result` is negative.
 func check(_ result: Int32, _ operation: @autoclosure () -> String) throws(SystemError) {
     if result < 0 { throw .fromErrno(operation()) }
 }

@@ -1,19 +1,19 @@
 internal import CLinux
 internal import Glibc
 
-/// The rights over files of the calling thread.
+/// The credentials that the calling thread uses for file access (setfsuid(2), setfsgid(2) and supplementary groups).
 public enum FileCredentials {
-    /// A user of this machine, with the groups that are the user's.
+    /// A local user account and its groups.
     public struct User: Hashable, Sendable {
-        /// The name.
+        /// The user name.
         public let name: String
-        /// The number.
+        /// The user ID.
         public let uid: UInt32
         fileprivate let groups: [gid_t]
 
-        /// The user with this name or number; nil if there is none.
+        /// Looks up a user by name or numeric ID; nil if there is none.
         public init?(_ name: String) {
-            // getpwnam(3) would answer with memory that all threads share.
+            // The reentrant calls are needed because getpwnam(3) returns a buffer shared by all threads.
             let found = withUnsafeTemporaryAllocation(of: CChar.self, capacity: 1 << 16) { memory -> User? in
                 guard let start = memory.baseAddress else { return nil }
                 var entry = passwd()
@@ -36,11 +36,12 @@ public enum FileCredentials {
         }
     }
 
-    /// Whether the calling thread may take another's.
+    /// Whether the calling thread can switch to another user's credentials, which requires root.
     public static var canImpersonate: Bool { geteuid() == 0 }
 
-    /// Does something with this user's rights over files; root's, and anyone's, without the capabilities that pass over
-    /// permissions. Where that cannot be had (see `canImpersonate`), with those that the thread has.
+    /// Runs `body` with the file credentials of `user`, without CAP_DAC_OVERRIDE and CAP_DAC_READ_SEARCH even for root.
+    ///
+    /// If switching is not possible (see `canImpersonate`), `body` runs with the thread's own credentials.
     public static func withCredentials<Result>(of user: User, _ body: () -> Result) -> Result {
         var saved = bramble_file_rights()
         guard canImpersonate, bramble_get_file_rights(&saved) == 0 else { return body() }

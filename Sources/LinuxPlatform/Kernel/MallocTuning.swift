@@ -1,10 +1,10 @@
 internal import CLinux
 
-/// What becomes of large blocks of memory that are not needed any more.
+/// Settings for glibc's allocator (mallopt(3)).
 public enum MallocTuning {
-    /// Has them go back to the system at once, from now on and for the whole process.
+    /// Fixes M_MMAP_THRESHOLD at 128 KiB for the process, so that large blocks return to the kernel when freed.
     ///
-    /// Otherwise the C library keeps what it thinks will be needed again, for each thread by itself. In a process whose
-    /// memory is locked that is memory taken from everybody.
+    /// Otherwise glibc caches them in its per-thread arenas. With locked memory, that takes RAM from all other
+    /// processes.
     public static func fixMmapThreshold() { _ = bramble_return_blocks_from(128 << 10) }
 }

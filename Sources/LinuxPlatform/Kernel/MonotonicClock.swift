@@ -1,9 +1,9 @@
 internal import Glibc
 public import Wire
 
-/// The kernel's monotonic clock: it never jumps, and does not know what day it is.
+/// The kernel's monotonic clock, which never jumps and is unrelated to the date.
 public enum MonotonicClock {
-    /// The present instant (CLOCK_MONOTONIC, in nanoseconds since about the start of the system).
+    /// The current CLOCK_MONOTONIC time, in nanoseconds since roughly boot.
     public static func now() -> Instant {
         var time = timespec()
         clock_gettime(CLOCK_MONOTONIC, &time)

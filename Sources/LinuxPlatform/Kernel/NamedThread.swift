@@ -2,7 +2,7 @@ internal import CLinux
 internal import Glibc
 internal import Synchronization
 
-/// A thread of its own for work that must not share an executor, with a name that `ps -L` and `top -H` show.
+/// A dedicated thread for work that must not share an executor, with a name that `ps -L` and `top -H` show.
 public final class NamedThread<Value: Sendable>: Sendable {
     private enum State {
         case running([CheckedContinuation<Value, Never>])
@@ -35,7 +35,7 @@ public final class NamedThread<Value: Sendable>: Sendable {
         }
     }
 
-    /// What the thread's body returned, as soon as it has. May be asked for any number of times.
+    /// Waits for the thread's body to return, and returns its result. Can be called any number of times.
     public func value() async -> Value {
         await withCheckedContinuation { continuation in
             let finished: Value? = state.withLock { state in
@@ -60,12 +60,12 @@ public final class NamedThread<Value: Sendable>: Sendable {
     }
 }
 
-/// What a new thread is handed through a C pointer, which knows no generic types.
+/// A type-erased base class, because the C thread entry point cannot use generic types.
 private class AnyThreadBody {
     func run() {}
 }
 
-/// The body, which its maker gave away (`sending`): from the hand-over on, only the new thread touches it.
+/// Holds the `sending` closure, which only the new thread accesses once it has started.
 private final class ThreadBody<Value: Sendable>: AnyThreadBody {
     private let name: String
     private let body: () -> Value

@@ -2,32 +2,32 @@ internal import CLinux
 internal import Glibc
 public import Wire
 
-/// Waits for descriptors to become ready, or for an instant to come: epoll, level-triggered.
+/// A level-triggered epoll instance that waits for ready descriptors or a deadline.
 public final class Poller {
-    /// What the caller knows a descriptor by; any number of descriptors may share one.
+    /// A caller-chosen identifier for a registered descriptor. Several descriptors may share one.
     public struct Token: Hashable, Sendable {
-        /// A number of the caller's choice.
+        /// The value stored in the epoll event's data field.
         public let rawValue: UInt64
 
-        /// The token with this number.
+        /// Creates a token with the given value.
         public init(_ rawValue: UInt64) { self.rawValue = rawValue }
     }
 
-    /// What to wait for.
+    /// The events to wait for.
     public struct Interest: OptionSet, Hashable, Sendable {
-        /// The kernel's event bits.
+        /// The epoll event bits.
         public let rawValue: UInt32
 
-        /// The interest with these event bits.
+        /// Creates an interest from epoll event bits.
         public init(rawValue: UInt32) { self.rawValue = rawValue }
 
-        /// There is something to read or to accept, or the other side has finished.
+        /// Data or a connection is waiting, or the peer has closed (EPOLLIN).
         public static let readable = Interest(rawValue: EPOLLIN.rawValue)
-        /// There is room to write.
+        /// The descriptor can be written (EPOLLOUT).
         public static let writable = Interest(rawValue: EPOLLOUT.rawValue)
     }
 
-    /// One descriptor that is ready.
+    /// A readiness event for one descriptor.
     public struct Event: Hashable, Sendable {
         /// The token that the descriptor was added with.
         public let token: Token
@@ -35,7 +35,7 @@ public final class Poller {
         public let isReadable: Bool
         /// Writing will not block.
         public let isWritable: Bool
-        /// The descriptor has an error, or the other side hung up: reading tells which.
+        /// EPOLLERR or EPOLLHUP is set. A read reveals which.
         public let hasErrorOrHangup: Bool
     }
 
@@ -43,33 +43,33 @@ public final class Poller {
     private var events = [epoll_event](repeating: epoll_event(), count: 64)
     private var usesNanosecondTimeout: Bool
 
-    /// A poller that watches nothing yet.
+    /// Creates a poller with no descriptors.
     public convenience init() throws(SystemError) { try self.init(usesNanosecondTimeout: true) }
 
-    /// A poller that starts with the plain call, or with the one for older kernels.
+    /// Creates a poller. Pass false to use the millisecond epoll_wait fallback for older kernels from the start.
     init(usesNanosecondTimeout: Bool) throws(SystemError) {
         self.usesNanosecondTimeout = usesNanosecondTimeout
         epoll = try Descriptor(epoll_create1(Int32(EPOLL_CLOEXEC)), "make an epoll instance")
     }
 
-    /// Watches a descriptor, which the caller keeps open until it is removed or closed.
+    /// Registers a descriptor. The caller still owns it.
     public func add(_ descriptor: Int32, token: Token, for interest: Interest = .readable) throws(SystemError) {
         try control(EPOLL_CTL_ADD, descriptor, interest, token, "watch a descriptor")
     }
 
-    /// Changes what a watched descriptor is watched for.
+    /// Changes the token and interest of a registered descriptor.
     public func modify(_ descriptor: Int32, token: Token, for interest: Interest) throws(SystemError) {
         try control(EPOLL_CTL_MOD, descriptor, interest, token, "change the watch on a descriptor")
     }
 
-    /// Watches a descriptor no longer; a closed one needs no removing.
+    /// Deregisters a descriptor. Closing a descriptor deregisters it automatically.
     public func remove(_ descriptor: Int32) throws(SystemError) {
         try control(EPOLL_CTL_DEL, descriptor, [], Token(0), "stop watching a descriptor")
     }
 
-    /// Waits until a watched descriptor is ready or the instant has come (nil: for as long as it takes).
+    /// Waits until a registered descriptor is ready or the deadline passes; a nil deadline waits indefinitely.
     ///
-    /// Returns at once when the instant is past. An empty answer means that the time has come, or that a signal arrived.
+    /// Returns at once if the deadline is in the past. An empty result means a timeout or an interrupting signal.
     public func wait(until deadline: Instant?) throws(SystemError) -> [Event] {
         let remaining = deadline.map { max(0, $0.nanoseconds - MonotonicClock.now().nanoseconds) }
         let count = wait(nanoseconds: remaining)
@@ -88,7 +88,8 @@ public final class Poller {
         }
     }
 
-    /// The plain call; where the kernel (before 5.11) or a sandbox lacks nanoseconds, milliseconds rounded up.
+    /// Calls epoll_pwait2. If the kernel (before 5.11) or a sandbox lacks it, uses epoll_wait, rounding up to
+    /// milliseconds.
     private func wait(nanoseconds: Int64?) -> Int32 {
         let capacity = Int32(events.count)
         if usesNanosecondTimeout {

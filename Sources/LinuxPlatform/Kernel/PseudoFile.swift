@@ -1,8 +1,8 @@
 internal import Glibc
 
-/// Reads and writes the small files by which the kernel is set up (sysfs).
+/// Reads and writes small files in sysfs and procfs.
 enum PseudoFile {
-    /// The first 4,096 bytes as text.
+    /// Returns the first 4,096 bytes as text.
     static func read(_ path: String) throws(SystemError) -> String {
         let file = try Descriptor(open(path, O_RDONLY | O_CLOEXEC), "read \(path)")
         var buffer = [UInt8](repeating: 0, count: 4096)
@@ -11,7 +11,7 @@ enum PseudoFile {
         return String(decoding: buffer.prefix(count), as: UTF8.self)
     }
 
-    /// Writes all of the text at once, as sysfs wants it.
+    /// Writes the text in a single write(2) call, as sysfs requires.
     static func write(_ text: String, to path: String) throws(SystemError) {
         let advice = "Allow the service to write there."
         let number = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC)

@@ -1,13 +1,13 @@
 internal import CLinux
 internal import Glibc
 
-/// Real-time scheduling and resident memory for a thread whose deadlines are milliseconds away.
+/// Real-time scheduling and memory locking for a thread with millisecond deadlines.
 public enum RealTime {
-    /// What the system granted; each part that it refused comes with the reason and what would grant it.
+    /// The outcome of `request(priority:)`, with an error and advice for each part that was denied.
     public struct Grant: Hashable, Sendable, CustomStringConvertible {
         /// The priority that the calling thread now has under SCHED_RR; nil if it was refused.
         public let priority: Int32?
-        /// Why the priority was refused.
+        /// Why the priority was denied.
         public let schedulingError: SystemError?
         /// Whether pages, once touched, stay in memory.
         public let isMemoryLocked: Bool
@@ -25,11 +25,11 @@ public enum RealTime {
         }
     }
 
-    /// Asks for SCHED_RR with `priority` (1…99) for the calling thread, and for locked memory for the process.
+    /// Requests SCHED_RR with `priority` (1…99) for the calling thread, and locks the process's memory.
     ///
-    /// Threads and processes that the thread starts do not inherit the priority. Memory is locked as it is touched
-    /// (MCL_ONFAULT), so nothing is made resident that was not needed. It is only locked where no limit applies to it:
-    /// under a limit, locking future memory would make later allocations fail.
+    /// New threads and child processes do not inherit the priority. Pages are locked on first use (MCL_ONFAULT), so
+    /// unused ones do not become resident. Memory is locked only if RLIMIT_MEMLOCK does not apply, because MCL_FUTURE
+    /// under a limit would make later allocations fail.
     public static func request(priority: Int32) -> Grant {
         let scheduling = setPriority(priority)
         let memory = lockMemory()
@@ -38,7 +38,8 @@ public enum RealTime {
             isMemoryLocked: memory == nil, memoryLockError: memory)
     }
 
-    /// Asks for SCHED_RR with `priority` (1…99) for the calling thread alone: nil, or why it was refused.
+    /// Requests SCHED_RR with `priority` (1…99) for the calling thread only. Returns nil on success, otherwise the
+    /// error.
     public static func setPriority(_ priority: Int32) -> SystemError? {
         guard bramble_set_scheduler(SCHED_RR | SCHED_RESET_ON_FORK, priority) != 0 else { return nil }
         return .fromErrno("get real-time priority \(priority)") { code in

@@ -1,25 +1,24 @@
 internal import Glibc
 
-/// A system call that failed: which one, why, and what a person can do about it.
+/// A failed system call: the operation, the errno, and advice for the user.
 public struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// What was attempted, in words a person understands, such as `bind UDP port 7373`.
+    /// A human-readable description of what was attempted, such as `bind UDP port 7373`.
     public let operation: String
     /// The kernel's error number (errno).
     public let code: Int32
-    /// What to do about it, when that is known: a whole sentence.
+    /// A complete sentence that tells the user how to fix the problem, if known.
     public let advice: String?
 
-    /// The failure of `call` with error number `code`.
+    /// Creates an error for `operation` with the errno `code`.
     public init(operation: String, code: Int32, advice: String? = nil) {
         self.operation = operation
         self.code = code
         self.advice = advice
     }
 
-    /// The failure of `call` with this thread's current `errno`: to be made right after the call.
+    /// Creates an error from this thread's current `errno`. Call it immediately after the failed system call.
     ///
-    /// The number is read before anything else. Words that are put together, and what is looked up for the advice, may
-    /// call the system again, and leave another number there.
+    /// `errno` is read first, because building the description or the advice may make system calls that overwrite it.
     public static func fromErrno(
         _ operation: @autoclosure () -> String, advice: (Int32) -> String? = { _ in nil }
     ) -> SystemError {
@@ -27,20 +26,20 @@ public struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
         return SystemError(operation: operation(), code: code, advice: advice(code))
     }
 
-    /// The kernel's own words for the error number, such as `Permission denied`.
+    /// The strerror(3) text for the error number, such as `Permission denied`.
     public var reason: String {
         var text = [CChar](repeating: 0, count: 128)
         guard strerror_r(code, &text, text.count) == 0 else { return "error \(code)" }
         return String(decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }
 
-    /// One line for people: what failed, why, and what to do.
+    /// A one-line message: what failed, why, and what to do.
     public var description: String {
         let failure = "can't \(operation): \(reason)"
         guard let advice else { return failure }
         return "\(failure). \(advice)"
     }
 
-    /// The same failure, with advice for people.
+    /// Returns a copy of this error with the given advice.
     func withAdvice(_ advice: String?) -> SystemError { SystemError(operation: operation, code: code, advice: advice) }
 }

@@ -1,9 +1,9 @@
 internal import CLinux
 
-/// The program's own code in memory.
+/// The executable's code pages in memory.
 public enum TextSegment {
-    /// Has all of it leave the memory; what is used again comes back by itself.
+    /// Evicts all code pages (MADV_DONTNEED_LOCKED). Pages that are used again are faulted back in.
     ///
-    /// Two thirds of what a start needs is never used again, and in a process whose memory is locked it would stay for ever.
+    /// Two thirds of the code run at startup is never used again, and locked memory would keep it resident forever.
     public static func evictPages() { _ = bramble_release_code() }
 }

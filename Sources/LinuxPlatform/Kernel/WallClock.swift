@@ -1,32 +1,33 @@
 internal import CLinux
 internal import Glibc
 
-/// What the clocks of people show, as far as it is known: a Pi has no clock that goes on without power.
+/// The wall-clock time, which may be unknown because a Pi has no battery-backed clock.
 public enum WallClock {
-    /// An instant (seconds since 1970) before which this program was not there: 30 November 2026.
+    /// A lower bound for any valid time, in seconds since 1970: 30 November 2026, before which this program did not
+    /// exist.
     static let minValidTime = 1_796_000_000
-    /// The same: what holds from then on holds now, whatever the clock says.
+    /// A time, in seconds since 1970, that is known to be in the past whatever the clock says.
     public static let buildDate = Int64(minValidTime)
-    /// Where systemd-timesyncd says whether it has set the clock: systemd-timesyncd.service(8).
+    /// The directory where systemd-timesyncd records that it has set the clock: systemd-timesyncd.service(8).
     static let timesyncDirectory = "/run/systemd/timesync"
 
-    /// Reads where the system is, once: a change of its time zone counts from the next start, daylight saving time at once.
+    /// Loads the system time zone. A zone change takes effect on the next start, daylight saving time immediately.
     public static func loadTimeZone() { tzset() }
 
-    /// Whether the clock has been set, so that it can be believed.
+    /// Whether the clock has been synchronized and can be trusted.
     public static var isSynchronized: Bool {
         isSynchronized(time(nil), kernelStatus: bramble_clock_is_synchronized(), timesyncDirectory: timesyncDirectory)
     }
 
-    /// The minute of the day here (0 to 1439); nil if the clock has not been set.
+    /// The local minute of the day (0 to 1439); nil if the clock is not synchronized.
     public static func minuteOfDay() -> Int? { isSynchronized ? minuteOfDay(at: time(nil)) : nil }
 
-    /// What clocks show here, such as `23:14 CET`; nil if the clock has not been set.
+    /// The local time, such as `23:14 CET`; nil if the clock is not synchronized.
     public static func formattedTime() -> String? {
         minuteOfDay() == nil ? nil : formattedTime(at: time(nil))
     }
 
-    /// What clocks show here at an instant (seconds since 1970), with the name of their time.
+    /// Formats a time (seconds since 1970) as local hours, minutes and zone abbreviation.
     static func formattedTime(at time: time_t) -> String? {
         var time = time
         var parts = tm()
@@ -37,7 +38,7 @@ public enum WallClock {
         return "\(numbers[0]):\(numbers[1]) \(String(cString: zone))"
     }
 
-    /// The minute of the day here (0 to 1439) at an instant (seconds since 1970).
+    /// The local minute of the day (0 to 1439) for a time in seconds since 1970.
     static func minuteOfDay(at time: time_t) -> Int? {
         var time = time
         var parts = tm()
@@ -45,9 +46,9 @@ public enum WallClock {
         return Int(parts.tm_hour) * 60 + Int(parts.tm_min)
     }
 
-    /// Whether a clock can be believed.
-    /// - Parameter kernel: what the kernel says: 1 if it is kept in step, 0 if not, -1 where asking is forbidden, as in a
-    ///   sandbox that protects the clock.
+    /// Whether the clock can be trusted.
+    /// - Parameter kernelStatus: 1 if the kernel reports the clock as synchronized, 0 if not, and -1 if the query is
+    ///   forbidden, as in a sandbox that protects the clock.
     static func isSynchronized(_ time: Int, kernelStatus: Int32, timesyncDirectory: String) -> Bool {
         guard time >= minValidTime else { return false }
         if access("\(timesyncDirectory)/synchronized", F_OK) == 0 { return true }

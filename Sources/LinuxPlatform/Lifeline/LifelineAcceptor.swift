@@ -2,13 +2,14 @@ internal import CLinux
 internal import Glibc
 internal import Wire
 
-/// Accepts lifelines and holds them, on the one thread that made it. The work of a turn is bounded, and so is that of a
-/// second, whatever strangers do.
+/// Accepts and holds lifeline connections, on the thread that created it.
+///
+/// The work per loop iteration and per second is bounded, whatever peers do.
 final class LifelineAcceptor {
-    /// How many connections are accepted in a window; who comes later waits in the kernel's queue.
+    /// The accept rate limit. Further connections wait in the listen backlog.
     static let maxAcceptsPerWindow = 16
     static let window = Duration.milliseconds(100)
-    /// How often a connection may send something in a window: a byte every 5 ms, while it sees whether it is acknowledged.
+    /// The read rate limit per connection. A probing peer sends one byte every 5 ms.
     static let maxReadsPerWindow = 40
     private static let receiveBufferSize: Int32 = 16384
     private static let backlog: Int32 = 64
@@ -22,7 +23,7 @@ final class LifelineAcceptor {
         var readCount = 0
         var windowEnd = Instant.zero
 
-        /// Whether it keeps within bounds.
+        /// Counts one read and returns whether the connection is within its rate limit.
         mutating func recordRead(at now: Instant) -> Bool {
             if windowEnd <= now { (windowEnd, readCount) = (now.advanced(by: LifelineAcceptor.window), 0) }
             readCount += 1
@@ -34,21 +35,19 @@ final class LifelineAcceptor {
     let port: UInt16
     private let listeners: [LifelineSocket]
     private let poller: Poller
-    /// Whether the program does its work, and not only this thread.
+    /// Whether the daemon as a whole is making progress, not only this thread.
     private let isDaemonResponsive: (Instant) -> Bool
     private var connections: [UInt64: Connection] = [:]
     private var nextToken = firstConnectionToken
     private var acceptCount = 0
     private var windowEnd = Instant.zero
-    /// Until when nobody is let in.
+    /// When accepting resumes; nil if it is not paused.
     private var pausedUntil: Instant?
-    /// Who is here and who may be.
     var limiter = LifelineConnectionLimiter()
-    /// How many were turned away, or sent away because they talked.
+    /// The number of connections rejected by a connection limit or closed for sending too much.
     private(set) var rejectedCount: UInt64 = 0
 
-    /// Takes the TCP port on every address of the network namespace (port 0: any free one); does without IPv6 where the
-    /// kernel has none.
+    /// Listens on the wildcard addresses; port 0 picks a free one. Falls back to IPv4 only if the kernel has no IPv6.
     init(port: UInt16, poller: Poller, isDaemonResponsive: @escaping (Instant) -> Bool = { _ in true })
         throws(SystemError)
     {
@@ -72,13 +71,13 @@ final class LifelineAcceptor {
         let operation = "listen on TCP port \(port)"
         let type = Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue)
         let socket = try Descriptor.socket(family, type, 0, "a TCP socket")
-        // Connections of an earlier run that are still on their way out do not count as a use of the port.
+        // Allow binding while connections of an earlier run are still closing.
         try check(bramble_set_option(socket.rawValue, SOL_SOCKET, SO_REUSEADDR, 1), operation)
         if family == AF_INET6 {
             try check(bramble_set_option(socket.rawValue, Int32(IPPROTO_IPV6), IPV6_V6ONLY, 1), operation)
         }
-        // Connections inherit it: little room for what is thrown away anyhow, but enough for sixteen acknowledgements at
-        // once while nobody reads (the kernel makes them by the window; with less room they take 40 ms).
+        // Accepted sockets inherit this size. It is small because the data is discarded, but large enough for 16
+        // immediate ACKs while nothing reads. With a smaller receive window, the kernel delays them by 40 ms.
         _ = bramble_set_option(socket.rawValue, SOL_SOCKET, SO_RCVBUF, receiveBufferSize)
         var endpoint = bramble_endpoint(wildcardAddress, port: port)
         guard bramble_bind(socket.rawValue, &endpoint) == 0, listen(socket.rawValue, backlog) == 0 else {
@@ -99,10 +98,10 @@ final class LifelineAcceptor {
         }
     }
 
-    /// When `resume` is to be called.
+    /// When to call `resumeAccepting`.
     var nextDeadline: Instant? { pausedUntil }
 
-    /// Deals with what the poller saw.
+    /// Handles a poller event.
     func handle(_ event: Poller.Event, at now: Instant) {
         guard event.token != Self.listenerToken else { return accept(at: now) }
         guard let received = connections[event.token.rawValue]?.socket.receive() else { return }
@@ -119,7 +118,7 @@ final class LifelineAcceptor {
         }
     }
 
-    /// Lets people in again once a pause is over.
+    /// Resumes accepting connections if the pause has ended.
     func resumeAccepting(at now: Instant) {
         guard let deadline = pausedUntil, deadline <= now else { return }
         pausedUntil = nil
@@ -136,20 +135,20 @@ final class LifelineAcceptor {
                 let number = bramble_accept_from(listener.descriptor, &source)
                 guard number >= 0 else {
                     if [EAGAIN, EINTR, ECONNABORTED].contains(errno) { break }
-                    // The kernel has nothing left for another one, who goes on waiting.
+                    // The kernel is out of resources. The connection stays in the backlog.
                     return pauseAccepting(until: now.advanced(by: Self.resourceErrorBackoff))
                 }
                 acceptCount += 1
                 admit(LifelineSocket(Descriptor(owning: number)), from: source.ip, at: now)
             }
         }
-        // Who waits would wake this thread again and again.
+        // Stop polling the listeners, or pending connections would wake this thread continuously.
         if acceptCount == Self.maxAcceptsPerWindow { pauseAccepting(until: windowEnd) }
     }
 
     private func admit(_ socket: LifelineSocket, from ip: IPAddress?, at now: Instant) {
         guard let ip, limiter.acquire(ip) else {
-            // Whoever only wants to know whether this program runs is to know it all the same.
+            // A peer that only checks liveness still gets its response.
             if isDaemonResponsive(now) { socket.sendLivenessResponse() }
             return rejectedCount += 1
         }
@@ -159,7 +158,7 @@ final class LifelineAcceptor {
     }
 
     private func close(_ token: UInt64) {
-        // A descriptor that is closed leaves the poller by itself.
+        // Closing the descriptor removes it from the poller.
         guard let connection = connections.removeValue(forKey: token) else { return }
         limiter.release(connection.ip)
     }

@@ -1,40 +1,39 @@
 internal import Wire
 
-/// When a lifeline is tried again, and what a refusal means.
+/// The reconnect policy of a lifeline: a burst of fast retries after a disconnect, then exponential backoff.
 ///
-/// Right after the end of a connection a few attempts follow each other closely. One alone could get lost: while a
-/// process dies, its kernel drops what comes between the end of its connections and that of its listener, and TCP would
-/// ask again only after a second. From then on there is a back-off.
+/// A single retry could be lost. While a process exits, its kernel drops SYNs that arrive after its connections close
+/// but before its listener does, and TCP would retransmit only after a second.
 struct LifelineBackoff {
-    /// For how long each of the close attempts is given a chance (milliseconds). The sum is more than a machine
-    /// is silent until the others conclude that it is gone; after that nobody needs to know.
+    /// The timeout of each fast retry, in milliseconds. The sum exceeds the time after which other nodes consider a
+    /// silent node dead anyway.
     static let fastRetryTimeouts: [Int] = [4, 8, 16, 32, 64]
-    /// For how long any other attempt is given a chance.
+    /// The timeout of all other attempts.
     static let connectTimeout = Duration.seconds(3)
     static let initialDelay = Duration.milliseconds(100)
     static let maxDelay = Duration.seconds(5)
-    /// A connection that stood for so long has come to stay.
+    /// A connection that lasts this long counts as stable and resets the backoff.
     static let minStableDuration = Duration.seconds(1)
 
     /// What to do next.
     enum Step: Hashable {
-        /// Try now, and give it up at this instant.
+        /// Connect now, and time out at this instant.
         case connect(until: Instant)
-        /// Try at this instant.
+        /// Connect at this instant.
         case wait(until: Instant)
     }
 
-    /// How many of the close attempts have been made; nil while they are not under way.
+    /// The number of fast retries made; nil outside a burst of fast retries.
     private(set) var fastRetryCount: Int?
     private var delay = initialDelay
 
-    /// Whether a refusal now follows the end of a connection.
+    /// Whether fast retries are in progress, so that a refusal directly follows a disconnect.
     var isFastRetrying: Bool { fastRetryCount != nil }
 
-    /// The first attempt, or the next one after a pause.
+    /// Starts the first attempt, or the next one after a backoff delay.
     mutating func startAttempt(at now: Instant) -> Step { .connect(until: now.advanced(by: Self.connectTimeout)) }
 
-    /// A connection that was established at `since` has ended.
+    /// Handles the end of a connection that was established at `connectedAt`.
     mutating func handleDisconnect(connectedAt: Instant, at now: Instant) -> Step {
         if connectedAt.duration(to: now) >= Self.minStableDuration {
             delay = Self.initialDelay
@@ -43,10 +42,10 @@ struct LifelineBackoff {
         return retryFast(at: now)
     }
 
-    /// An attempt was given up.
+    /// Handles an attempt that ended without a definite result.
     mutating func handleTimeout(at now: Instant) -> Step { isFastRetrying ? retryFast(at: now) : backOff(at: now) }
 
-    /// An attempt was refused, or there was no way for it.
+    /// Handles an attempt that was refused or could not be made.
     mutating func handleFailure(at now: Instant) -> Step { backOff(at: now) }
 
     private mutating func retryFast(at now: Instant) -> Step {

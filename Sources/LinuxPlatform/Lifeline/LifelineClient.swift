@@ -1,22 +1,22 @@
 public import Wire
 
-/// Holds a lifeline to one other node, and takes it up again whenever it ends.
+/// Keeps a lifeline (an idle TCP connection) open to one other node, and reconnects whenever it closes.
 ///
-/// It runs on the thread that made it and never blocks.
+/// The client is confined to the thread that created it and never blocks.
 public final class LifelineClient {
-    /// What the node is to know.
+    /// An event to report to the node.
     public enum Event: Hashable, Sendable {
-        /// An established connection has ended: the process at the other end died, or the network broke it.
+        /// An established connection closed, because the peer process died or the network broke it.
         case disconnected
-        /// Right after that, the kernel at the other end said that nobody listens there any more.
+        /// The immediate reconnect after `disconnected` was refused, so nothing listens on the peer's port any more.
         case refused
     }
 
-    /// How it stands.
+    /// The state of the connection.
     public enum Status: String, Hashable, Sendable {
-        /// There is none, and the next attempt is in a while.
+        /// Disconnected, and waiting for the next attempt.
         case waiting
-        /// An attempt is under way.
+        /// A connection attempt is in progress.
         case calling
         /// The connection is established.
         case held
@@ -28,24 +28,25 @@ public final class LifelineClient {
         case connected(LifelineSocket, since: Instant, readCount: Int)
     }
 
-    /// Several virtual routers of one holder ask at about the same time.
+    /// Coalesces probes, because several virtual routers with the same holder request one at about the same time.
     private static let minProbeInterval = Duration.milliseconds(5)
 
-    /// The other end. The TCP port has the number of the UDP port of gossip.
+    /// The peer's address. The TCP port number is the same as the UDP gossip port.
     public let address: SocketAddress
     private let token: Poller.Token
     private let excludedAddresses: Set<IPAddress>
     private var state: State
     private var backoff = LifelineBackoff()
-    /// Whether a sign of life was asked for, and is not given yet.
+    /// Whether a probe has been sent and its acknowledgement is still outstanding.
     private var isProbePending = false
-    /// When a byte was sent last, to which that would be the answer.
+    /// When the last probe byte was sent.
     private var probeSentAt: Instant?
-    /// How many segments had been acknowledged before that was asked.
+    /// The number of acknowledged segments before the pending probe was sent.
     private var deliveredBeforeProbe: Int64?
 
-    /// A lifeline to `address`, tried first at `now`, which is when `deadlineReached` is to be called.
-    /// - Parameter avoided: the floating addresses, at neither end of which a lifeline may hang: they move.
+    /// Creates a lifeline to `address`. The first attempt is due at `now`, so call `deadlineReached` then.
+    /// - Parameter excludedAddresses: the floating addresses, which neither end may use because they move between
+    ///   nodes.
     public init(
         to address: SocketAddress, token: Poller.Token, avoiding excludedAddresses: Set<IPAddress>, at now: Instant
     ) {
@@ -55,7 +56,7 @@ public final class LifelineClient {
         state = .waiting(until: now)
     }
 
-    /// How it stands.
+    /// The current state of the connection.
     public var status: Status {
         switch state {
         case .waiting: .waiting
@@ -64,9 +65,11 @@ public final class LifelineClient {
         }
     }
 
-    /// Asks the kernel at the other end for a sign of life: that it acknowledges a byte. To ask again is to send another:
-    /// one that gets lost is repeated by TCP too late to matter, but one after it that arrives is acknowledged (SACK).
-    /// - Returns: whether it is asked. Without a connection it can't be.
+    /// Sends one byte as a liveness probe, which the peer's kernel acknowledges.
+    ///
+    /// Each call sends another byte: TCP retransmits a lost byte too late to matter, but a later one is acknowledged by
+    /// SACK.
+    /// - Returns: whether a probe is in flight; false without a connection.
     public func sendProbe(at now: Instant) -> Bool {
         guard case .connected(let socket, _, _) = state else { return false }
         let isNew = !isProbePending
@@ -78,7 +81,7 @@ public final class LifelineClient {
         return isProbePending
     }
 
-    /// Whether the sign of life that was asked for has been given; true once.
+    /// Returns true, once, when the pending probe has been acknowledged.
     public func takeProbeAck() -> Bool {
         guard isProbePending, case .connected(let socket, _, _) = state else { return false }
         let isAcknowledged = socket.deliveredSegments.map { $0 != deliveredBeforeProbe } ?? socket.isAcknowledged
@@ -86,7 +89,7 @@ public final class LifelineClient {
         return isAcknowledged
     }
 
-    /// When to call `deadlineReached`; nil while a connection is held.
+    /// When to call `deadlineReached`; nil while connected.
     public var nextDeadline: Instant? {
         switch state {
         case .waiting(let deadline), .connecting(_, let deadline): deadline
@@ -94,7 +97,7 @@ public final class LifelineClient {
         }
     }
 
-    /// Time has come to, or passed, `nextDeadline`.
+    /// Starts or times out a connection attempt once `nextDeadline` has passed.
     public func deadlineReached(with poller: Poller, at now: Instant) -> [Event] {
         switch state {
         case .waiting(let deadline) where deadline <= now: perform(backoff.startAttempt(at: now), with: poller, at: now)
@@ -104,7 +107,7 @@ public final class LifelineClient {
         }
     }
 
-    /// Deals with what the poller saw.
+    /// Handles a poller event for this lifeline.
     public func handleEvent(with poller: Poller, at now: Instant) -> [Event] {
         switch state {
         case .waiting: return []
@@ -116,7 +119,7 @@ public final class LifelineClient {
             case .data where readCount < LifelineAcceptor.maxReadsPerWindow:
                 state = .connected(socket, since: since, readCount: readCount + 1)
                 return []
-            // Whoever talks so much is no node.
+            // A real node never sends this much.
             case .data: return perform(backoff.handleFailure(at: now), with: poller, at: now)
             case .closed:
                 return [.disconnected]
@@ -126,7 +129,7 @@ public final class LifelineClient {
     }
 
     private func perform(_ step: LifelineBackoff.Step, with poller: Poller, at now: Instant) -> [Event] {
-        // This lets go of the socket before, which leaves the poller by being closed.
+        // Replacing the state closes the previous socket, which also removes it from the poller.
         (isProbePending, probeSentAt, deliveredBeforeProbe) = (false, nil, nil)
         switch step {
         case .wait(let deadline):
@@ -157,7 +160,7 @@ public final class LifelineClient {
                 return []
             }
             return perform(backoff.handleFailure(at: now), with: poller, at: now)
-        // What happened while this process stood still is no news: it is asked again.
+        // A refusal seen after the deadline may be stale because this process was stalled, so try again.
         case .refused where backoff.isFastRetrying && deadline < now:
             return perform(backoff.handleTimeout(at: now), with: poller, at: now)
         case .refused:

@@ -3,26 +3,25 @@ internal import Glibc
 internal import Synchronization
 public import Wire
 
-/// Lets the other nodes hold lifelines to this one: TCP connections that the kernel ends as soon as this process dies.
+/// Accepts lifelines from other nodes: TCP connections that the kernel closes as soon as this process dies.
 ///
-/// It has a thread of its own, and that thread a table of descriptors of its own. A process that is killed gives back
-/// its memory before its descriptors, and both only with the last of the threads that share them. This thread shares its
-/// descriptors with none, and at real-time priority it is among the first to end: what it holds is closed at once.
-/// Otherwise it takes milliseconds, and on a busy machine tens of them. Besides, a flood of connections is nothing that
-/// the node thread would notice.
+/// The listener runs on a dedicated thread with a private file descriptor table (`unshare(CLONE_FILES)`). A killed
+/// process frees its memory before it closes its descriptors, and both only when the last thread sharing them exits.
+/// That takes milliseconds, or tens of them under load. This thread shares no descriptors and, at real-time priority,
+/// exits among the first, so its connections close at once. It also isolates the node thread from connection floods.
 public final class LifelineListener: Sendable {
-    /// What it holds.
+    /// Connection statistics.
     public struct Statistics: Hashable, Sendable {
-        /// How many lifelines are held from each address.
+        /// The number of open lifelines per peer address.
         public var connectionCounts: [IPAddress: Int] = [:]
-        /// How many connections were turned away because there was no place, or ended because they talked.
+        /// The number of connections rejected by a connection limit or closed for sending too much.
         public var rejectedCount: UInt64 = 0
     }
 
     private struct ListenerState {
         var members: Set<IPAddress> = []
         var isClosing = false
-        /// The port, once the thread has it.
+        /// The bound port or the bind error, set by the listener thread.
         var bindResult: Result<UInt16, SystemError> = .failure(
             SystemError(operation: "listen for lifelines", code: EAGAIN))
         var statistics = Statistics()
@@ -35,15 +34,16 @@ public final class LifelineListener: Sendable {
     private let replyEvent: EventFD
     private static let commandToken = Poller.Token(0)
 
-    /// Takes the TCP port on every address of the calling thread's network namespace (port 0: any free one) and begins
-    /// to listen; at this real-time priority (1…99), if that is granted.
+    /// Starts listening on the wildcard addresses of the calling thread's network namespace; port 0 picks a free one.
+    ///
+    /// The listener thread runs at the real-time `priority` (1…99) if that is permitted.
     public init(port: UInt16, priority: Int32? = nil) throws(SystemError) {
         let shared = SharedState()
         let (commandEvent, replyEvent) = (try EventFD(), try EventFD())
         self.shared = shared
         self.commandEvent = commandEvent
         self.replyEvent = replyEvent
-        // Only the numbers: the objects belong to the table that the other threads share.
+        // Pass raw descriptors only: the owning objects belong to the descriptor table of the other threads.
         let rawDescriptors = (commandEvent.descriptor, replyEvent.descriptor)
         _ = try NamedThread(name: "lifelines") {
             Self.threadMain(shared, port, priority, commandEvent: rawDescriptors.0, replyEvent: rawDescriptors.1)
@@ -57,10 +57,10 @@ public final class LifelineListener: Sendable {
 
     deinit { close() }
 
-    /// What is held now.
+    /// The current connection statistics.
     public var statistics: Statistics { shared.value.withLock { $0.statistics } }
 
-    /// Says at which addresses members are known: they have places that strangers can't take.
+    /// Sets the addresses of known members, for which connection slots are reserved.
     public func update(members: Set<IPAddress>) {
         let isNew = shared.value.withLock { shared in
             defer { shared.members = members }
@@ -69,14 +69,16 @@ public final class LifelineListener: Sendable {
         if isNew { commandEvent.signal() }
     }
 
-    /// The program has done a part of its work. Who asks whether it runs is answered as long as this goes on: this thread
-    /// may live while all others hang.
+    /// Records that the daemon is making progress.
+    ///
+    /// Liveness requests are answered only while heartbeats continue, because the listener thread may run while all
+    /// others hang.
     public func recordHeartbeat(at now: Instant) { shared.lastHeartbeat.store(now.nanoseconds, ordering: .relaxed) }
 
-    /// How long the program may be silent: its node thread turns several times a second.
+    /// How long after the last heartbeat the daemon counts as hung. The node thread sends several per second.
     private static let heartbeatTimeout = Duration.seconds(3)
 
-    /// Ends all connections and gives the port back, before it returns. Whoever holds a lifeline sees that at once.
+    /// Closes all connections and the listening sockets before returning. Peers notice immediately.
     public func close() {
         let isOpen = shared.value.withLock { shared in
             defer { shared.isClosing = true }
@@ -87,7 +89,7 @@ public final class LifelineListener: Sendable {
         Self.wait(for: replyEvent)
     }
 
-    /// Waits for the thread, however busy the machine is: it always answers, and until then it needs the descriptors.
+    /// Waits for the listener thread without a timeout: it always replies, and needs the eventfds until it has.
     private static func wait(for replyEvent: EventFD) {
         var pollDescriptor = pollfd(fd: replyEvent.descriptor, events: Int16(POLLIN), revents: 0)
         while poll(&pollDescriptor, 1, -1) < 0 && errno == EINTR {}
@@ -96,20 +98,20 @@ public final class LifelineListener: Sendable {
 
     private final class SharedState: Sendable {
         let value = Mutex(ListenerState())
-        /// When the program did its last work, by the monotonic clock.
+        /// The monotonic time of the last heartbeat, in nanoseconds.
         let lastHeartbeat = Atomic(MonotonicClock.now().nanoseconds)
     }
 
-    // MARK: The thread
+    // MARK: - Listener thread
 
     private static func threadMain(
         _ shared: SharedState, _ port: UInt16, _ priority: Int32?, commandEvent: Int32, replyEvent: Int32
     ) {
-        // Where it is refused, all is as it would be with a shared table.
+        // If unshare is denied, the thread keeps working with the shared descriptor table.
         _ = bramble_own_descriptors(commandEvent, replyEvent)
         if let priority { _ = RealTime.setPriority(priority) }
         runEventLoop(shared, port, commandEvent: commandEvent, replyEvent: replyEvent)
-        // Only now is everything closed.
+        // Reply only now that all sockets are closed.
         signal(replyEvent)
     }
 

@@ -2,61 +2,61 @@ internal import CLinux
 internal import Glibc
 internal import Wire
 
-/// One end of a lifeline: a TCP connection over which nothing need flow. Closed when the object goes away.
+/// One end of a lifeline: a non-blocking, normally idle TCP connection. Closed on deinitialization.
 final class LifelineSocket {
-    /// What reading came to.
+    /// The result of a read.
     enum ReadResult: Hashable {
-        /// Nothing has come.
+        /// No data is available.
         case wouldBlock
-        /// Some bytes came, and were thrown away.
+        /// Data was read and discarded.
         case data
-        /// The connection has ended, whichever way.
+        /// The connection was closed or failed.
         case closed
     }
 
-    /// What connecting came to.
+    /// The result of a connection attempt.
     enum ConnectResult: Hashable {
         case inProgress
         case connected
-        /// The other kernel says that nobody listens there.
+        /// Nothing listens on the peer's port (ECONNREFUSED).
         case refused
-        /// It was accepted and ended in one, as by a listener that is on its way out.
+        /// The connection was accepted and immediately reset, for example by a listener that is shutting down.
         case reset
-        /// There is no way there now, or this kernel has nothing left.
+        /// The peer is unreachable, or the local kernel is out of resources.
         case failed
     }
 
-    /// A peer that vanished is noticed within 16 seconds. Nothing depends on it: advertisements say much sooner that a
-    /// node is gone. This is for giving the connection back.
+    /// TCP keepalive settings, in seconds, that detect a vanished peer within 16 seconds. They only free the
+    /// connection: advertisements reveal a dead node much sooner.
     private static let keepAlive: (idle: Int32, interval: Int32) = (10, 2)
 
     private let socket: Descriptor
 
-    /// Takes over a connection that was accepted.
+    /// Takes ownership of a TCP socket and configures it.
     init(_ socket: consuming Descriptor) {
         bramble_keep_alive(socket.rawValue, Self.keepAlive.idle, Self.keepAlive.interval)
-        // What is asked must not wait for what was asked before.
+        // Disable Nagle's algorithm, so that a probe does not wait for the previous one's ACK.
         _ = bramble_set_option(socket.rawValue, Int32(IPPROTO_TCP), TCP_NODELAY, 1)
         self.socket = socket
     }
 
-    /// Makes a socket that connects to nobody yet, for an address of this kind.
+    /// Creates an unconnected socket for the address family of `ip`.
     convenience init(for ip: IPAddress) throws(SystemError) {
         let type = Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue)
         self.init(try .socket(ip.isIPv4 ? AF_INET : AF_INET6, type, 0, "a TCP socket"))
     }
 
-    /// To be watched: for writing while it connects, for reading from then on.
+    /// The file descriptor to poll: for writing while connecting, then for reading.
     var descriptor: Int32 { socket.rawValue }
 
-    /// Begins to connect; never blocks.
+    /// Starts connecting; never blocks.
     func connect(to address: SocketAddress) -> ConnectResult {
         var endpoint = bramble_endpoint(address.ip, port: address.port, interface: address.interface)
         guard bramble_connect(socket.rawValue, &endpoint) != 0 else { return .connected }
         return Self.connectResult(errno)
     }
 
-    /// What became of connecting, once the socket can be written.
+    /// Returns the result of `connect(to:)`. Call this once the socket is writable.
     func finishConnect() -> ConnectResult {
         let code = bramble_pending_error(socket.rawValue)
         guard code == 0 else { return Self.connectResult(code) }
@@ -72,24 +72,23 @@ final class LifelineSocket {
         }
     }
 
-    /// The address at this end, once it is connected.
+    /// The local address, once connected.
     var localAddress: IPAddress? {
         var local = bramble_endpoint()
         return bramble_local_endpoint(socket.rawValue, &local) == 0 ? local.ip : nil
     }
 
-    /// Sends a byte, which the other kernel acknowledges at once, whatever its process does.
-    /// - Returns: whether it is on its way. After a loss that TCP repairs it may only be queued.
+    /// Sends a byte that the peer's kernel acknowledges at once, even if its process hangs.
+    /// - Returns: whether the byte was transmitted. During TCP loss recovery it may only be queued.
     func sendProbe() -> Bool { send(0) && bramble_unsent(socket.rawValue) <= 0 }
 
-    /// What asks the program at the other end whether it runs, and what says that it does (ENQ and ACK in ASCII). A version
-    /// that does not know the question throws it away.
+    /// The liveness request and response bytes (ASCII ENQ and ACK). Versions that do not know the request discard it.
     private static let (livenessRequest, livenessResponse) = (UInt8(0x05), UInt8(0x06))
 
-    /// Asks the program at the other end, which alone can answer, and no kernel in its place.
+    /// Sends a liveness request, which only the peer process can answer, not its kernel.
     func sendLivenessRequest() -> Bool { send(Self.livenessRequest) }
 
-    /// Says that this program runs.
+    /// Tells the peer that this process is responsive.
     func sendLivenessResponse() { _ = send(Self.livenessResponse) }
 
     private func send(_ byte: UInt8) -> Bool {
@@ -97,20 +96,19 @@ final class LifelineSocket {
         return Glibc.send(socket.rawValue, &byte, 1, Int32(MSG_DONTWAIT) | Int32(MSG_NOSIGNAL)) == 1
     }
 
-    /// Whether all that was sent has been acknowledged.
+    /// Whether all sent data has been acknowledged.
     var isAcknowledged: Bool { bramble_unacknowledged(socket.rawValue) == 0 }
 
-    /// How many segments have been acknowledged, those too that arrived where others before them were lost; nil where the
-    /// kernel does not tell.
+    /// The number of acknowledged segments, including by SACK (tcpi_delivered); nil if the kernel does not report it.
     var deliveredSegments: Int64? {
         let count = bramble_delivered(socket.rawValue)
         return count < 0 ? nil : Int64(count)
     }
 
-    /// Reads a little, never blocking, and throws it away.
+    /// Reads and discards up to 32 bytes; never blocks.
     func discardInput() -> ReadResult { receive().reading }
 
-    /// Reads a little, never blocking, and says whether it was asked if this program runs.
+    /// Reads up to 32 bytes without blocking. `isAsked` is true if they contain a liveness request.
     func receive() -> (reading: ReadResult, isAsked: Bool) {
         var buffer: (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)
         let count = withUnsafeMutableBytes(of: &buffer) {

@@ -2,18 +2,19 @@ internal import CLinux
 internal import Glibc
 public import Wire
 
-/// Finds out whether a TCP port of this machine is open, without the server noticing.
+/// Checks whether a local TCP port is open, without the server noticing.
 ///
-/// Servers punish a client that connects and says nothing: MariaDB blocks its address after 100 times, and OpenSSH 9.8 refuses it for
-/// minutes. So the probe holds back the last ACK of the handshake and resets the connection, and `accept` never returns it.
+/// Servers penalize clients that connect and send nothing: MariaDB blocks the address after 100 times, and OpenSSH 9.8
+/// refuses it for minutes. So the probe holds back the last ACK of the handshake and resets the connection, and
+/// `accept` never returns it.
 public enum PortProbe {
-    /// What the kernel has answered.
+    /// The result of a probe.
     public enum Result: Hashable, Sendable {
-        /// Something listens.
+        /// A socket listens on the port.
         case open
-        /// Nothing does, or there is no such address.
+        /// Nothing listens on the port, or the address does not exist.
         case closed
-        /// Nothing in time: a firewall drops the packets, or the server's backlog is full.
+        /// No response in time: a firewall drops the packets, or the server's backlog is full.
         case timedOut
     }
 
@@ -28,7 +29,7 @@ public enum PortProbe {
         return attempt.result
     }
 
-    /// The same for a thread that may wait.
+    /// Like `run(_:)`, but blocks the calling thread.
     public static func runBlocking(_ address: SocketAddress) -> Result {
         var attempt = Attempt(address)
         while attempt.isPending { attempt.poll(timeout: pollInterval) }
@@ -49,7 +50,7 @@ public enum PortProbe {
             setsockopt(socket.descriptor, SOL_SOCKET, SO_LINGER, &reset, socklen_t(MemoryLayout<linger>.size))
             (self.socket, result) = (socket, .timedOut)
             record(socket.connect(to: address))
-            // On the machine itself, the answer is usually there when `connect` returns.
+            // For a local address, the result is usually known when `connect` returns.
             poll(timeout: .zero)
         }
 

@@ -1,10 +1,11 @@
 public import Wire
 
-/// Knocks at TCP ports of other machines, at all of them at once.
+/// Probes TCP ports on several machines concurrently, blocking the calling thread.
 public enum PortProbeBatch {
     private static let cancellationToken = Poller.Token(.max)
 
-    /// What each knock came to, after some seconds at most; nil if `ended` rang before.
+    /// Returns the outcome for each address within a few seconds; nil if `cancellation` is signalled first or polling
+    /// fails.
     public static func run(
         addresses: [SocketAddress], cancelledBy cancellation: EventFD? = nil
     ) -> [SocketAddress: RemotePortProber.Outcome]? {

@@ -1,22 +1,22 @@
 internal import Glibc
 public import Wire
 
-/// Finds out whether somebody listens at a TCP port of another machine, and if it is to be asked, whether Bramble runs there.
+/// Probes TCP ports on other machines, and optionally checks that Bramble responds there.
 ///
-/// A connection alone does not tell: the kernel accepts it for a program that hangs, too. It runs on the thread that made it
-/// and never blocks.
+/// A successful connection alone does not show that, because the kernel also accepts connections for a hung process.
+/// The prober is confined to the thread that created it and never blocks.
 public final class RemotePortProber {
-    /// What a knock came to.
+    /// The result of a probe.
     public enum Outcome: Hashable, Sendable {
-        /// Bramble has answered there: only to who asks.
+        /// Bramble responded to the liveness request. Only possible if the probe checks liveness.
         case responded
-        /// Somebody listens there; if it was asked, it has not answered.
+        /// The connection was accepted, but the liveness request, if any, got no response.
         case accepted
-        /// The machine is there, and nobody listens.
+        /// The host is up, but nothing listens on the port.
         case refused
-        /// This kernel knows no way there, or the machine does not answer on this link.
+        /// There is no route to the host, or it does not respond to address resolution on this link.
         case unreachable
-        /// Nothing was heard in time.
+        /// No response arrived in time.
         case timedOut
     }
 
@@ -24,25 +24,27 @@ public final class RemotePortProber {
         let socket: LifelineSocket
         let checksLiveness: Bool
         var deadline: Instant
-        /// Whether there is a connection, over which the answer is awaited.
+        /// Whether the connection is established and the liveness response is pending.
         var isConnected = false
     }
 
-    /// The kernel asks three times, once a second, who has an address on the link, before it gives up.
+    /// Long enough for address resolution to fail: the kernel sends three requests, one per second.
     private static let connectTimeout = Duration.seconds(4)
-    /// How long a program may take for its answer: it has a thread for it that waits for nothing else.
+    /// How long to wait for the liveness response, which the peer sends from a dedicated thread.
     private static let responseTimeout = Duration.seconds(2)
 
     private var attempts: [UInt64: Attempt] = [:]
 
-    /// One that knocks nowhere yet.
+    /// Creates a prober with no probes in progress.
     public init() {}
 
-    /// When to call `expireProbes`; nil while nobody is waited for.
+    /// When to call `expireProbes`; nil if no probe is in progress.
     public var nextDeadline: Instant? { attempts.values.map(\.deadline).min() }
 
-    /// Knocks at `address`, and asks there whether Bramble runs, if that is wanted. The answer may be there at once; else the
-    /// poller tells under `token`, or time does.
+    /// Starts a probe of `address`, optionally with a liveness request after connecting.
+    ///
+    /// Returns the outcome if it is known at once. Otherwise it comes from `handleEvent` for `token`, or from
+    /// `expireProbes`.
     public func startProbe(
         at address: SocketAddress, checkingLiveness checksLiveness: Bool, token: Poller.Token, with poller: Poller,
         now: Instant
@@ -55,7 +57,7 @@ public final class RemotePortProber {
         return handleConnectResult(socket.connect(to: address), attempt, token, with: poller, at: now)
     }
 
-    /// The poller saw something under this token; nil if that was no answer yet.
+    /// Handles a poller event for `token`. Returns nil if the probe is still in progress.
     public func handleEvent(_ token: Poller.Token, with poller: Poller, at now: Instant) -> Outcome? {
         guard let attempt = attempts.removeValue(forKey: token.rawValue) else { return nil }
         guard attempt.isConnected else {
@@ -69,7 +71,7 @@ public final class RemotePortProber {
         return nil
     }
 
-    /// Those who have not answered in time, once each, in the order of their tokens.
+    /// Removes the probes whose deadline has passed and returns their outcomes in token order.
     public func expireProbes(at now: Instant) -> [(token: Poller.Token, answer: Outcome)] {
         let expired = attempts.filter { $0.value.deadline <= now }.sorted { $0.key < $1.key }
         for (number, _) in expired { attempts[number] = nil }

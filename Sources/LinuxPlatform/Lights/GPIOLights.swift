@@ -1,17 +1,17 @@
 internal import CGpiod
 internal import Glibc
 
-/// Three lamps on GPIO lines, through libgpiod.
+/// Three LEDs on GPIO lines, controlled through libgpiod.
 ///
-/// The lines go low when this object goes away. When the process ends without that, the kernel takes them back, and what
-/// becomes of their level is the driver's affair: a Pi's own kernel keeps it unless `dtparam=strict_gpiod` is set, until
-/// somebody takes the lines once more and gives them back. While the process hangs, the last level stays in any case.
+/// Deinitialization drives the lines low. If the process dies instead, the kernel releases them and the driver decides
+/// their level: unless `dtparam=strict_gpiod` is set, the Raspberry Pi kernel keeps it until the lines are requested
+/// and released again. A hung process always keeps the last level.
 public final class GPIOLights: LightOutput {
-    /// How the lines may be found.
+    /// How to find the GPIO lines.
     public enum LineLookup: Hashable, Sendable {
-        /// Only by the names that a device tree overlay gives them: then someone has wired lamps to them.
+        /// Only by the names that a device tree overlay assigns, which shows that LEDs are wired to them.
         case names
-        /// By name or, failing that, as the BCM numbers 17, 27 and 22 on the chip that a Pi has, whatever is wired there.
+        /// By name, falling back to BCM numbers 17, 27 and 22 on a Pi's GPIO chip, whatever is wired there.
         case namesOrNumbers
     }
 
@@ -19,15 +19,16 @@ public final class GPIOLights: LightOutput {
     private let yellow: Line
     private let red: Line
 
-    /// Takes the three lines, dark: `bramble-green`, `bramble-yellow` and `bramble-red`, each found as `search` says. The
-    /// chips' device files are in `devices`.
+    /// Requests the lines `bramble-green`, `bramble-yellow` and `bramble-red` as outputs, initially low.
+    ///
+    /// `devices` is the directory that contains the GPIO chip device files.
     public init(_ lookup: LineLookup, devices: String = "/dev") throws(SystemError) {
         green = try Line(devices, lookup, name: "bramble-green", offset: 17)
         yellow = try Line(devices, lookup, name: "bramble-yellow", offset: 27)
         red = try Line(devices, lookup, name: "bramble-red", offset: 22)
     }
 
-    /// Sets the lines that have changed; the ACT light is not here.
+    /// Sets the lines that have changed and ignores `act`.
     public func set(green: Bool, yellow: Bool, red: Bool, act: Bool) throws(SystemError) {
         try self.green.set(green)
         try self.yellow.set(yellow)
@@ -38,7 +39,7 @@ public final class GPIOLights: LightOutput {
     fileprivate static let chipLabels = ["pinctrl-bcm2835", "pinctrl-bcm2711", "pinctrl-rp1"]
 }
 
-/// One output line.
+/// One GPIO output line.
 private final class Line {
     private let name: String
     private let line: UnsafeMutablePointer<bramble_line>

@@ -1,10 +1,10 @@
-/// Something that shows the status lights.
+/// A device that shows the status lights.
 ///
-/// The caller decides what is lit at each moment, patterns included; an output only sets levels, and does nothing
-/// when they are as they were. A level lasts until the next one: what stays lit while the process hangs, or after it was
-/// killed, each output says of itself.
+/// The caller decides what is lit at each moment, including blink patterns. An output only sets levels and skips
+/// unchanged ones. Each output documents what stays lit if the process hangs or is killed.
 public protocol LightOutput {
-    /// Lights or darkens each lamp: green (this node), yellow (the cluster), red (trouble), and the Pi's own ACT light.
-    /// Lamps that the output does not have are passed over.
+    /// Turns each light on or off: green (this node), yellow (the cluster), red (a problem), and the Pi's ACT LED.
+    ///
+    /// Lights that the output does not have are ignored.
     func set(green: Bool, yellow: Bool, red: Bool, act: Bool) throws(SystemError)
 }

@@ -1,15 +1,15 @@
 public import Wire
 
-/// Why avahi-daemon did not do what it was asked.
+/// An error from a request to avahi-daemon.
 public enum AvahiError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// It is not on the bus.
+    /// avahi-daemon is not on the bus.
     case notRunning
-    /// This machine says other records of the name, its own host name's perhaps.
+    /// This machine already publishes other records for the name, possibly as its host name.
     case collision
-    /// Whatever else, in its words or the bus's.
+    /// Any other error, with the message from Avahi or D-Bus.
     case other(String)
 
-    /// For people.
+    /// A human-readable message.
     public var description: String {
         switch self {
         case .notRunning: "avahi-daemon isn't running"
@@ -19,41 +19,41 @@ public enum AvahiError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// Speaks to avahi-daemon over its D-Bus interface: publishes records, and hears of those of others.
+/// A D-Bus client for avahi-daemon that publishes mDNS records and browses for those of other hosts.
 ///
-/// Used on one thread, which waits for each answer, for two seconds at most. Avahi takes back all that was published
-/// when this value goes away, and when its process dies.
+/// Use it from one thread. Each call blocks for at most two seconds. Avahi withdraws all published records when this
+/// object is deinitialized or the process dies.
 public final class AvahiClient {
-    /// What avahi-daemon is doing (AvahiServerState).
+    /// The state of avahi-daemon (AvahiServerState).
     public enum ServerState: Int32, Hashable, Sendable {
         case invalid, registering, running, collision, failure
     }
 
-    /// Something that happened.
+    /// An event from avahi-daemon or the bus.
     public enum Event: Hashable, Sendable {
-        /// avahi-daemon is on the bus, and knows nothing of us.
+        /// avahi-daemon joined the bus, and has no state for this client.
         case daemonStarted
-        /// It has gone, with all that was published.
+        /// avahi-daemon left the bus, and all published records are gone.
         case daemonStopped
-        /// It does something else now.
+        /// The server state changed.
         case stateChanged(ServerState)
-        /// Somebody says this record.
+        /// A browsed record appeared (ItemNew).
         case recordAdded(DiscoveredRecord)
-        /// Nobody says it any more.
+        /// A browsed record disappeared (ItemRemove).
         case recordRemoved(DiscoveredRecord)
-        /// Whoever has such records has had the time to say so.
+        /// The initial browse for this key is complete: all hosts have had time to respond (AllForNow).
         case browseCompleted(MulticastRecordKey)
-        /// What was published under this handle is withdrawn: somebody else's says something else, or it failed.
+        /// The entry group was withdrawn, because of a collision with another host's records or a failure.
         case withdrawn(EntryGroup)
-        /// It listens no more.
+        /// A record browser failed, with this message.
         case browserFailed(String)
     }
 
-    /// Records that were published together.
+    /// A handle to an Avahi entry group: records that were published together.
     public struct EntryGroup: Hashable, Sendable {
         let path: String
 
-        /// The handle of an object of Avahi's.
+        /// Creates a handle from a D-Bus object path.
         public init(path: String) { self.path = path }
     }
 
@@ -62,18 +62,19 @@ public final class AvahiClient {
     private static let entryGroupInterface = "org.freedesktop.Avahi.EntryGroup"
     private static let browserInterface = "org.freedesktop.Avahi.RecordBrowser"
     private static let busName = "org.freedesktop.DBus"
-    /// AVAHI_IF_UNSPEC and AVAHI_PROTO_UNSPEC: on all interfaces, by both versions of IP.
+    /// AVAHI_IF_UNSPEC and AVAHI_PROTO_UNSPEC: all interfaces, both IP versions.
     private static let unspecified = BusValue.int32(-1)
     /// AVAHI_LOOKUP_USE_MULTICAST and AVAHI_PUBLISH_USE_MULTICAST.
     private static let (lookUpByMulticast, publishByMulticast) = (UInt32(2), UInt32(256))
     private static let dnsClassIN = UInt16(1)
 
     private let connection: SystemBus
-    /// avahi-daemon's own name on the bus: what others send is not its.
+    /// avahi-daemon's unique bus name. Signals from other senders are ignored.
     private var owner: String?
+    /// The key that each record browser looks for, by object path.
     private var browsers: [String: MulticastRecordKey] = [:]
 
-    /// Connects to the bus, and asks to be told when avahi-daemon comes and goes.
+    /// Connects to the system bus and subscribes to avahi-daemon's start, stop and state changes.
     public init() throws(SystemError) {
         connection = try SystemBus()
         do throws(BusError) {
@@ -86,26 +87,26 @@ public final class AvahiClient {
         }
     }
 
-    /// To be watched for `interest`, which changes.
+    /// The file descriptor to poll for `interest`.
     public var descriptor: Int32 { connection.descriptor }
 
-    /// What to watch the descriptor for.
+    /// The events to poll the descriptor for. They change over time.
     public var interest: Poller.Interest { connection.interest }
 
-    /// When `readEvents()` is to be asked though the descriptor is not ready; past when there is something already.
+    /// When to call `readEvents()` even if the descriptor is not ready; in the past if messages are already queued.
     public var deadline: Instant? { connection.deadline }
 
-    /// Whether avahi-daemon does something for this client.
+    /// Whether this client has active record browsers.
     public var isBrowsing: Bool { !browsers.isEmpty }
 
-    /// Looks whether avahi-daemon is on the bus; without it, that is the failure.
+    /// Looks up avahi-daemon's unique bus name. Throws `notRunning` if the daemon is not on the bus.
     public func findDaemon() throws(AvahiError) {
         owner = nil
         let getNameOwner = (Self.busName, "/org/freedesktop/DBus", Self.busName, "GetNameOwner")
         owner = try call(method: getNameOwner, [.string(Self.serviceName)]).readString()
     }
 
-    /// Begins to watch over these records, and answers what avahi-daemon is doing.
+    /// Starts browsing for the given records and returns the server state.
     public func startBrowsing(for keys: [MulticastRecordKey]) throws(AvahiError) -> ServerState {
         browsers = [:]
         try findDaemon()
@@ -121,13 +122,13 @@ public final class AvahiClient {
         return state.flatMap(ServerState.init) ?? .invalid
     }
 
-    /// Has records said from now on.
+    /// Publishes records in a new entry group.
     ///
-    /// They are *shared* ones (RFC 6762 §2): several members may say the same name at a time, with one address or with
-    /// several, and no two of them conflict. Unique ones would be probed for, a second after each take-over, and members
-    /// that hold one address each, or that are parted and meet again, would take the name from each other. The price is
-    /// that Avahi does not look for strangers with the name: whoever publishes must have watched first. No reverse record
-    /// is made: the machine's own name is that of its addresses.
+    /// The records are *shared* (RFC 6762 §2), so several members can publish the same name, with the same or different
+    /// addresses, without conflict. Unique records would be probed for a second after each takeover, and members that
+    /// hold one address each, or that rejoin after a partition, would take the name from each other. In exchange, Avahi
+    /// does not detect foreign hosts with the name, so the caller must browse for it first. No reverse record is added:
+    /// the addresses resolve to the machine's host name.
     public func publish(_ records: [MulticastRecord]) throws(AvahiError) -> EntryGroup {
         let handle = EntryGroup(path: try objectPath(of: callServer("EntryGroupNew")))
         do throws(AvahiError) {
@@ -150,12 +151,12 @@ public final class AvahiClient {
             ])
     }
 
-    /// Takes records back; those who remember them are told (RFC 6762 §10.1).
+    /// Withdraws records. Avahi sends goodbye packets to clear other hosts' caches (RFC 6762 §10.1).
     public func withdraw(_ handle: EntryGroup) throws(AvahiError) {
         try call(method: (Self.serviceName, handle.path, Self.entryGroupInterface, "Free"))
     }
 
-    /// What has happened since the last call. Never blocks; throws when the bus is gone.
+    /// Returns the events since the last call. Never blocks; throws if the bus connection is lost.
     public func readEvents() throws(SystemError) -> [Event] {
         var events: [Event] = []
         while let message = try connection.nextMessage() { events += handleSignal(message) }
@@ -168,7 +169,7 @@ public final class AvahiClient {
         {
             let oldOwner = message.readString()
             let newOwner = message.readString()
-            // Sent before it was looked for, and found.
+            // `findDaemon` already found this owner after the signal was sent.
             if newOwner == owner { return [] }
             (owner, browsers) = (newOwner == "" ? nil : newOwner, [:])
             return (oldOwner == "" ? [] : [.daemonStopped]) + (newOwner == "" ? [] : [.daemonStarted])
@@ -189,7 +190,7 @@ public final class AvahiClient {
         }
     }
 
-    /// Interface, version of IP, name, class, type, content.
+    /// Parses a browser signal, whose arguments are interface, IP version, name, class, type and data.
     private func parseRecord(_ message: BusMessage) -> DiscoveredRecord? {
         guard let key = browsers[message.path], let interface = message.readInt32(), let version = message.readInt32(),
             message.readString() != nil, message.readUInt16() != nil, message.readUInt16() != nil,

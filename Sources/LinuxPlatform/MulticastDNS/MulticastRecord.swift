@@ -1,14 +1,14 @@
 public import Wire
 
-/// Which records of multicast DNS are meant: a name and a type.
+/// The name and type that identify a set of mDNS records.
 public struct MulticastRecordKey: Hashable, Sendable {
-    /// The types that are used here.
+    /// The DNS record types that Bramble uses.
     public enum Kind: UInt16, Hashable, Sendable {
         /// An IPv4 address (RFC 1035 §3.4.1).
         case a = 1
-        /// The name of something that a name stands for (RFC 1035 §3.3.12).
+        /// A pointer to another name (RFC 1035 §3.3.12).
         case ptr = 12
-        /// What there is to say of a service (RFC 6763 §6).
+        /// A service's key/value attributes (RFC 6763 §6).
         case txt = 16
         /// An IPv6 address (RFC 3596 §2.1).
         case aaaa = 28
@@ -16,41 +16,40 @@ public struct MulticastRecordKey: Hashable, Sendable {
         case srv = 33
     }
 
-    /// The whole name, without a dot at its end.
+    /// The fully qualified name, without a trailing dot.
     public let name: String
-    /// The type.
+    /// The record type.
     public let kind: Kind
 
-    /// The records of this type that this name has.
+    /// Creates a key from a name and a record type.
     public init(_ name: String, _ kind: Kind) {
         self.name = name
         self.kind = kind
     }
 }
 
-/// A record of multicast DNS that this node says.
+/// An mDNS record that this node publishes.
 public struct MulticastRecord: Hashable, Sendable {
-    /// Its name and type.
+    /// The record's name and type.
     public let key: MulticastRecordKey
-    /// How many seconds others may remember it.
+    /// How long other hosts may cache the record, in seconds.
     public let ttl: UInt32
-    /// Its content as on the wire (RFC 1035 §3.3), names uncompressed.
+    /// The RDATA in wire format (RFC 1035 §3.3), without name compression.
     public let data: [UInt8]
-    /// The interface on whose network it is said.
+    /// The index of the interface to publish on.
     public let interface: UInt32
 
-    /// RFC 6762 §10: records with a host's name or address in them are remembered for two minutes, others longer.
+    /// RFC 6762 §10: records that contain a host name or address have a TTL of two minutes, others of 75 minutes.
     private static let hostRecordTTL: UInt32 = 120
     private static let defaultTTL: UInt32 = 4500
 
-    /// That a name has an address.
+    /// Creates an A or AAAA record.
     public static func address(_ ip: IPAddress, of name: String, on interface: UInt32) -> MulticastRecord {
         let key = MulticastRecordKey(name, ip.isIPv4 ? .a : .aaaa)
         return MulticastRecord(key: key, ttl: hostRecordTTL, data: ip.bytes, interface: interface)
     }
 
-    /// That a web server is at a port of a host: the records of DNS-SD (RFC 6763 §4, §5, §6 and §9) for a service `label`
-    /// of the type `_http._tcp`.
+    /// Creates the DNS-SD records (RFC 6763 §4, §5, §6 and §9) for an `_http._tcp` service instance named `label`.
     public static func httpService(
         _ label: String, at host: String, port: UInt16, on interface: UInt32
     ) -> [MulticastRecord] {
@@ -66,24 +65,24 @@ public struct MulticastRecord: Hashable, Sendable {
         return contents.map { MulticastRecord(key: $0, ttl: $1, data: $2, interface: interface) }
     }
 
-    /// A name as on the wire: each label behind its length. For names of short labels that need no escapes.
+    /// Encodes a name as length-prefixed labels. The labels must be short and need no escaping.
     static func encodeName(_ name: String) -> [UInt8] {
         name.split(separator: ".").flatMap { [UInt8(truncatingIfNeeded: $0.utf8.count)] + Array($0.utf8) } + [0]
     }
 }
 
-/// A record that somebody on the LAN says, this machine included, as it was heard on one interface by one IP version.
+/// A record from any host on the LAN, including this one, as received on one interface over one IP version.
 public struct DiscoveredRecord: Hashable, Sendable {
-    /// Its name, as it was asked for, and its type.
+    /// The name and type that were browsed for.
     public let key: MulticastRecordKey
-    /// Its content, as on the wire.
+    /// The RDATA in wire format.
     public let data: [UInt8]
-    /// The interface that it was heard on.
+    /// The index of the receiving interface.
     public let interface: Int32
-    /// Avahi's number of the IP version that it was heard by.
+    /// The IP version that the record arrived over, as an AvahiProtocol value.
     public let ipProtocol: Int32
 
-    /// A record that was heard.
+    /// Creates a discovered record.
     public init(key: MulticastRecordKey, data: [UInt8], interface: Int32, ipProtocol: Int32) {
         self.key = key
         self.data = data
@@ -91,7 +90,7 @@ public struct DiscoveredRecord: Hashable, Sendable {
         self.ipProtocol = ipProtocol
     }
 
-    /// The address that it names, if it is a sound record of an address: an IPv4 one in either of its forms.
+    /// The address of a well-formed A or AAAA record, otherwise nil. IPv4-mapped addresses are converted to IPv4.
     public var address: IPAddress? {
         switch key.kind {
         case .a where data.count == 4, .aaaa where data.count == 16: IPAddress(bytes: data)?.unmapped
@@ -99,7 +98,7 @@ public struct DiscoveredRecord: Hashable, Sendable {
         }
     }
 
-    /// Whether it says that a service is at the host of this name.
+    /// Whether this is an SRV record whose target is `host`.
     public func points(to host: String) -> Bool {
         let lower = data.dropFirst(6).map { (65...90).contains($0) ? $0 + 32 : $0 }
         return key.kind == .srv && lower == MulticastRecord.encodeName(host)

@@ -2,8 +2,8 @@ internal import CSystemd
 internal import Glibc
 internal import Wire
 
-/// A call on the bus that came to nothing: an error name such as `org.freedesktop.DBus.Error.NoReply` if there was an
-/// answer, the error number that stands for it, and words.
+/// A failed D-Bus call: an errno, a message and, if there was an error reply, its name, such as
+/// `org.freedesktop.DBus.Error.NoReply`.
 struct BusError: Error {
     var name = ""
     let code: Int32
@@ -22,16 +22,16 @@ struct BusError: Error {
     }
 }
 
-/// A connection to the system's message bus (D-Bus), through libsystemd. Everything with it happens on one thread.
+/// A connection to the D-Bus system bus through libsystemd, confined to one thread.
 ///
-/// Of sd-bus, only what takes a fixed number of arguments: Swift can't call the rest.
+/// Uses only the non-variadic sd-bus functions, because Swift cannot call the others.
 final class SystemBus {
     private let bus: OpaquePointer
 
-    /// How long an answer is waited for: of those who answer, each does within milliseconds.
+    /// How long to wait for a reply. Working services reply within milliseconds.
     private static let callTimeout = Duration.seconds(2)
 
-    /// Connects. That the bus greets is not waited for: the first call does that.
+    /// Connects without waiting for the bus handshake, which the first call completes.
     init() throws(SystemError) {
         var opened: OpaquePointer?
         let code = sd_bus_open_system(&opened)
@@ -41,10 +41,10 @@ final class SystemBus {
         bus = opened
     }
 
-    /// What this connection has asked for ends with it.
+    /// Closing the connection also ends its subscriptions and everything it requested.
     deinit { sd_bus_close_unref(bus) }
 
-    /// To be watched for `interest`.
+    /// The file descriptor to poll for `interest`.
     var descriptor: Int32 { sd_bus_get_fd(bus) }
 
     var interest: Poller.Interest {
@@ -52,14 +52,15 @@ final class SystemBus {
         return events & Int32(POLLOUT) != 0 ? [.readable, .writable] : .readable
     }
 
-    /// When `next()` is to be called though the descriptor is not ready; past when there is something already.
+    /// When to call `nextMessage()` even if the descriptor is not ready; in the past if messages are already queued.
     var deadline: Instant? {
         var microseconds: UInt64 = .max
         guard sd_bus_get_timeout(bus, &microseconds) > 0, microseconds != .max else { return nil }
         return Instant(nanoseconds: Int64(clamping: microseconds) &* 1000)
     }
 
-    /// Calls a method and waits for its answer. Nobody is started for it: what an administrator has stopped stays so.
+    /// Calls a method and waits for the reply. Auto-start is off, so a service that an administrator stopped stays
+    /// stopped.
     @discardableResult
     func call(
         _ destination: String, _ path: String, _ interface: String, _ member: String, _ arguments: [BusValue] = []
@@ -81,7 +82,7 @@ final class SystemBus {
         return BusMessage(reply)
     }
 
-    /// The next message that has come; nil when there is none. Never blocks. Throws when the connection is no more.
+    /// Returns the next incoming message, or nil if there is none. Never blocks; throws if the connection is lost.
     func nextMessage() throws(SystemError) -> BusMessage? {
         while true {
             var message: OpaquePointer?
@@ -100,7 +101,7 @@ final class SystemBus {
     }
 }
 
-/// An argument of a call.
+/// An argument of a D-Bus method call.
 enum BusValue {
     case string(String)
     case int32(Int32)
@@ -121,11 +122,11 @@ enum BusValue {
         }
     }
 
-    /// A type of D-Bus, by its letter.
+    /// Converts a D-Bus signature letter to its C type code.
     static func typeCode(_ letter: Unicode.Scalar) -> CChar { CChar(truncatingIfNeeded: letter.value) }
 }
 
-/// A message that has come. Its arguments are read in order, each as what it is: nil if it is something else.
+/// A received D-Bus message. Arguments are read in order; each reader returns nil if the next one has another type.
 final class BusMessage {
     private let message: OpaquePointer
 
@@ -138,7 +139,7 @@ final class BusMessage {
     var interface: String { string(sd_bus_message_get_interface(message)) }
     var member: String { string(sd_bus_message_get_member(message)) }
 
-    /// The next argument, a text or an object's path, which `letter` says.
+    /// Reads the next argument as a string ("s") or an object path ("o").
     func readString(_ letter: Unicode.Scalar = "s") -> String? {
         var value: UnsafePointer<CChar>?
         guard sd_bus_message_read_basic(message, BusValue.typeCode(letter), &value) > 0 else { return nil }

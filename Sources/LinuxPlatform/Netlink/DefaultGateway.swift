@@ -1,8 +1,8 @@
 public import Wire
 
-/// The gateways by which this machine reaches other networks.
+/// The gateways of this machine's default routes.
 public enum DefaultGateway {
-    /// Those of IPv4, as /proc/net/route lists them: hexadecimal, in the byte order of the machine.
+    /// Reads the IPv4 default gateways from /proc/net/route, which lists them as hexadecimal in host byte order.
     public static func all(in path: String = "/proc/thread-self/net/route") -> [IPAddress] {
         guard let text = try? PseudoFile.read(path) else { return [] }
         return text.split(separator: "\n").dropFirst().compactMap { line in

@@ -2,32 +2,33 @@ internal import CLinux
 internal import Glibc
 public import Wire
 
-/// Puts floating addresses on interfaces as a loan: what is not renewed, the kernel takes away.
+/// Adds floating addresses to interfaces with a finite lifetime, so that the kernel removes any that are not renewed.
 ///
-/// A floating address is added alone (/32 or /128), so it makes no route, and nothing of the machine's own is to use it
-/// or name it. It is deprecated from the start (RFC 4862 §5.5.4): those who publish a machine's addresses under its name
-/// (Avahi, systemd-resolved) leave such ones out, and the kernel prefers any other as the source of IPv6 traffic. For
-/// IPv4 it asks for the scope alone: that of the host keeps the address from being a source, of Avahi's messages too, and
-/// who connects to it is answered from it all the same. An IPv6 one skips duplicate address detection, because the
-/// election has decided whose it is.
+/// Each is a host address (/32 or /128), so it adds no subnet route. The machine must not use or advertise it as its
+/// own. It is therefore deprecated from the start (RFC 4862 §5.5.4): Avahi and systemd-resolved do not publish it, and
+/// IPv6 source selection prefers any other address. IPv4 source selection only considers the scope, so the address has
+/// host scope. That keeps it from being a source, also for Avahi, while replies to incoming connections still use it.
+///
+/// IPv6 addresses skip duplicate address detection, because the election has already chosen the holder.
 public final class FloatingAddresses {
     private let socket: NetlinkSocket
     private var sequence: UInt32 = 0
 
-    /// The number of the interface to oneself: an address that is there is this machine's, and nobody else hears of it.
+    /// The index of the loopback interface. An address there is local, but is not advertised on any link.
     public static var loopbackIndex: UInt32? {
         let index = if_nametoindex("lo")
         return index == 0 ? nil : index
     }
 
-    /// Opens the way to the kernel, in the calling thread's network namespace.
+    /// Opens an rtnetlink socket in the calling thread's network namespace.
     public init() throws(SystemError) { socket = try NetlinkSocket() }
 
-    /// Adds the address for so many seconds, or starts its seconds anew if it is there: nil, or why it was refused.
+    /// Adds the address with the given lifetime, or renews it if present. Returns nil on success, otherwise the error.
     ///
-    /// An IPv4 address can be reached when this returns; an IPv6 one a moment later, as the kernel makes its route on
-    /// another thread. Must not be an address that the machine has for itself (`Interface.isOwn`): an IPv6 one would be changed into a
-    /// loan. The kernel counts whole seconds and takes the address away up to 0.25 s late (measured).
+    /// An IPv4 address is reachable on return; an IPv6 address slightly later, because the kernel adds its route
+    /// asynchronously. `ip` must not be one of the machine's own addresses (`Interface.hasOwnAddress`), or an IPv6 one
+    /// would get a finite lifetime. The kernel counts whole seconds and removes the address up to 0.25 s late
+    /// (measured).
     public func claim(_ ip: IPAddress, on interface: UInt32, validFor seconds: UInt32) -> SystemError? {
         let flags = NLM_F_CREATE | NLM_F_REPLACE
         var request = addressRequest(RTM_NEWADDR, flags: flags, ip, interface)
@@ -41,7 +42,7 @@ public final class FloatingAddresses {
             advice: advice(for: code, ip))
     }
 
-    /// Removes the address: nil, or why it is still there. An address or interface that is missing is no error.
+    /// Removes the address. Returns nil on success or if the address or interface is missing, otherwise the error.
     public func release(_ ip: IPAddress, on interface: UInt32) -> SystemError? {
         guard let code = send(addressRequest(RTM_DELADDR, flags: 0, ip, interface)) else { return nil }
         if code == EADDRNOTAVAIL || code == ENODEV { return nil }
@@ -50,13 +51,13 @@ public final class FloatingAddresses {
             advice: advice(for: code, ip))
     }
 
-    /// struct ifaddrmsg and the address.
+    /// Builds a request with struct ifaddrmsg and the address attributes.
     private func addressRequest(_ type: Int, flags: Int32, _ ip: IPAddress, _ interface: UInt32) -> NetlinkRequest {
         var request = NetlinkRequest(type: Int32(type), flags: flags | NLM_F_ACK)
         request.append(UInt8(ip.isIPv4 ? AF_INET : AF_INET6))
         request.append(UInt8(ip.isIPv4 ? 32 : 128))
         request.append(UInt8(0))
-        // That of an IPv6 address follows from the address.
+        // For IPv6, the kernel derives the scope from the address instead.
         request.append(UInt8(RT_SCOPE_HOST.rawValue))
         request.append(interface)
         request.appendAttribute(IFA_LOCAL, ip.bytes)

@@ -1,25 +1,26 @@
 public import Wire
 
-/// A network interface as the kernel describes it at one moment.
+/// A snapshot of a network interface.
 public struct Interface: Hashable, Sendable {
-    /// An address that an interface has.
+    /// An address assigned to an interface.
     public struct Address: Hashable, Sendable {
-        /// The address itself.
+        /// The IP address.
         public let ip: IPAddress
-        /// How many of its first bits name the network.
+        /// The subnet prefix length, in bits.
         public let prefix: Int
         /// The directed broadcast address (IPv4 only).
         public let broadcast: IPAddress?
-        /// Not to be used as a source when there is a choice (IPv6, preferred lifetime over).
+        /// Whether the preferred lifetime has expired, so that IPv6 source selection avoids the address.
         public let isDeprecated: Bool
-        /// Still being probed, or found to be someone else's (RFC 4862 §5.4): cannot be sent from.
+        /// Whether duplicate address detection is in progress or has failed (RFC 4862 §5.4), so the address cannot be a
+        /// source.
         public let isTentative: Bool
-        /// A further address of a network in which the interface has a first one already (IPv4).
+        /// Whether the interface already has a primary address in the same subnet (IPv4).
         public let isSecondary: Bool
-        /// Seconds until the kernel takes the address away; nil for ever.
+        /// The remaining valid lifetime in seconds; nil if the address is permanent.
         public let validSeconds: UInt32?
 
-        /// An address with all that is known of it.
+        /// Creates an address.
         public init(
             ip: IPAddress, prefix: Int, broadcast: IPAddress? = nil, isDeprecated: Bool = false,
             isTentative: Bool = false, isSecondary: Bool = false, validSeconds: UInt32? = nil
@@ -33,32 +34,32 @@ public struct Interface: Hashable, Sendable {
             self.validSeconds = validSeconds
         }
 
-        /// Whether the address stands alone, as floating addresses do, and names no network.
+        /// Whether this is a /32 or /128 address without a subnet, as floating addresses are.
         public var isHostAddress: Bool { prefix >= (ip.isIPv4 ? 32 : 128) }
     }
 
-    /// The number that the kernel knows it by; a removed interface's number is not used again soon.
+    /// The kernel's interface index. The index of a removed interface is not reused soon.
     public let index: UInt32
-    /// Its name, such as `eth0`.
+    /// The name, such as `eth0`.
     public let name: String
-    /// Its Ethernet address, if it has one.
+    /// The MAC address; nil unless this is an Ethernet interface.
     public let mac: MACAddress?
-    /// Switched on by the administrator.
+    /// Whether the interface is administratively up (IFF_UP).
     public let isUp: Bool
-    /// Able to pass packets: switched on, and the cable or the wireless network is there.
+    /// Whether the interface is up and has a carrier (IFF_RUNNING and IFF_LOWER_UP).
     public let isRunning: Bool
-    /// The interface to oneself.
+    /// Whether this is the loopback interface.
     public let isLoopback: Bool
-    /// Has a way to reach everyone on the link (IPv4).
+    /// Whether the link supports IPv4 broadcast.
     public let canBroadcast: Bool
-    /// Has multicast.
+    /// Whether the link supports multicast.
     public let canMulticast: Bool
     /// The largest packet in bytes.
     public let mtu: UInt32
-    /// Its addresses, in the kernel's order.
+    /// The assigned addresses, in the kernel's order.
     public var addresses: [Address] = []
 
-    /// An interface with all that is known of it.
+    /// Creates an interface description.
     public init(
         index: UInt32, name: String, mac: MACAddress?, isUp: Bool = true, isRunning: Bool = true,
         isLoopback: Bool = false, canBroadcast: Bool = true, canMulticast: Bool = true, mtu: UInt32 = 1500,
@@ -76,13 +77,13 @@ public struct Interface: Hashable, Sendable {
         self.addresses = addresses
     }
 
-    /// Whether gossip may use it: up, no loopback, and with a way to reach strangers.
+    /// Whether gossip can use the interface: it is up, is not loopback, and supports broadcast or multicast.
     public var isForGossip: Bool { isUp && !isLoopback && (canBroadcast || canMulticast) }
 
-    /// The interface's own address of one family: where its packets should come from.
+    /// The address of one family that packets on this interface should be sent from.
     ///
-    /// Never one of `floating`; an address with a network before one without, and a first address before a secondary
-    /// one. For IPv6 the link-local address, as gossip on a link speaks from it.
+    /// Skips `floating` and tentative addresses, and prefers subnet addresses to host addresses and primary to
+    /// secondary. For IPv6, only link-local addresses qualify, because gossip uses them.
     public func sourceAddress(ipv4: Bool, except floating: Set<IPAddress> = []) -> Address? {
         let candidates = addresses.filter { address in
             address.ip.isIPv4 == ipv4 && !address.isTentative && !floating.contains(address.ip)
@@ -92,17 +93,19 @@ public struct Interface: Hashable, Sendable {
             ?? candidates.first
     }
 
-    /// Whether `ip` is this machine's own address here, with a network: such an address must not float, for a claim
-    /// would give it a lifetime.
+    /// Whether `ip` is assigned here with a subnet. Such an address must not float, because a claim would make it
+    /// expire.
     public func hasOwnAddress(_ ip: IPAddress) -> Bool { addresses.contains { $0.ip == ip && !$0.isHostAddress } }
 
-    /// The prefix length of the network of this interface that `ip` belongs to; nil if it belongs to none.
+    /// The longest prefix length among this interface's subnets that contain `ip`; nil if none does.
     public func prefixLength(containing ip: IPAddress) -> Int? {
         addresses.filter { !$0.isHostAddress && $0.ip.matches(ip, prefix: $0.prefix) }.map(\.prefix).max()
     }
 
-    /// Whether an IPv4 address names one of the interface's networks as such, or everyone in it, and so no machine
-    /// (RFC 1122 §3.2.1.3). Networks of two addresses have neither (RFC 3021).
+    /// Whether an IPv4 address is the network or broadcast address of one of the interface's subnets (RFC 1122
+    /// §3.2.1.3).
+    ///
+    /// A /31 subnet has neither (RFC 3021).
     public func isNetworkOrBroadcast(_ ip: IPAddress) -> Bool {
         guard case .v4(let number) = ip else { return false }
         return addresses.contains { address in

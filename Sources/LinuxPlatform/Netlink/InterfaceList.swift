@@ -3,7 +3,7 @@ public import Wire
 
 /// The interfaces of the calling thread's network namespace.
 public enum InterfaceList {
-    /// All interfaces with their addresses, by index.
+    /// Lists all interfaces with their addresses, sorted by index.
     public static func current() throws(SystemError) -> [Interface] {
         let socket = try NetlinkSocket()
         let links = try socket.dump(dumpRequest(RTM_GETLINK), sequence: 1, operation: "list the network interfaces")
@@ -17,10 +17,10 @@ public enum InterfaceList {
         return interfaces
     }
 
-    /// The interface whose network contains `ip`, so that an address can float there; nil if there is none.
+    /// The interface whose subnet contains `ip`, and which can therefore hold it as a floating address; nil if none.
     ///
-    /// The longest prefix wins, then an interface that runs, then the lowest index. Loopback and interfaces that are
-    /// switched off do not count.
+    /// Prefers the longest prefix, then a running interface, then the lowest index. Ignores loopback and interfaces
+    /// that are down.
     public static func interface(for ip: IPAddress, in interfaces: [Interface]) -> Interface? {
         func rank(_ interface: Interface) -> (Int, Int, Int)? {
             guard interface.isUp, !interface.isLoopback, let prefix = interface.prefixLength(containing: ip) else {
@@ -34,7 +34,7 @@ public enum InterfaceList {
 
     private static func dumpRequest(_ type: Int) -> NetlinkRequest {
         var request = NetlinkRequest(type: Int32(type), flags: NLM_F_DUMP_VALUE)
-        // The link question's header is the longer one (struct ifinfomsg); family 0 asks for all.
+        // An all-zero header (family 0) requests everything. struct ifinfomsg is twice as long as struct ifaddrmsg.
         for _ in 0..<(type == RTM_GETLINK ? 4 : 2) { request.append(UInt32(0)) }
         return request
     }
@@ -44,7 +44,7 @@ public enum InterfaceList {
 let NLM_F_DUMP_VALUE: Int32 = 0x300
 
 extension Interface {
-    /// Reads an RTM_NEWLINK or RTM_DELLINK message (struct ifinfomsg and attributes); nil if it is cut short.
+    /// Parses an RTM_NEWLINK or RTM_DELLINK message (struct ifinfomsg and attributes); nil if it is truncated.
     init?(link message: NetlinkMessage) {
         let payload = message.payload
         guard message.type == UInt16(RTM_NEWLINK) || message.type == UInt16(RTM_DELLINK),
@@ -67,7 +67,7 @@ extension Interface {
 }
 
 extension Interface.Address {
-    /// Reads an RTM_NEWADDR or RTM_DELADDR message (struct ifaddrmsg and attributes); nil if it makes no sense.
+    /// Parses an RTM_NEWADDR or RTM_DELADDR message (struct ifaddrmsg and attributes); nil if it is malformed.
     static func parse(_ message: NetlinkMessage) -> (interface: UInt32, address: Interface.Address)? {
         let payload = message.payload
         guard message.type == UInt16(RTM_NEWADDR) || message.type == UInt16(RTM_DELADDR),
@@ -77,7 +77,7 @@ extension Interface.Address {
         else { return nil }
         let attributes = message.attributes(after: 8)
         func ip(_ kind: Int) -> IPAddress? { attributes[UInt16(kind)].flatMap { IPAddress(bytes: Array($0)) } }
-        // On a point-to-point link IFA_ADDRESS is the other end: the own address is IFA_LOCAL where there is one.
+        // On a point-to-point link IFA_ADDRESS is the peer, so prefer IFA_LOCAL.
         guard let local = ip(IFA_LOCAL) ?? ip(IFA_ADDRESS) else { return nil }
         let flags = attributes[UInt16(IFA_FLAGS)]?.hostInteger(UInt32.self, at: 0) ?? UInt32(headerFlags)
         let valid = attributes[UInt16(IFA_CACHEINFO)]?.hostInteger(UInt32.self, at: 4)
@@ -92,7 +92,7 @@ extension Interface.Address {
     }
 }
 
-/// Interface flags and the hardware type, from the kernel's `if.h` and `if_arp.h` (there enumerations and macros).
+/// The IFF_* flags and ARPHRD_ETHER, from the kernel's `if.h` and `if_arp.h`.
 private enum LinkFlag {
     static let up: UInt32 = 1 << 0
     static let broadcast: UInt32 = 1 << 1

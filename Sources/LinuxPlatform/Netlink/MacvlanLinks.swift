@@ -1,25 +1,25 @@
 internal import CLinux
 internal import Glibc
 
-/// Interfaces with a virtual router's MAC address (RFC 9568 §7.3) on top of a wired one: macvlan.
+/// Manages macvlan interfaces that carry a virtual router's MAC address (RFC 9568 §7.3) on top of a wired interface.
 ///
-/// Such an interface has the floating address and answers for it, and is silent otherwise: what it sends teaches switches
-/// where its MAC address is. The interface below must not answer for the address with its own.
+/// The macvlan holds the floating address and answers for it. It sends nothing else, because switches learn the MAC
+/// address's location from its frames. The parent interface must not answer for the address with its own MAC address.
 public final class MacvlanLinks {
     private let socket: NetlinkSocket
     private var sequence: UInt32 = 0
 
-    /// Opens the way to the kernel, in the calling thread's network namespace.
+    /// Opens an rtnetlink socket in the calling thread's network namespace.
     public init() throws(SystemError) { socket = try NetlinkSocket() }
 
-    /// Whether an interface is a radio: those carry no second MAC address.
+    /// Whether an interface is wireless, and so cannot carry a second MAC address.
     public static func isWireless(_ name: String) -> Bool {
         ["wireless", "phy80211"].contains { access("/sys/class/net/\(name)/\($0)", F_OK) == 0 }
     }
 
-    /// Makes an interface of this name and MAC address on top of `base`, and switches it on.
+    /// Creates a macvlan interface on `parent` and brings it up.
     ///
-    /// `base` then answers ARP for its own addresses only, and names only these as its own (arp_ignore, arp_announce).
+    /// For IPv4, also restricts `parent` to its own addresses in ARP replies and requests (arp_ignore, arp_announce).
     public func add(_ name: String, _ mac: MACAddress, isIPv4: Bool, on parent: Interface) throws(SystemError) {
         var request = linkRequest(RTM_NEWLINK, flags: NLM_F_CREATE | NLM_F_EXCL)
         request.appendAttribute(Int(IFLA_IFNAME), Array(name.utf8) + [0])
@@ -33,15 +33,15 @@ public final class MacvlanLinks {
         request.appendAttribute(Int(IFLA_LINKINFO), linkInfo.attributes)
         try execute(request, "create the interface \(name) with the MAC address \(mac) on \(parent.name)")
         try configureSysctls(name, isIPv4: isIPv4, parent: parent.name)
-        // Without the flag for multicast Avahi passes it over, which would publish its address under the machine's name.
-        // What the kernel does for the address, as joining groups, it does all the same.
+        // Clear IFF_MULTICAST so that Avahi skips the interface instead of publishing its address under the host name.
+        // The kernel still joins the groups that the address needs.
         let (up, multicast) = (UInt32(IFF_UP), UInt32(IFF_MULTICAST))
         var upRequest = linkRequest(RTM_NEWLINK, flags: 0, set: up, change: up | multicast)
         upRequest.appendAttribute(Int(IFLA_IFNAME), Array(name.utf8) + [0])
         try execute(upRequest, "turn on \(name)")
     }
 
-    /// Removes an interface that `add` made; one that is gone is no error.
+    /// Removes an interface created by `add`. A missing interface is not an error.
     public func remove(_ interface: Interface) -> SystemError? {
         do throws(SystemError) {
             try execute(linkRequest(RTM_DELLINK, flags: 0, index: interface.index), "remove \(interface.name)")
@@ -51,7 +51,8 @@ public final class MacvlanLinks {
         }
     }
 
-    /// Answers are for those who ask on this interface; the way back leads through the one below.
+    /// Sets the sysctls: the macvlan answers ARP only for its own address, and return traffic leaves through the
+    /// parent.
     private func configureSysctls(_ name: String, isIPv4: Bool, parent: String) throws(SystemError) {
         if isIPv4 {
             for (key, value) in [("arp_ignore", 1), ("arp_filter", 0), ("rp_filter", 0), ("accept_local", 1)] {
@@ -60,7 +61,7 @@ public final class MacvlanLinks {
             try raiseSysctl(parent, "arp_ignore", to: 1)
             try raiseSysctl(parent, "arp_announce", to: 2)
         }
-        // Not there where the kernel has no IPv6.
+        // The directory is missing if the kernel has no IPv6.
         guard access("/proc/sys/net/ipv6/conf/\(name)", F_OK) == 0 else { return }
         for (key, value) in [("addr_gen_mode", 1), ("accept_ra", 0), ("disable_ipv6", isIPv4 ? 1 : 0)] {
             try setSysctl("ipv6", name, key, value)
@@ -71,14 +72,14 @@ public final class MacvlanLinks {
         try PseudoFile.write("\(value)\n", to: "/proc/sys/net/\(family)/conf/\(name)/\(key)")
     }
 
-    /// A stricter value that people have set stays.
+    /// Raises an IPv4 sysctl to at least `value`, keeping a stricter value that an administrator has set.
     private func raiseSysctl(_ name: String, _ key: String, to value: Int) throws(SystemError) {
         let text = try PseudoFile.read("/proc/sys/net/ipv4/conf/\(name)/\(key)")
         guard (Int(text.filter(\.isNumber)) ?? 0) < value else { return }
         try setSysctl("ipv4", name, key, value)
     }
 
-    /// struct ifinfomsg: family, type, index, flags, and which of the flags are meant.
+    /// Builds a struct ifinfomsg request: family, type, index, flags and change mask.
     private func linkRequest(
         _ type: Int, flags: Int32, index: UInt32 = 0, set: UInt32 = 0, change: UInt32 = 0
     ) -> NetlinkRequest {

@@ -1,31 +1,31 @@
 internal import CLinux
 public import Wire
 
-/// Has the kernel take packets for addresses that this machine doesn't have, if the packet filter has marked them.
+/// Policy routing that delivers packets with Bramble's firewall mark locally, for addresses this machine does not have.
 ///
-/// Nobody else notices: the machine answers no questions for such an address, and what its own programs send there leaves it as
-/// before. A socket that is to take such packets must be a transparent one (ip(7)).
+/// Unmarked traffic is unaffected: the machine does not answer ARP or neighbour solicitations for these addresses, and
+/// its own packets to them still go out. Sockets that receive such packets must set IP_TRANSPARENT (ip(7)).
 public final class MarkedRoutes {
-    /// The mark: "brmb".
+    /// The firewall mark (fwmark): "brmb" in ASCII.
     public static let mark: UInt32 = 0x6272_6D62
 
     private let socket: NetlinkSocket
     private let table: UInt32
     private var sequence: UInt32 = 0
 
-    /// Attributes of rules (linux/fib_rules.h), and what a rule does that names a table.
+    /// FRA_PRIORITY, FRA_FWMARK, FRA_TABLE and the action FR_ACT_TO_TBL, from linux/fib_rules.h.
     private enum Rule {
         static let (priority, mark, table) = (6, 10, 15)
         static let toTable: UInt8 = 1
     }
 
-    /// For the calling thread's network namespace. `table` tells processes on one machine apart.
+    /// Opens an rtnetlink socket in the calling thread's network namespace. Each process needs its own routing `table`.
     public init(table: UInt16) throws(SystemError) {
         socket = try NetlinkSocket()
         self.table = UInt32(table)
     }
 
-    /// Begins it for these addresses; those that are there already stay.
+    /// Adds the fwmark rule and a local route for each address. Existing ones are kept.
     public func add(_ addresses: some Sequence<IPAddress>) throws(SystemError) {
         for ip in addresses {
             try execute(ruleRequest(RTM_NEWRULE, flags: NLM_F_CREATE | NLM_F_EXCL, ipv4: ip.isIPv4), ignoring: EEXIST)
@@ -33,7 +33,7 @@ public final class MarkedRoutes {
         }
     }
 
-    /// Ends it for these addresses. Answers whether there was anything.
+    /// Removes the local routes for these addresses. Returns whether any existed.
     @discardableResult
     public func remove(_ addresses: some Sequence<IPAddress>) throws(SystemError) -> Bool {
         var didRemove = false
@@ -43,15 +43,15 @@ public final class MarkedRoutes {
         return didRemove
     }
 
-    /// Ends it for all.
+    /// Removes the fwmark rules, which stops local delivery for all addresses.
     public func removeRules() throws(SystemError) {
-        // An earlier run may have left one of its own.
+        // Loop, because an earlier run may have left a duplicate rule.
         for isIPv4 in [true, false] {
             while try execute(ruleRequest(RTM_DELRULE, flags: 0, ipv4: isIPv4), ignoring: ENOENT) {}
         }
     }
 
-    /// struct fib_rule_hdr: what is marked is looked up in our table.
+    /// Builds a struct fib_rule_hdr request: marked packets are looked up in our table.
     private func ruleRequest(_ type: Int, flags: Int32, ipv4 isIPv4: Bool) -> NetlinkRequest {
         var request = NetlinkRequest(type: Int32(type), flags: flags | NLM_F_ACK)
         for byte in [family(isIPv4), 0, 0, 0, 0, 0, 0, Rule.toTable] { request.append(byte) }
@@ -62,7 +62,7 @@ public final class MarkedRoutes {
         return request
     }
 
-    /// struct rtmsg: the address is this machine's.
+    /// Builds a struct rtmsg request for a local route to `ip`.
     private func routeRequest(_ type: Int, flags: Int32, to ip: IPAddress) -> NetlinkRequest {
         var request = NetlinkRequest(type: Int32(type), flags: flags | NLM_F_ACK)
         let scope = ip.isIPv4 ? UInt8(RT_SCOPE_HOST.rawValue) : 0
@@ -81,7 +81,7 @@ public final class MarkedRoutes {
 
     private func hostBytes(_ value: UInt32) -> [UInt8] { withUnsafeBytes(of: value) { Array($0) } }
 
-    /// Says whether it was done; `expected` is no error. Neither is a kernel without IPv6.
+    /// Sends a request and returns whether it changed anything. Ignores the errno `expected` and a kernel without IPv6.
     @discardableResult
     private func execute(_ request: NetlinkRequest, ignoring expected: Int32) throws(SystemError) -> Bool {
         sequence &+= 1

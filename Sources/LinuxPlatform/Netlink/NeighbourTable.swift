@@ -1,12 +1,12 @@
 internal import CLinux
 public import Wire
 
-/// What the kernel knows of the hardware addresses of other machines on a link.
+/// The kernel's neighbour table (the ARP and NDP cache).
 public enum NeighbourTable {
-    /// The hardware address of `ip` on the interface with this index; nil if the kernel knows none.
+    /// Looks up the MAC address of `ip` on the interface with this index; nil if it is not cached.
     public static func mac(of ip: IPAddress, on interface: UInt32) throws(SystemError) -> MACAddress? {
         let socket = try NetlinkSocket()
-        // struct ndmsg; older kernels list all interfaces, whatever it names.
+        // struct ndmsg. Older kernels ignore the interface index and list all interfaces.
         var request = NetlinkRequest(type: Int32(RTM_GETNEIGH), flags: NLM_F_DUMP_VALUE)
         request.append(UInt8(ip.isIPv4 ? AF_INET : AF_INET6))
         for _ in 0..<3 { request.append(UInt8(0)) }

@@ -1,14 +1,14 @@
 internal import CLinux
 
-/// A netlink message as it came from the kernel: host byte order, fields aligned to four bytes.
+/// A netlink message from the kernel: host byte order, fields aligned to four bytes.
 struct NetlinkMessage {
     let type: UInt16
     let sequence: UInt32
-    /// The port of the socket that asked for what the kernel tells here; 0 for the kernel itself.
+    /// The port ID (nlmsg_pid) of the socket whose request caused this message; 0 for the kernel itself.
     var portID: UInt32 = 0
     let payload: ArraySlice<UInt8>
 
-    /// Cuts a buffer into messages; whatever does not add up at the end is left out.
+    /// Splits a buffer into messages, ignoring malformed trailing bytes.
     static func parseAll(in buffer: [UInt8]) -> [NetlinkMessage] {
         var remaining = buffer[...]
         var messages: [NetlinkMessage] = []
@@ -26,7 +26,7 @@ struct NetlinkMessage {
         return messages
     }
 
-    /// The attributes after a fixed header of `size` bytes; the last of a kind counts.
+    /// Parses the attributes after a fixed header of `size` bytes. If a type repeats, the last one wins.
     func attributes(after size: Int) -> [UInt16: ArraySlice<UInt8>] {
         var remaining = payload.dropFirst(NetlinkMessage.aligned(size))
         var found: [UInt16: ArraySlice<UInt8>] = [:]
@@ -47,7 +47,7 @@ struct NetlinkMessage {
 private let NLA_TYPE_MASK_VALUE: UInt16 = 0x3FFF
 
 extension ArraySlice<UInt8> {
-    /// The integer in host byte order that starts `offset` bytes in; nil if the bytes end before it does.
+    /// Reads an integer in host byte order at `offset`; nil if the slice is too short.
     func hostInteger<Integer: FixedWidthInteger>(_ type: Integer.Type, at offset: Int) -> Integer? {
         let size = Integer.bitWidth / 8
         guard offset >= 0, count >= offset + size else { return nil }
@@ -57,7 +57,7 @@ extension ArraySlice<UInt8> {
         return value
     }
 
-    /// The bytes before the first zero, as text.
+    /// The bytes before the first NUL, as text.
     var nullTerminatedString: String { String(decoding: prefix { $0 != 0 }, as: UTF8.self) }
 }
 
@@ -85,7 +85,7 @@ struct NetlinkRequest {
         while body.count % 4 != 0 { body.append(0) }
     }
 
-    /// The attributes alone: what an attribute that holds others has as its value.
+    /// The body without a message header, for use as the value of a nested attribute.
     var attributes: [UInt8] { body }
 
     /// The message with its header.

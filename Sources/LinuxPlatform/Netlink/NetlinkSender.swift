@@ -1,16 +1,16 @@
 internal import Glibc
 
-/// Who may have changed something in the network: what the port of a netlink socket tells.
+/// Identifies the process that probably made a network change, from the port ID of its netlink socket.
 public enum NetlinkSender {
-    /// How many parents are named: `ip` says nothing, the DHCP client that ran it does.
+    /// How many parent processes to name: `ip` alone is unhelpful, but the DHCP client that ran it is the real cause.
     private static let maxAncestors = 3
 
-    /// The programs behind a port, for people, such as `ip (process 812, started by dhclient-script, dhclient)`; nil when
-    /// nothing is known of them.
+    /// Describes the process behind a port ID, such as `ip (process 812, started by dhclient-script, dhclient)`; nil if
+    /// unknown.
     ///
-    /// The kernel gives a process's first socket the process ID as its port (netlink(7)); a further socket gets a number
-    /// above all process IDs. A process can choose another port or name, can have ended, and its ID can be another's by
-    /// now, and procfs may be hidden from this one: this is a hint, not a proof. Reads files of procfs alone, which never waits for a disk.
+    /// The kernel uses the PID as the port ID of a process's first netlink socket (netlink(7)); further sockets get
+    /// numbers above all PIDs. The result is only a hint: a process can choose its port ID and name, it may have
+    /// exited, its PID may be reused, and procfs may be hidden. Reads only procfs, so it never waits for a disk.
     public static func describe(portID port: UInt32) -> String? {
         guard port > 1, port <= 1 << 22, port != UInt32(getpid()) else { return nil }
         guard let first = processInfo(port) else { return "a process that has ended or is hidden (\(port))" }
@@ -24,7 +24,7 @@ public enum NetlinkSender {
         return "\(first.name) (process \(port)\(origin))"
     }
 
-    /// The name and the parent of a process, if it lives. Anyone can give a process any name.
+    /// The name and parent PID of a live process. The name is untrusted.
     static func processInfo(_ pid: UInt32) -> (name: String, parent: UInt32)? {
         guard let stat = try? PseudoFile.read("/proc/\(pid)/stat"), let open = stat.firstIndex(of: "("),
             let close = stat.lastIndex(of: ")"), open < close

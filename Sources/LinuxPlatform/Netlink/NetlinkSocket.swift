@@ -1,16 +1,17 @@
 internal import CLinux
 internal import Glibc
 
-/// A netlink socket, and the two ways to use it: ask and be answered, or listen.
+/// A netlink socket, used either for requests or to receive multicast notifications.
 final class NetlinkSocket: Sendable {
     private let socket: Descriptor
 
-    /// A socket that asks (`groups` 0), or hears of changes to the groups given as an RTMGRP mask.
-    /// `protocol` is whom in the kernel it speaks to: by default, those who know links, addresses and neighbours.
+    /// Opens a socket for requests (`groups` 0), or subscribes to the groups in an RTMGRP mask.
+    ///
+    /// The default `protocol`, rtnetlink, covers links, addresses and neighbours.
     init(groups: UInt32 = 0, protocol: Int32 = NETLINK_ROUTE) throws(SystemError) {
         socket = try .socket(AF_NETLINK, Int32(SOCK_RAW.rawValue), `protocol`, "a netlink socket")
         try check(bramble_bind_netlink(socket.rawValue, groups), "bind a netlink socket")
-        // The kernel answers within the call; the limit only keeps a surprise from becoming a hang.
+        // The kernel replies synchronously. The timeout only guards against an unexpected hang.
         var receiveTimeout = timeval(tv_sec: 1, tv_usec: 0)
         setsockopt(socket.rawValue, SOL_SOCKET, SO_RCVTIMEO, &receiveTimeout, socklen_t(MemoryLayout<timeval>.size))
         if groups != 0 { _ = bramble_set_option(socket.rawValue, SOL_SOCKET, SO_RCVBUF, 1 << 18) }
@@ -18,7 +19,7 @@ final class NetlinkSocket: Sendable {
 
     var descriptor: Int32 { socket.rawValue }
 
-    /// Sends a change and waits for its acknowledgement: nil, or the error number that the kernel refused it with.
+    /// Sends a request and waits for its ACK. Returns nil on success, otherwise the errno.
     func execute(_ request: NetlinkRequest, sequence: UInt32) -> Int32? {
         let bytes = request.encoded(sequence: sequence)
         guard send(socket.rawValue, bytes, bytes.count, 0) == bytes.count else { return errno }
@@ -34,8 +35,8 @@ final class NetlinkSocket: Sendable {
         }
     }
 
-    /// Sends a question and collects the answers until the kernel says that there are no more. The same message may say
-    /// that the kernel has failed: what has come by then is no answer.
+    /// Sends a dump request and collects the replies until NLMSG_DONE. If that carries an error, the partial result is
+    /// discarded.
     func dump(_ request: NetlinkRequest, sequence: UInt32, operation: String) throws(SystemError) -> [NetlinkMessage] {
         let bytes = request.encoded(sequence: sequence)
         guard send(socket.rawValue, bytes, bytes.count, 0) == bytes.count else { throw .fromErrno(operation) }
@@ -61,7 +62,7 @@ final class NetlinkSocket: Sendable {
         case failed(Int32)
     }
 
-    /// One datagram; what another process sent, and not the kernel, is an empty one.
+    /// Receives one datagram. A datagram from another process instead of the kernel yields no messages.
     func receive(flags: Int32) -> Received {
         var buffer = [UInt8](repeating: 0, count: 32768)
         var sender: UInt32 = 0

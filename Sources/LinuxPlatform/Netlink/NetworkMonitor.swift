@@ -2,35 +2,36 @@ internal import CLinux
 internal import Glibc
 public import Wire
 
-/// Something that changed in the network of this machine.
+/// A change to this machine's links or addresses.
 public enum NetworkChange: Hashable, Sendable {
-    /// An interface appeared, or went up or down, or lost or found its cable. Its addresses are not in it.
+    /// An interface appeared, went up or down, or lost or regained its carrier. The value contains no addresses.
     case link(Interface)
-    /// An interface is gone.
+    /// An interface was removed.
     case linkRemoved(index: UInt32, name: String)
-    /// An address appeared on an interface, or its lifetime or flags changed (each renewal of a claim, too).
+    /// An address was added, or its lifetime or flags changed. Each renewal of a floating address also causes this.
     case addressAdded(Interface.Address, interface: UInt32)
-    /// An address is gone from an interface: it was removed, or its lifetime ended. `by` is the port of the netlink
-    /// socket that asked for it (`NetlinkSender`); 0 when its lifetime ended, when another kernel interface was used, and for
-    /// IPv6 always.
+    /// An address was removed or has expired.
+    ///
+    /// `by` is the netlink port ID of the requester (see `NetlinkSender`). It is 0 on expiry, for removals that
+    /// bypassed netlink, and always for IPv6.
     case addressRemoved(IPAddress, interface: UInt32, by: UInt32)
-    /// The kernel had more to say than there was room for: list the interfaces anew.
+    /// The receive buffer overflowed and notifications were lost. List the interfaces again.
     case overrun
 }
 
-/// Hears of changes to links and addresses.
+/// Receives rtnetlink notifications about links and addresses.
 public final class NetworkMonitor: Sendable {
     private let socket: NetlinkSocket
 
-    /// A monitor of the calling thread's network namespace; changes from now on are kept until they are drained.
+    /// Subscribes in the calling thread's network namespace. Changes are queued from now on until they are drained.
     public init() throws(SystemError) {
         socket = try NetlinkSocket(groups: UInt32(RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR))
     }
 
-    /// To be watched for reading.
+    /// The file descriptor to poll for reading.
     public var descriptor: Int32 { socket.descriptor }
 
-    /// The changes since the last call, oldest first, at most as many as `limit` datagrams hold; never blocks.
+    /// Reads the queued changes, oldest first, from at most `limit` datagrams; never blocks.
     public func drain(limit: Int = 64) -> [NetworkChange] {
         var changes: [NetworkChange] = []
         for _ in 0..<limit {
@@ -45,7 +46,7 @@ public final class NetworkMonitor: Sendable {
 }
 
 extension NetworkChange {
-    /// Reads one message of the kernel; nil if it is about something else.
+    /// Parses a notification; nil if it is not about a link or an address.
     init?(_ message: NetlinkMessage) {
         switch Int(message.type) {
         case RTM_NEWLINK:

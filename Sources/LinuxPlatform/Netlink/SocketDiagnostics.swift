@@ -2,21 +2,20 @@ internal import CLinux
 internal import Glibc
 public import Wire
 
-/// The TCP connections of this machine, as the kernel knows them: those of other programs, too, and those that a program
-/// has closed while the last of its data is still on the way.
+/// Lists the machine's TCP connections through sock_diag(7).
+///
+/// This includes those of other processes, and closed sockets that are still sending their last data.
 public enum SocketDiagnostics {
-    /// The clients' ends of the connections to each of these local addresses that are not through yet. Connections in
-    /// which only the other side's good-bye is missing (FIN-WAIT-2, TIME-WAIT) do not count.
+    /// Returns the peer addresses of the active connections to each of the given local addresses.
     ///
-    /// With `ports`, only those to one of these local ports.
-    ///
-    /// Throws where they can't be told: the kernel may lack `tcp_diag`.
+    /// Connections in FIN-WAIT-2 or TIME-WAIT do not count. If `ports` is given, only those local ports count. Throws
+    /// if the list is unavailable, for example because the kernel lacks `tcp_diag`.
     public static func activeConnections(
         to addresses: Set<IPAddress>, ports: Set<UInt16>? = nil
     ) throws(SystemError) -> [IPAddress: [SocketAddress]] {
         let socket = try NetlinkSocket(protocol: NETLINK_SOCK_DIAG)
         var found: [IPAddress: [SocketAddress]] = [:]
-        // A socket that takes both kinds has its IPv4 connections in the list of IPv6 ones.
+        // IPv4 connections of dual-stack sockets appear in the IPv6 list.
         for family in [AF_INET, AF_INET6] {
             for message in try socket.dump(
                 dumpRequest(family, IPPROTO_TCP), sequence: 1, operation: "list the connections")
@@ -41,11 +40,11 @@ public enum SocketDiagnostics {
         return request
     }
 
-    /// By their numbers in linux/tcp_states.h: ESTABLISHED, SYN-RECEIVED, FIN-WAIT-1, CLOSE-WAIT, LAST-ACK, CLOSING,
-    /// NEW-SYN-RECEIVED.
+    /// A bit mask of states from linux/tcp_states.h: ESTABLISHED, SYN-RECEIVED, FIN-WAIT-1, CLOSE-WAIT, LAST-ACK,
+    /// CLOSING, NEW-SYN-RECEIVED.
     private static let activeStates = [1, 3, 4, 8, 9, 11, 12].reduce(UInt32(0)) { $0 | 1 << $1 }
 
-    /// Reads the two ends from struct inet_diag_msg: ports at 4 and 6, addresses at 8 and 24.
+    /// Parses the endpoints in struct inet_diag_msg: ports at offsets 4 and 6, addresses at 8 and 24.
     private static func endpoints(_ message: NetlinkMessage) -> (local: SocketAddress, peer: SocketAddress)? {
         let payload = Array(message.payload)
         guard payload.count >= 40 else { return nil }

@@ -1,18 +1,17 @@
 internal import Glibc
 public import Wire
 
-/// What the packet filter does while an address moves from one node to another, as a value: what has to be, and the
-/// commands that lead there.
+/// The desired nftables state while an address moves between nodes, and the commands that apply it.
 ///
-/// **At the successor**, an adopted address: connections that begin here stay here; whatever else is sent to the
-/// address by TCP belongs to a connection made at the former holder, and goes there, on the same wire, by its hardware
-/// address. This happens before the kernel's own network stack sees the packet, which would answer it by a reset. A
-/// packet is passed on twice at most (the TTL counts): an address may move on while this lasts, but not in a circle.
+/// **On the new holder**, the address is *adopted*: connections that start here stay here. All other TCP packets for
+/// the address belong to connections on the former holder, and are forwarded to its MAC address on the same link. This
+/// happens at netdev ingress, before the local TCP stack would reply with a reset. The TTL limits forwarding to two
+/// hops, so the address can move again during a handover, but packets cannot loop.
 ///
-/// **At the former holder**, a silent address: it is still on the interface, but nobody is told so. Questions for it
-/// are dropped, and the node's own questions come from its own address.
+/// **On the former holder**, the address is *suppressed*: it stays on the interface, but ARP requests and neighbour
+/// solicitations for it are dropped, and outgoing ones use the node's own address as their source.
 ///
-/// All of it stands in one table of this process's own, which the kernel removes with the process.
+/// All rules are in one table owned by this process, which the kernel removes when the process exits.
 public struct HandoverRules: Hashable, Sendable {
     /// The interface that an address is on.
     public struct Link: Hashable, Sendable {
@@ -22,7 +21,7 @@ public struct HandoverRules: Hashable, Sendable {
         let localIPv4: IPAddress?
         let localIPv6: IPAddress?
 
-        /// Nil where there are no hardware addresses, or the name cannot stand in a rule.
+        /// Returns nil if the interface has no MAC address, or if its name cannot be quoted in a rule.
         public init?(_ interface: Interface, floating: Set<IPAddress>) {
             guard let mac = interface.mac, !interface.name.utf8.contains(where: { $0 <= 0x20 || $0 == 0x22 }) else {
                 return nil
@@ -33,19 +32,19 @@ public struct HandoverRules: Hashable, Sendable {
                 localIPv6: interface.sourceAddress(ipv4: false, except: floating)?.ip)
         }
 
-        /// The interface to oneself, for a trial.
+        /// The loopback interface, for testing whether the rules can be applied.
         public static var loopback: Link? {
             let index = if_nametoindex("lo")
             return index == 0
                 ? nil : Link(index: index, name: "lo", mac: .zero, localIPv4: .v4(0x7F00_0001), localIPv6: nil)
         }
 
-        /// The hardware address of another machine on this link, if the kernel knows it.
+        /// Looks up the MAC address of a neighbour on this link; nil if it is not cached.
         public func neighbourMAC(_ ip: IPAddress) throws(SystemError) -> MACAddress? {
             try NeighbourTable.mac(of: ip, on: index)
         }
 
-        /// Whether the interface is there still.
+        /// Whether the interface still exists.
         fileprivate var exists: Bool { if_nametoindex(name) == index }
 
         init(index: UInt32, name: String, mac: MACAddress, localIPv4: IPAddress?, localIPv6: IPAddress?) {
@@ -57,7 +56,7 @@ public struct HandoverRules: Hashable, Sendable {
         }
     }
 
-    /// An address with whose former holder connections remain.
+    /// An address that was taken over while its former holder still has connections.
     fileprivate struct Adoption: Hashable, Sendable {
         let id: Int
         let ip: IPAddress
@@ -67,30 +66,32 @@ public struct HandoverRules: Hashable, Sendable {
         let sharedPorts: [UInt16]
     }
 
+    /// An address for which ARP and neighbour discovery are suppressed.
     private struct Suppression: Hashable, Sendable {
         let ip: IPAddress
         let link: Link
     }
 
     private let table: String
-    /// For how many seconds a connection that began here is remembered: longer than any adoption lasts.
+    /// How many seconds a locally started connection stays in the set: longer than any adoption lasts.
     private let setTimeoutSeconds: Int64
     private var adoptions: [Adoption] = []
     private var suppressions: [Suppression] = []
     private var lastAdoptionID = 0
 
-    /// No rules; `port` tells processes on one machine apart, and no adoption lasts longer than `longest`.
+    /// Creates an empty rule set. `port` makes the table name unique among processes on one machine.
     public init(port: UInt16, maxAdoptionDuration: Duration) {
         table = "netdev bramble-\(port)"
         setTimeoutSeconds = maxAdoptionDuration.components.seconds + 30
     }
 
-    /// Whether there is nothing to do.
+    /// Whether no address is adopted or suppressed.
     public var isEmpty: Bool { adoptions.isEmpty && suppressions.isEmpty }
 
-    /// Leaves the connections of `ip` that began elsewhere with `holder`; `local` are the clients' ends of those that
-    /// are here. From now on this node is to answer for the address. Connections to the `shared` ports may be on any node:
-    /// `ShareRules` find it, also when the former holder is gone.
+    /// Starts answering for `ip`, and forwards its existing connections to `formerHolder`.
+    ///
+    /// `localClients` are the peer addresses of connections that are already on this node. Connections to `sharedPorts`
+    /// are not forwarded: they may be on any node, and `ShareRules` route them even if the former holder is gone.
     public mutating func adopt(
         _ ip: IPAddress, on link: Link, from formerHolder: MACAddress, localClients: [SocketAddress],
         sharedPorts: [UInt16] = []
@@ -104,43 +105,43 @@ public struct HandoverRules: Hashable, Sendable {
                 sharedPorts: sharedPorts))
     }
 
-    /// Ends an adoption.
+    /// Stops forwarding connections of `ip` to its former holder.
     public mutating func endAdoption(_ ip: IPAddress) { adoptions.removeAll { $0.ip == ip } }
 
-    /// Keeps an address silent.
+    /// Stops answering ARP requests and neighbour solicitations for `ip`.
     public mutating func suppress(_ ip: IPAddress, on link: Link) {
         endSuppression(ip)
         suppressions.append(Suppression(ip: ip, link: link))
     }
 
-    /// Ends the silence.
+    /// Resumes answering ARP requests and neighbour solicitations for `ip`.
     public mutating func endSuppression(_ ip: IPAddress) { suppressions.removeAll { $0.ip == ip } }
 
-    /// Whether an address is kept silent.
+    /// Whether ARP and neighbour discovery are suppressed for `ip`.
     public func isSuppressed(_ ip: IPAddress) -> Bool { suppressions.contains { $0.ip == ip } }
 
-    /// Whether the connections of an address stay with its former holder.
+    /// Whether existing connections of `ip` are forwarded to its former holder.
     public func isAdopted(_ ip: IPAddress) -> Bool { adoptions.contains { $0.ip == ip } }
 
-    /// Leaves out what concerns interfaces that are gone: the kernel has removed their chains.
+    /// Drops the entries for deleted interfaces, whose chains the kernel has already removed.
     public mutating func removeDeletedLinks() {
         adoptions.removeAll { !$0.link.exists }
         suppressions.removeAll { !$0.link.exists }
     }
 
-    // MARK: - As commands
+    // MARK: - nft commands
 
-    /// Makes the table; that it can be made says that the rest can be done, too.
+    /// The command that creates the table. If it succeeds, the other commands are supported too.
     public var createTableCommand: String { "add table \(table) { flags owner; }\n" }
 
-    /// Removes everything at once.
+    /// The command that deletes the table with all its rules.
     public var deleteTableCommand: String { "delete table \(table)\n" }
 
-    /// The commands that turn what is in force (`old`) into this; one transaction.
+    /// The commands that replace the active rules, `old`, with these in one transaction.
     public func commands(replacing old: HandoverRules) -> String {
         var lines: [String] = []
         for link in Self.distinct(old.links + links) {
-            // On the way in before everything else, on the way out behind it.
+            // Run first on ingress and last on egress.
             lines.append(
                 "add chain \(table) \(link.ingressChain) { type filter hook ingress device \"\(link.name)\" priority -400; }"
             )
@@ -179,10 +180,11 @@ public struct HandoverRules: Hashable, Sendable {
         ]
         lines += adoption.sharedPorts.map { rule(adoption.chain, "tcp dport \($0) accept") }
         lines += [
-            // Where there is no room left to remember it, the former holder has it: no connection is lost.
+            // If the set is full, the SYN falls through to the former holder, so no connection is lost.
             "tcp flags & (syn | ack) == syn add @\(adoption.set) { \(client) } accept",
             "\(client) @\(adoption.set) accept",
-            // Another node looks for whoever knows it (`ShareRules`): to send it back would have it go round for ever.
+            // Another node is searching for the connection's owner (`ShareRules`). Forwarding it back would loop
+            // forever.
             "\(tcp) \(ttl) 3-32 accept",
             "\(tcp) \(ttl) 1 accept",
             "\(tcp) \(ttl) 2 \(ttl) set 1 \(forward)",
@@ -203,7 +205,8 @@ public struct HandoverRules: Hashable, Sendable {
             return [rule(link.ingressChain, dropRequests)]
                 + [rewriteSource].compactMap { $0 }.map { rule(link.egressChain, $0) }
         }
-        // The target of a neighbour solicitation (RFC 4861 §4.3), for which nft 1.0.6 has no word.
+        // The target of a neighbour solicitation (RFC 4861 §4.3) is matched by offset, because nft 1.0.6 has no keyword
+        // for it.
         let target = suppression.ip.bytes.map(\.hexadecimal).joined()
         let dropRequests = "icmpv6 type nd-neighbor-solicit @th,64,128 0x\(target) drop"
         let rewriteSource = link.localIPv6.map {

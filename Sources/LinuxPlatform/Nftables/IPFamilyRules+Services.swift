@@ -1,14 +1,15 @@
 internal import Wire
 
-/// Services that only some nodes have, such as the database that may be written to.
+/// NAT rules for services that run on only some nodes, such as the writable database.
 ///
-/// A program may listen at its node's own address alone, and at another port than people connect to. So what arrives at a node
-/// that has the service is given the node's own address and that port as its destination. Programs on the nodes use services as
-/// well. What they send is given another destination at once, and so is what comes from containers or a VPN: on the holder, whose kernel
-/// has the address, it would stay there, and any node may be the holder a moment later.
+/// A service may listen only on its node's own address, and on a different port than clients use. So a node that has
+/// the service rewrites the destination of incoming packets to that address and port. Traffic from local programs,
+/// containers or a VPN is redirected at once on every node: on the holder it would otherwise be delivered locally, and
+/// any node can become the holder at any time.
 ///
-/// A container's port may be published by a DNAT rule for the node's own address, and a connection gets only one DNAT. So the first
-/// packet is readdressed before other NAT chains see it, and Bramble's own DNAT comes after them, if none has matched.
+/// A container's port may be published by a DNAT rule for the node's own address, and a connection gets only one DNAT.
+/// So the first packet is rewritten before other NAT chains see it, and Bramble's own DNAT comes after them, if none
+/// has matched.
 extension IPFamilyRules {
     var serviceChains: [(name: String, text: String, isHook: Bool)] {
         let groupIndices = rules.groups.indices.filter { rules.groups[$0].servicePort != nil }
@@ -22,7 +23,7 @@ extension IPFamilyRules {
                 "ct original ip daddr \(floatingSet) ip daddr \(Self.setLiteral(remoteAddresses)) ct status dnat masquerade"
             ]
         return [
-            // Between the following of connections and the change of their destination.
+            // After conntrack and before destination NAT.
             preroutingChain("services", priority: -150, for: groupIndices),
             baseChain("arriving", "type nat hook prerouting priority -190", services.flatMap(\.prerouting)),
             baseChain("arriving-last", "type nat hook prerouting priority 90", services.flatMap(\.localDNAT)),
@@ -41,19 +42,20 @@ extension IPFamilyRules {
         chain(name, ["\(type); policy accept;"] + lines, isHook: true)
     }
 
-    /// What concerns one of them on this node.
+    /// The rules for one service on this node, grouped by chain.
     private struct ServiceRules {
-        /// Packets of others that stay here.
+        /// Rewrites the destination of packets that arrive from elsewhere.
         var prerouting: [String] = []
-        /// What stays here, and no other program's rule has claimed.
+        /// The final DNAT for local delivery, if no other program's NAT rule has matched.
         var localDNAT: [String] = []
-        /// What would get to a program on the holder that doesn't pass the check.
+        /// Rejects packets that would reach a program on the holder that fails the service's check.
         var inputRejects: [String] = []
-        /// What this node's own programs send.
+        /// Redirects packets that local programs send.
         var output: [String] = []
-        /// Their connections keep their destination. If the service has moved, they must not wait for a node that may be dead.
+        /// Resets local connections whose DNAT target no longer has the service, so that they do not wait for a dead
+        /// node.
         var staleRejects: [String] = []
-        /// The nodes that have it, if this one hasn't.
+        /// The addresses of the nodes that have the service, if this node does not.
         var remoteAddresses: [IPAddress] = []
 
         init(_ group: ShareRules.PortGroup, _ rules: IPFamilyRules) {
@@ -67,8 +69,8 @@ extension IPFamilyRules {
             if !serviceAddresses.isEmpty {
                 let staleMatch =
                     "ct status dnat ct direction original \(original) ip daddr != \(IPFamilyRules.setLiteral(serviceAddresses))"
-                // A container on this node has an address of its own, so then only nodes are the wrong place: the known ones, and
-                // the neighbours of this one, since a restart forgets who is gone.
+                // A local container has its own address, so in that case reject only connections to nodes: the known
+                // ones, and this node's /24, because a restart forgets departed nodes.
                 let neighbours = rules.address(rules.rules.ownIndex).map { "ip daddr \($0)/24 " }
                 let known =
                     rules.rules.knownNodes.isEmpty
@@ -77,7 +79,8 @@ extension IPFamilyRules {
                     "\(staleMatch) \($0)reject with tcp reset"
                 }
             } else if group.ring.isEmpty {
-                // The holder may know more already. But a connection through it would hang if the service moved here.
+                // The holder may have newer information, but a connection through it would hang if the service moved
+                // here.
                 staleRejects = ["ct state new \(match) \(IPFamilyRules.rejectRules[0])"]
             }
             guard !isLocal else {
@@ -90,7 +93,7 @@ extension IPFamilyRules {
                 output = prerouting
                 return
             }
-            // IPv6 leads to nodes by their link-local addresses, which mean nothing without an interface.
+            // IPv6 reaches nodes by link-local address, which is unusable as a DNAT target without an interface.
             remoteAddresses =
                 rules.isIPv4 ? group.ring.filter(rules.peerIndices.contains).compactMap(rules.address) : []
             if remoteAddresses.count > 1 {

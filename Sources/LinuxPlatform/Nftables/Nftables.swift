@@ -1,17 +1,17 @@
 internal import Glibc
 internal import Synchronization
 
-/// The packet filter's own library, loaded when it is there: nobody need install it for the rest to work.
+/// A wrapper around libnftables, which is loaded with dlopen so that it remains an optional dependency.
 ///
-/// Each change is one transaction: all of it comes into force, or nothing. A table with the flag `owner` goes away with
-/// this object, also when the process is killed, for the kernel ties it to this object's socket (Linux 5.12).
-/// A change may take milliseconds: not to be called by a thread that must not wait. Belongs to the thread that made it.
+/// Each `run` is one atomic transaction. The kernel ties a table with the `owner` flag to this object's netlink socket
+/// (Linux 5.12), and removes it when the object is deinitialized or the process is killed. A call can block for
+/// milliseconds, so keep it off latency-critical threads. The object is confined to the thread that created it.
 public final class Nftables {
-    /// Why the packet filter cannot be had, or what it says against a change.
+    /// An error from loading libnftables or running a command.
     public struct Failure: Error, Hashable, Sendable, CustomStringConvertible {
-        /// One line for people.
+        /// A one-line, human-readable message.
         public let description: String
-        /// What to do.
+        /// How the user can fix the problem.
         public var advice = "To fix this on Debian, install the package libnftables1 and give the service CAP_NET_ADMIN"
     }
 
@@ -21,7 +21,7 @@ public final class Nftables {
     private typealias GetBufferFunction = @convention(c) (OpaquePointer) -> UnsafePointer<CChar>?
     private typealias RunFunction = @convention(c) (OpaquePointer, UnsafePointer<CChar>) -> Int32
 
-    /// The library keeps one list of interfaces for the whole process, and several threads change rules.
+    /// Serializes calls, because the library has one process-wide interface cache and several threads change rules.
     private static let libraryLock = Mutex(())
 
     private let context: OpaquePointer
@@ -30,15 +30,15 @@ public final class Nftables {
     private let readOutput: GetBufferFunction
     private let readError: GetBufferFunction
 
-    /// FD_SETSIZE, less some that others may open meanwhile.
+    /// FD_SETSIZE, minus a margin for descriptors that other threads open in the meantime.
     private static let maxDescriptor = 1024 - 64
 
-    /// The name that Debian 12 and 13 have the library by (package libnftables1).
+    /// The library's soname on Debian 12 and 13 (package libnftables1).
     public static let library = "libnftables.so.1"
 
     /// Loads the library; `library` is for tests.
     public init(library: String = Nftables.library) throws(Failure) {
-        // It stays loaded: a library that has been used is not unloaded safely.
+        // The library is never unloaded, because that is unsafe once it has been used.
         guard let handle = dlopen(library, RTLD_NOW | RTLD_LOCAL) else {
             let reason = dlerror().map { String(cString: $0) } ?? library
             throw Failure(description: "the packet filter's library can't be loaded: \(reason)")
@@ -56,7 +56,7 @@ public final class Nftables {
         runCommands = try symbol("nft_run_cmd_from_buffer", as: RunFunction.self)
         readOutput = try symbol("nft_ctx_get_output_buffer", as: GetBufferFunction.self)
         readError = try symbol("nft_ctx_get_error_buffer", as: GetBufferFunction.self)
-        // The library waits by `select`, which ends the process if it is handed a higher descriptor than it has bits.
+        // The library uses select(2), which aborts the process for a descriptor of FD_SETSIZE or higher.
         let nextDescriptor = open("/dev/null", O_RDONLY | O_CLOEXEC)
         guard nextDescriptor >= 0, close(nextDescriptor) == 0, nextDescriptor < Self.maxDescriptor else {
             throw Failure(
@@ -73,11 +73,11 @@ public final class Nftables {
 
     deinit { freeContext(context) }
 
-    /// Carries out commands in the language of nft(8), all or none, and returns what they print.
+    /// Runs nft(8) commands as one transaction and returns their output.
     @discardableResult
     public func run(_ commands: String) throws(Failure) -> String {
         let code = Self.libraryLock.withLock { _ in runCommands(context, commands) }
-        // Each buffer starts anew with the next run, and only when it has been read.
+        // Always read both buffers: the library resets a buffer for the next run only after it has been read.
         let output = readOutput(context).map { String(cString: $0) } ?? ""
         let errors = readError(context).map { String(cString: $0) } ?? ""
         guard code == 0 else {

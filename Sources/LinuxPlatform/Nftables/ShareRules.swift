@@ -1,42 +1,43 @@
 public import Wire
 
-/// What the packet filter does with packets to the floating addresses that several nodes answer for, as commands.
+/// The nftables rules that spread connections to the floating addresses across nodes.
 ///
-/// A packet of a client goes to the node that owns its slot. A node that gets one of a connection it doesn't know passes it on
-/// to the next. What these words mean, `SharePlan` says; here stands how the kernel does it:
+/// A client's packet goes to the node that owns its slot. A node that does not know the packet's connection forwards it
+/// to the next node in the ring. `SharePlan` defines these terms; this type implements them in the kernel:
 ///
-/// - Slots are a hash of the client's address and port, which is the same on each node.
-/// - A packet is passed on at the network layer (`dup`), so the kernel finds the hardware address, and takes one off the TTL.
-/// - Whether a connection is known, the kernel's own table of sockets says (`socket`). So nothing is remembered for it.
-/// - What stays is marked, for only the holder's kernel knows the address as its own (`MarkedRoutes`). The sockets of the web
-///   server are transparent ones, and by that told from others.
+/// - The slot is a hash of the client's address, and optionally its port, that is the same on every node.
+/// - Packets are forwarded at the network layer (`dup`), so the kernel resolves the MAC address and decrements the TTL.
+/// - A socket lookup (`socket`) decides whether a connection is local, so no per-connection state is needed.
+/// - Packets that stay are marked for `MarkedRoutes`, because only the holder has the address. The web server's sockets
+///   are recognized by IP_TRANSPARENT.
 ///
-/// The rules don't end with the process: while it is being restarted, new connections go on to the next node instead of being
-/// refused. `removal` removes them.
+/// The rules outlive the process, so that during a restart new connections go to the next node instead of being
+/// refused. `removalCommands(port:)` removes them.
 public struct ShareRules: Hashable, Sendable {
-    /// A node, by the addresses that packets for it are passed to.
+    /// A node, identified by the addresses that its packets are forwarded to.
     public struct NextHop: Hashable, Sendable {
         let ipv4: IPAddress?
         let ipv6: IPAddress?
 
-        /// A node with an address of either family, or of both.
+        /// Creates a next hop with an IPv4 address, an IPv6 address, or both.
         public init(ipv4: IPAddress?, ipv6: IPAddress?) { (self.ipv4, self.ipv6) = (ipv4, ipv6) }
 
         func address(ipv4 isIPv4: Bool) -> IPAddress? { isIPv4 ? ipv4 : ipv6 }
     }
 
-    /// TCP ports that the same nodes answer at.
+    /// A set of TCP ports that the same nodes serve.
     public struct PortGroup: Hashable, Sendable {
-        /// The ports at the floating addresses.
+        /// The ports on the floating addresses.
         public var ports: [UInt16]
-        /// The port of a service, on the nodes that have it; nil for the web server, which every node has.
+        /// The port that the service listens on at its nodes; nil for the web server, which every node runs.
         public var servicePort: UInt16?
-        /// The places of the nodes that connections may be on, in the order in which they pass on what they don't know.
+        /// The indices in `nextHops` of the nodes that may have connections, in the order that unknown packets are
+        /// forwarded.
         public var ring: [Int]
-        /// The place of each slot's owner; none if nobody answers.
+        /// The index in `nextHops` of each slot's owner; empty if no node serves the ports.
         public var owners: [Int]
 
-        /// A group with all that is known of it.
+        /// Creates a port group.
         public init(ports: [UInt16], servicePort: UInt16? = nil, ring: [Int], owners: [Int]) {
             (self.ports, self.servicePort, self.ring, self.owners) = (ports, servicePort, ring, owners)
         }
@@ -44,29 +45,30 @@ public struct ShareRules: Hashable, Sendable {
 
     /// The floating addresses.
     public var addresses: [IPAddress]
-    /// The name of the interface that they belong on.
+    /// The name of the interface that the floating addresses belong to.
     public var interfaceName: String
-    /// The nodes.
+    /// The participating nodes, including this one.
     public var nextHops: [NextHop]
-    /// The addresses of all nodes that connections may have been sent to, also of those that are gone.
+    /// The addresses of all nodes that connections may have been sent to, including departed ones.
     public var knownNodes: [IPAddress] = []
-    /// This node's place among them.
+    /// This node's index in `nextHops`.
     public var ownIndex: Int
-    /// What they answer.
+    /// The port groups that the nodes serve.
     public var groups: [PortGroup]
-    /// Whether each connection finds its node by itself, so that one visitor gets to many. Else a visitor's address decides alone.
+    /// Whether the hash includes the client's port, which spreads one client's connections across nodes.
     public var hashesClientPort = false
-    /// The TTL (or hop limit) of a packet that has found its owner.
+    /// The TTL (or hop limit) of a packet that has reached its slot's owner.
     public var ownerTTL: UInt8
 
     let table: String
     private let port: UInt16
 
-    /// The UDP port that a datagram seems to come from which another node has sent from a floating address: so that the kernel takes
-    /// it, which has that address itself.
+    /// The UDP source port that marks a probe datagram, which another node sent from a floating address.
+    ///
+    /// The rules rewrite the probe's source, because the kernel would drop a packet from one of its own addresses.
     public static let probeSourcePort: UInt16 = 1
 
-    /// Rules for the node whose gossip has this port.
+    /// Creates the rules for a node whose gossip uses `port`.
     public init(
         port: UInt16, addresses: [IPAddress], interfaceName: String, nextHops: [NextHop], ownIndex: Int,
         groups: [PortGroup], ownerTTL: UInt8
@@ -80,51 +82,50 @@ public struct ShareRules: Hashable, Sendable {
 
     private static func tableName(_ port: UInt16) -> String { "bramble-share-\(port)" }
 
-    /// Removes all rules, if there are any; one transaction.
+    /// The commands that delete the tables if they exist, in one transaction.
     public static func removalCommands(port: UInt16) -> String {
-        // To delete a table that isn't there is an error.
+        // Add each table first, because deleting a missing table is an error.
         ["ip", "ip6"].map { "add table \($0) \(tableName(port))\ndelete table \($0) \(tableName(port))\n" }.joined()
     }
 
-    /// Whether there is a table of any version of IP.
+    /// Whether an IPv4 or IPv6 table exists for this port.
     public static func hasTables(port: UInt16, in nftables: Nftables) throws(Nftables.Failure) -> Bool {
         try nftables.run("list tables\n").split(whereSeparator: \.isWhitespace).contains { $0 == tableName(port) }
     }
 
-    /// The versions of IP that there are rules for.
+    /// The rules for each IP version that has floating addresses.
     private var families: [IPFamilyRules] {
         [true, false].filter { isIPv4 in addresses.contains { $0.isIPv4 == isIPv4 } }.map {
             IPFamilyRules(self, ipv4: $0)
         }
     }
 
-    /// Whether these rules are still there. Another program may have deleted a table, or flushed it.
+    /// Whether these rules are still installed. Another program may have deleted or flushed a table.
     public func areInstalled(in nftables: Nftables) -> Bool {
         families.allSatisfy { (try? nftables.run("list chain \($0.family) \(table) keep\n"))?.contains("mark") == true }
     }
 
-    /// Puts these rules in place of those that there are; one transaction.
+    /// The commands that replace the installed rules with these, in one transaction.
     public var commands: String { Self.removalCommands(port: port) + families.map(\.commands).joined() }
 
-    /// Deletes these rules' tables. Put before ``commands``, it makes the transaction fail if another program was first.
+    /// The commands that delete these rules' tables. Prepended to ``commands``, they fail the transaction if another
+    /// program has already deleted a table.
     public var strictRemovalCommands: String { families.map { "delete table \($0.family) \(table)\n" }.joined() }
 
-    /// The UDP port of gossip.
     var gossipPort: UInt16 { port }
 }
 
-/// The rules for one version of IP.
+/// Generates the rules for one IP version.
 struct IPFamilyRules {
     let rules: ShareRules
     let isIPv4: Bool
     let family: String
     let ttl: String
-    /// The TTL up to which a packet comes from the holder's successor, which for a while sends all that it doesn't know to whoever had
-    /// the address before (`HandoverRules`).
+    /// Packets with at most this TTL were forwarded by the address's new holder during a handover (`HandoverRules`).
     private static let maxHandoverTTL: UInt8 = 2
-    /// The floating addresses, as a set.
+    /// The floating addresses as an nft set literal.
     let floatingSet: String
-    /// The places of the other nodes that have an address of this version.
+    /// The indices of the other nodes that have an address of this IP version.
     let peerIndices: [Int]
 
     init(_ rules: ShareRules, ipv4 isIPv4: Bool) {
@@ -149,12 +150,12 @@ struct IPFamilyRules {
         }
         for (number, group) in rules.groups.enumerated() { chains += routingChains(group, number) }
         chains += serviceChains
-        // Before the kernel begins to follow connections, which would be in two places.
+        // Run before conntrack, which would otherwise track the connection on two nodes.
         chains.append(
             preroutingChain(
                 "entry", priority: -310, for: rules.groups.indices.filter { rules.groups[$0].servicePort == nil },
                 icmpErrorRules + probeRules))
-        // A chain can be named in a rule only when it is there.
+        // Declare the chains first, because a rule can only refer to an existing chain.
         let names = chains.filter { !$0.isHook }.map { "add chain \(family) \(rules.table) \($0.name)\n" }
         return "add table \(family) \(rules.table)\n" + names.joined()
             + "table \(family) \(rules.table) {\n\(chains.map(\.text).joined())}\n"
@@ -162,7 +163,7 @@ struct IPFamilyRules {
 
     private func addressText(_ index: Int) -> String { address(index)?.description ?? "" }
 
-    /// Where packets come in that are for these groups.
+    /// Builds the prerouting base chain that dispatches packets for the given port groups.
     func preroutingChain(
         _ name: String, priority: Int, for groups: [Int], _ extraRules: [String] = []
     ) -> (name: String, text: String, isHook: Bool) {
@@ -177,7 +178,8 @@ struct IPFamilyRules {
             ] + ports + extraRules, isHook: true)
     }
 
-    /// Word that a packet was too big, or couldn't be delivered, is for whoever sent that: all nodes hear it.
+    /// Copies ICMP "packet too big" and "unreachable" errors to all nodes, because any of them may have sent the
+    /// packet.
     private var icmpErrorRules: [String] {
         guard !peerIndices.isEmpty else { return [] }
         let kind =
@@ -191,8 +193,10 @@ struct IPFamilyRules {
         ]
     }
 
-    /// A node that wants to know whether the network lets it answer for an address sends a datagram from there to the holder.
-    /// The holder answers in the same way. Both arrive as a visitor's packet does, for the floating address: some firewalls drop that.
+    /// Accepts the probes that test whether the network lets a node send from a floating address.
+    ///
+    /// The node sends a datagram from that address to the holder, which replies in the same way. Both are rewritten to
+    /// arrive for the floating address like client packets, because some firewalls drop those.
     private var probeRules: [String] {
         guard let neighbour = peerIndices.first else { return [] }
         return [
@@ -201,7 +205,7 @@ struct IPFamilyRules {
         ]
     }
 
-    // MARK: - What the nodes answer
+    // MARK: - Port group chains
 
     private func routingChains(_ group: ShareRules.PortGroup, _ groupIndex: Int) -> [(
         name: String, text: String, isHook: Bool
@@ -210,23 +214,24 @@ struct IPFamilyRules {
         let known =
             group.servicePort == nil
             ? [
-                // One that begins a connection stays where the port is open, or where it has been before.
+                // A SYN stays if it matches the listener or an existing connection.
                 "tcp flags & (syn | ack | rst | fin) == syn socket transparent 1 goto keep",
-                // Only the open port knows it, and no connection.
+                // Only the listener matches, so the connection is not on this node.
                 "socket wildcard 1 goto elsewhere-\(groupIndex)",
                 "socket transparent 1 goto keep",
                 "goto elsewhere-\(groupIndex)",
             ]
             : [
-                // Its packets get another destination here, so the kernel follows its connections.
+                // Service packets are NATed here, so conntrack knows their connections.
                 "tcp flags & (syn | ack | rst | fin) == syn accept",
                 "ct state established accept",
                 "goto elsewhere-\(groupIndex)",
             ]
         let lastHopMatch = "\(ttl) <= \(rules.ownerTTL - UInt8(clamping: group.ring.count))"
-        // The kernel has the last word where the port is open: it may have to do without a list of those who connect (SYN cookies).
+        // On the last hop, let the listener decide: with SYN cookies, no socket exists yet for a half-open connection.
         let listenerFallback = group.servicePort == nil ? ["\(lastHopMatch) socket wildcard 1 goto keep"] : []
-        // The holder may know of a service here before these rules do. What is let in now would never get its other destination.
+        // The holder may learn of a local service before these rules do. A connection accepted now would never get its
+        // DNAT.
         let isServicePending = group.servicePort != nil && !group.ring.contains(rules.ownIndex)
         let arrived = [
             "\(ttl) <= \(Self.maxHandoverTTL) goto here-\(groupIndex)",
@@ -245,21 +250,21 @@ struct IPFamilyRules {
         ]
     }
 
-    /// What a node's own programs send can't get back to it: its kernel would take it for a forgery.
+    /// Keeps connections from other nodes here: a packet forwarded back to its sender would be dropped as spoofed.
     private func peerClientRules(_ groupIndex: Int) -> [String] {
         guard isIPv4, rules.groups[groupIndex].servicePort == nil, !peerIndices.isEmpty else { return [] }
         return ["ip saddr \(Self.setLiteral(peerIndices.compactMap(address))) goto here-\(groupIndex)"]
     }
 
-    /// To the owner of the slot.
+    /// Builds the rules that send a packet to the owner of its slot.
     private func slotDispatchRules(_ group: ShareRules.PortGroup, _ groupIndex: Int) -> [String] {
         func chain(of owner: Int) -> String { peerIndices.contains(owner) ? "to-\(owner)" : "here-\(groupIndex)" }
-        // A service must not be looked for where it isn't.
+        // Never fall back to this node for a service that it does not have.
         let owners =
             group.servicePort == nil
             ? group.owners : group.owners.filter { $0 == rules.ownIndex || peerIndices.contains($0) }
         guard let first = owners.first else { return Self.rejectRules }
-        // The TTL loses one on the way to another node.
+        // Forwarding to another node decrements the TTL.
         let setTTL = "\(ttl) set \(rules.ownerTTL + 1)"
         if owners.allSatisfy({ chain(of: $0) == chain(of: first) }) { return [setTTL, "goto \(chain(of: first))"] }
         let slots = owners.enumerated().map { "\($0) : goto \(chain(of: $1))" }.joined(separator: ", ")
@@ -267,7 +272,7 @@ struct IPFamilyRules {
         return [setTTL, "jhash \(family) \(hashKey) mod \(owners.count) seed 0x62726d62 vmap { \(slots) }"]
     }
 
-    /// Whoever wants to connect hears at once that nobody is there. Who is connected already may wait until somebody is again.
+    /// Resets new connections at once. Packets of established ones are dropped, so they can resume when a node is back.
     static let rejectRules = ["tcp flags & (syn | ack | rst | fin) == syn reject with tcp reset", "drop"]
 
     private func nextNode(in group: ShareRules.PortGroup) -> Int? {

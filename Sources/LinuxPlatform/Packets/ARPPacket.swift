@@ -2,38 +2,39 @@ public import Wire
 
 /// An ARP packet for IPv4 over Ethernet (RFC 826), without the Ethernet header.
 public struct ARPPacket: Hashable, Sendable {
-    /// What the packet does.
+    /// The ARP opcode.
     public enum Operation: UInt16, Sendable {
         /// Asks who has the target address.
         case request = 1
-        /// Says that the sender has the sender address.
+        /// States that the sender has the sender address.
         case reply = 2
     }
 
-    /// What the packet does.
+    /// The ARP opcode.
     public let operation: Operation
     /// The sender's Ethernet address.
     public let senderMAC: MACAddress
     /// The sender's IPv4 address; 0.0.0.0 in a probe.
     public let senderIP: UInt32
-    /// Whom a reply is for; zero in a request.
+    /// The recipient of a reply; zero in a request.
     public let targetMAC: MACAddress
-    /// The IPv4 address that is asked for.
+    /// The IPv4 address being resolved.
     public let targetIP: UInt32
 
-    /// A probe for a conflict before an address is used (RFC 5227 §2.1.1): it asks and says nothing of the sender.
+    /// Creates an address conflict probe (RFC 5227 §2.1.1): a request with a sender address of 0.0.0.0.
     public static func probe(for ip: UInt32, from mac: MACAddress) -> ARPPacket {
         ARPPacket(operation: .request, senderMAC: mac, senderIP: 0, targetMAC: .zero, targetIP: ip)
     }
 
-    /// An announcement that corrects every cache on the link: the request form (RFC 5227 §3), which needs no one to
-    /// have asked, and the reply form (RFC 5944 §4.6), which some devices obey alone.
+    /// Creates a gratuitous ARP packet that updates the caches on the link.
+    ///
+    /// `form` selects a request (RFC 5227 §3) or a reply (RFC 5944 §4.6). Some devices honour only replies.
     public static func announcement(of ip: UInt32, at mac: MACAddress, _ form: Operation) -> ARPPacket {
         let target = form == .request ? MACAddress.zero : mac
         return ARPPacket(operation: form, senderMAC: mac, senderIP: ip, targetMAC: target, targetIP: ip)
     }
 
-    /// The 28 bytes.
+    /// The 28-byte wire format.
     public var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 28)
         writer.writeInteger(ARPPacket.ethernetHardwareType)
@@ -48,7 +49,7 @@ public struct ARPPacket: Hashable, Sendable {
         return writer.bytes
     }
 
-    /// Reads a packet; bytes after it are the link's padding. Another hardware, protocol or operation is a bad value.
+    /// Parses a packet, ignoring trailing padding. Throws `badValue` for another hardware type, protocol or opcode.
     public init(decoding bytes: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(bytes)
         guard try reader.readInteger() == ARPPacket.ethernetHardwareType, try reader.readInteger() == EtherType.ipv4,

@@ -1,21 +1,21 @@
 internal import CLinux
 internal import Glibc
 
-/// Hears the ARP packets that others send on a link to everyone or to this machine, to find out who else uses an address.
+/// Receives ARP packets that are broadcast or addressed to this machine, to detect other users of an address.
 public final class ARPWatcher: Sendable {
-    /// One packet.
+    /// A received ARP packet.
     public struct ReceivedPacket: Hashable, Sendable {
-        /// What it says.
+        /// The parsed packet.
         public let packet: ARPPacket
-        /// The index of the interface it came in by.
+        /// The index of the receiving interface.
         public let interface: UInt32
     }
 
-    /// What came in since the last call.
+    /// The result of one `drain` call.
     public struct Batch: Hashable, Sendable {
-        /// The packets that make sense, oldest first.
+        /// The valid packets, oldest first.
         public var packets: [ReceivedPacket] = []
-        /// How many others there were.
+        /// The number of packets that could not be parsed.
         public var malformedCount = 0
     }
 
@@ -25,7 +25,7 @@ public final class ARPWatcher: Sendable {
     public init(interface: UInt32 = 0) throws(SystemError) {
         do throws(SystemError) {
             let type = Int32(SOCK_DGRAM.rawValue | SOCK_NONBLOCK.rawValue)
-            // The protocol comes with the bind, so nothing from other interfaces gets in between.
+            // The protocol is set by bind, so no packet from another interface is queued before that.
             socket = try .socket(AF_PACKET, type, 0, "a packet socket")
         } catch {
             throw error.withAdvice(error.code == EPERM ? rawSocketAdvice : nil)
@@ -35,19 +35,20 @@ public final class ARPWatcher: Sendable {
         try check(bramble_bind_packet(socket.rawValue, EtherType.arp, interface), "listen for ARP")
     }
 
-    /// From now on, hears only of packets whose sender says that it has one of these addresses: a busy network has
-    /// hundreds of others a second, which need wake no one. Thousands of addresses are too many to tell apart here: then
-    /// it hears of all.
+    /// Attaches a filter that accepts only packets whose sender address is one of `addresses`.
+    ///
+    /// This avoids hundreds of wake-ups per second on a busy network. If there are too many addresses for the filter,
+    /// all packets are accepted.
     public func listen(for addresses: [UInt32]) throws(SystemError) {
-        // The sender's address stands 14 bytes into the packet (RFC 826).
+        // The sender's address is at offset 14 (RFC 826).
         let program = BPFFilter.requireAddressedToHost(then: BPFFilter.accept(ifWordAt: [14], isOneOf: addresses))
         try BPFFilter.attach(program, to: socket.rawValue)
     }
 
-    /// To be watched for reading.
+    /// The file descriptor to poll for reading.
     public var descriptor: Int32 { socket.rawValue }
 
-    /// The packets since the last call, at most `limit` of them; never blocks.
+    /// Reads at most `limit` queued packets; never blocks.
     public func drain(limit: Int = 64) -> Batch {
         var result = Batch()
         var buffer = [UInt8](repeating: 0, count: 64)
@@ -56,7 +57,7 @@ public final class ARPWatcher: Sendable {
         for _ in 0..<limit {
             let count = bramble_receive_packet(socket.rawValue, &buffer, buffer.count, &interface, &source)
             if count < 0 {
-                // The interface went down (ENETDOWN): said once, and nothing is lost by going on.
+                // ENETDOWN is reported once when the interface goes down, so it is safe to continue.
                 if errno == EINTR || errno == ENETDOWN { continue }
                 break
             }

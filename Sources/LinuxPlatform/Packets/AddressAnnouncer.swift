@@ -2,22 +2,23 @@ internal import CLinux
 internal import Glibc
 public import Wire
 
-/// Tells a link where a floating address is now, past the kernel's own caches (AF_PACKET).
+/// Sends announcements and conflict probes for floating addresses as raw frames (AF_PACKET).
 public final class AddressAnnouncer: Sendable {
     private let socket: Descriptor
 
     /// Opens a packet socket that only sends, in the calling thread's network namespace. Needs CAP_NET_RAW.
     public init() throws(SystemError) {
         do throws(SystemError) {
-            // Protocol 0: the kernel hands this socket no packets.
+            // With protocol 0, the socket receives no packets.
             socket = try .socket(AF_PACKET, Int32(SOCK_RAW.rawValue | SOCK_NONBLOCK.rawValue), 0, "a packet socket")
         } catch {
             throw error.withAdvice(error.code == EPERM ? rawSocketAdvice : nil)
         }
     }
 
-    /// Says once that `ip` is at this interface: for IPv4 gratuitous ARP in both forms, for IPv6 an unsolicited
-    /// neighbour advertisement. Nil, or why a frame could not be sent.
+    /// Announces once that `ip` is on this interface. Returns nil on success, otherwise the first error.
+    ///
+    /// Sends a gratuitous ARP request and reply for IPv4, and an unsolicited neighbour advertisement for IPv6.
     public func announce(_ ip: IPAddress, on interface: Interface) -> SystemError? {
         guard let mac = interface.mac else { return notEthernetError(ip, interface) }
         let frames: [[UInt8]] =
@@ -31,15 +32,16 @@ public final class AddressAnnouncer: Sendable {
         return send(frames, "announce \(ip) on \(interface.name)", interface)
     }
 
-    /// Asks once whether anyone uses an IPv4 address (RFC 5227 §2.1.1); an `ARPWatcher` hears the answer.
+    /// Sends one ARP probe for an IPv4 address (RFC 5227 §2.1.1). An `ARPWatcher` receives any reply.
     public func probe(_ ip: UInt32, on interface: Interface) -> SystemError? {
         guard let mac = interface.mac else { return notEthernetError(.v4(ip), interface) }
         let frame = EthernetFrame.broadcast(.probe(for: ip, from: mac))
         return send([frame], "probe for \(IPAddress.v4(ip)) on \(interface.name)", interface)
     }
 
-    /// Asks once whether anyone uses an IPv6 address, as duplicate address detection does (RFC 4862 §5.4.2); a
-    /// `NeighbourWatcher` hears the answer. The nonce lets others tell whose question it is (RFC 7527 §4.1).
+    /// Sends one duplicate address detection probe for an IPv6 address (RFC 4862 §5.4.2).
+    ///
+    /// A `NeighbourWatcher` receives any reply. The nonce identifies the probe's sender (RFC 7527 §4.1).
     public func solicit(_ ip: IPAddress, nonce: [UInt8], on interface: Interface) -> SystemError? {
         guard let mac = interface.mac else { return notEthernetError(ip, interface) }
         let frame = NeighbourSolicitation.frame(for: ip, from: mac, nonce: nonce)
@@ -62,5 +64,5 @@ public final class AddressAnnouncer: Sendable {
     }
 }
 
-/// What to do where packet sockets are refused.
+/// The advice for a permission error when opening a raw or packet socket.
 let rawSocketAdvice = "Run bramble as root, or give the service the capability CAP_NET_RAW."

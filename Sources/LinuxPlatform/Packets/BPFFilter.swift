@@ -1,20 +1,20 @@
 internal import CLinux
 
-/// Small programs of the classic BPF machine, by which the kernel decides whether a socket hears of a packet.
+/// Builds classic BPF programs for use as socket filters (SO_ATTACH_FILTER).
 enum BPFFilter {
-    /// A jump spans 255 instructions at most: behind so many comparisons stands what they jump to.
+    /// A conditional jump spans at most 255 instructions, so each block of comparisons gets its own jump target.
     private static let maxComparisonsPerBlock = 200
-    /// The kernel takes 4096 instructions, and of memory for them what net.core.optmem_max allows: 20 KiB of old, eight
-    /// bytes for each, or sixteen for a comparison with a value from 2³¹ on. Where a filter follows another there must be
-    /// room for both.
+    /// The kernel allows 4096 instructions, within net.core.optmem_max (20 KiB on older kernels). Each takes 8 bytes,
+    /// or 16 for a comparison with a value of 2³¹ or more. While a filter is being replaced, both must fit.
     static let maxComparisons = 600
 
     private static let returnAccept = statement(BPF_RET | BPF_K, UInt32.max)
     private static let returnDrop = statement(BPF_RET | BPF_K, 0)
 
-    /// Accepts a packet if one of the 32-bit words at these offsets is one of the values (in host order); else refuses it,
-    /// or goes on with the rest. Where the values are too many for the kernel it accepts every packet, and who reads them
-    /// is to look.
+    /// Accepts a packet if a 32-bit word at one of the offsets equals one of the values (in host order).
+    ///
+    /// Otherwise continues with `next`, which drops by default. With more than `maxComparisons` it accepts every
+    /// packet, so the reader must check again.
     static func accept(
         ifWordAt offsets: [UInt32], isOneOf values: [UInt32], else next: [sock_filter] = [returnDrop]
     ) -> [sock_filter] {
@@ -33,7 +33,7 @@ enum BPFFilter {
         return program + next
     }
 
-    /// Refuses a packet unless the byte at the offset is one of the values; else goes on with the rest.
+    /// Drops a packet unless the byte at `offset` is one of the values, then continues with `next`.
     static func require(byteAt offset: UInt32, isOneOf values: [UInt32], then next: [sock_filter]) -> [sock_filter] {
         var program = [statement(BPF_LD | BPF_B | BPF_ABS, offset)]
         for (index, value) in values.enumerated() {
@@ -42,16 +42,20 @@ enum BPFFilter {
         return program + [returnDrop] + next
     }
 
-    /// Refuses a packet that is meant for another machine; else goes on with the rest. There are such where the card hears
-    /// everything (a bridge, a capture), and the kernel marks those of a VLAN that is not set up here alike.
+    /// Drops packets addressed to other hosts, then continues with `next`.
+    ///
+    /// These arrive in promiscuous mode (a bridge, a capture). The kernel also marks packets of unconfigured VLANs as
+    /// PACKET_OTHERHOST.
     static func requireAddressedToHost(then next: [sock_filter] = [returnAccept]) -> [sock_filter] {
         let packetType = UInt32(bitPattern: SKF_AD_OFF + SKF_AD_PKTTYPE)
         return require(
             byteAt: packetType, isOneOf: [PACKET_HOST, PACKET_BROADCAST, PACKET_MULTICAST].map(UInt32.init), then: next)
     }
 
-    /// Accepts a UDP datagram if its payload begins with these bytes, or goes on with the rest: what a UDP socket shows its
-    /// filter begins with the UDP header. What is too short for that is refused.
+    /// Drops a UDP datagram unless its payload starts with `bytes`, then continues with `next`, which accepts by
+    /// default.
+    ///
+    /// A UDP socket's filter sees the packet from the UDP header on. Datagrams that are too short are dropped.
     static func accept(
         ifPayloadStartsWith bytes: [UInt8], then next: [sock_filter] = [returnAccept]
     ) -> [sock_filter] {
@@ -61,7 +65,7 @@ enum BPFFilter {
         }
     }
 
-    /// Accepts one packet in `count`, by chance; `count` is a power of two.
+    /// Accepts a random one in `count` packets; `count` must be a power of two.
     static func accept(oneIn count: UInt32) -> [sock_filter] {
         [
             statement(BPF_LD | BPF_W | BPF_ABS, UInt32(bitPattern: SKF_AD_OFF + SKF_AD_RANDOM)),
@@ -71,7 +75,7 @@ enum BPFFilter {
         ]
     }
 
-    /// The offset of a byte of the IP header, whatever the socket shows its filter.
+    /// Converts an offset in the IP header to a filter offset that works on any socket type (SKF_NET_OFF).
     static func ipHeaderOffset(_ offset: Int32) -> UInt32 { UInt32(bitPattern: SKF_NET_OFF + offset) }
 
     static func attach(_ program: [sock_filter], to socket: Int32) throws(SystemError) {

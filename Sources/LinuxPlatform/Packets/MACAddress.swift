@@ -2,10 +2,10 @@ internal import Wire
 
 /// A 48-bit Ethernet address.
 public struct MACAddress: Hashable, Sendable, CustomStringConvertible {
-    /// Its six bytes.
+    /// The six bytes of the address.
     public let bytes: [UInt8]
 
-    /// Takes six bytes; nil for any other count.
+    /// Creates an address from six bytes; nil for any other count.
     public init?(bytes: [UInt8]) {
         guard bytes.count == 6 else { return nil }
         self.bytes = bytes
@@ -18,14 +18,14 @@ public struct MACAddress: Hashable, Sendable, CustomStringConvertible {
         MACAddress(unchecked: [0, 0, 0x5E, 0, isIPv4 ? 1 : 2, id])
     }
 
-    /// Everyone on the link.
+    /// The broadcast address.
     public static let broadcast = MACAddress(unchecked: [0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF])
-    /// No one: what ARP requests have in place of the address they ask for.
+    /// The all-zero address, which ARP requests use as the unknown target.
     public static let zero = MACAddress(unchecked: [0, 0, 0, 0, 0, 0])
     /// All IPv6 nodes of the link (ff02::1; RFC 2464 §7).
     public static let allNodes = MACAddress(unchecked: [0x33, 0x33, 0, 0, 0, 1])
 
-    /// Whether it is one of those that the holders of a virtual router share (RFC 9568 §7.3).
+    /// Whether this is a VRRP virtual router address (RFC 9568 §7.3).
     public var isVirtualRouter: Bool {
         bytes.starts(with: [0x00, 0x00, 0x5E, 0x00, 0x01]) || bytes.starts(with: [0x00, 0x00, 0x5E, 0x00, 0x02])
     }

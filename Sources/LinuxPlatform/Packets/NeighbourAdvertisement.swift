@@ -1,12 +1,11 @@
 public import Wire
 
-/// An unsolicited neighbour advertisement (RFC 4861 §4.4, §7.2.6): IPv6's way to say that an address has moved.
+/// An unsolicited neighbour advertisement (RFC 4861 §4.4, §7.2.6), the IPv6 equivalent of gratuitous ARP.
 public enum NeighbourAdvertisement {
-    /// The whole frame to all nodes of the link, which says that `address` is now at `mac`.
+    /// Builds the all-nodes frame announcing that `address` is now at `mac`; nil unless the address is IPv6.
     ///
-    /// Override is set, so that caches that hold another answer take this one; Solicited is not, as no one asked. The
-    /// packet comes from the address itself with hop limit 255, without which receivers drop it. An address that is
-    /// not IPv6 has no such frame.
+    /// The Override flag is set so that existing cache entries are replaced, and Solicited is clear. The packet is sent
+    /// from the address itself with hop limit 255, which receivers require.
     public static func frame(for address: IPAddress, at mac: MACAddress) -> [UInt8]? {
         guard !address.isIPv4 else { return nil }
         let packet = NeighbourDiscovery.packet(message(address, mac), from: address, to: NeighbourDiscovery.allNodes)
@@ -27,7 +26,8 @@ public enum NeighbourAdvertisement {
 
 /// The checksum of the internet protocols (RFC 1071).
 enum InternetChecksum {
-    /// The ones' complement of the ones' complement sum of the 16-bit words; zero over data that holds its checksum.
+    /// The ones' complement of the ones' complement sum of the 16-bit words; zero for data that includes a valid
+    /// checksum.
     static func compute(_ bytes: [UInt8]) -> UInt16 {
         var sum: UInt32 = 0
         for index in stride(from: 0, to: bytes.count, by: 2) {

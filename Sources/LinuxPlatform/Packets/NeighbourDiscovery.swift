@@ -1,6 +1,6 @@
 public import Wire
 
-/// What the messages of neighbour discovery have in common (RFC 4861 §4).
+/// Constants and helpers shared by neighbour discovery messages (RFC 4861 §4).
 enum NeighbourDiscovery {
     static let icmpv6: UInt8 = 58
     static let solicitation: UInt8 = 135
@@ -11,13 +11,13 @@ enum NeighbourDiscovery {
     static let allNodes = IPAddress.v6(0xFF02_0000_0000_0000, 1)
     static let unspecified = IPAddress.v6(0, 0)
 
-    /// The group of those who may have `address` (RFC 4291 §2.7.1).
+    /// The solicited-node multicast group of `address` (RFC 4291 §2.7.1).
     static func solicitedNodeGroup(of address: IPAddress) -> IPAddress? {
         guard case .v6(_, let low) = address else { return nil }
         return .v6(0xFF02_0000_0000_0000, 0x0000_0001_FF00_0000 | low & 0xFF_FFFF)
     }
 
-    /// An IPv6 packet with this ICMPv6 message, whose checksum is filled in.
+    /// Wraps an ICMPv6 message in an IPv6 packet and fills in its checksum.
     static func packet(_ message: [UInt8], from: IPAddress, to: IPAddress) -> [UInt8] {
         var packet = ByteWriter(capacity: 88)
         packet.writeInteger(UInt32(6) << 28)
@@ -35,7 +35,7 @@ enum NeighbourDiscovery {
         message[..<2] + checksum(message, from: from, to: to) + message[4...]
     }
 
-    /// The checksum of a message: zero for one that holds its own.
+    /// Computes a message's checksum; zero if the message already contains a valid one.
     static func checksum(_ message: [UInt8], from: IPAddress, to: IPAddress) -> [UInt8] {
         var covered = ByteWriter(capacity: 96)
         covered.writeBytes(from.bytes)
@@ -48,12 +48,12 @@ enum NeighbourDiscovery {
     }
 }
 
-/// The question of duplicate address detection: does anyone have this address? (RFC 4862 §5.4.2)
+/// A duplicate address detection probe (RFC 4862 §5.4.2).
 public enum NeighbourSolicitation {
-    /// The whole frame to those who may have the address; nil if it is not IPv6.
+    /// Builds the frame to the address's solicited-node group; nil unless the address is IPv6.
     ///
-    /// It comes from nobody (::), so whoever has the address answers to all nodes. The nonce (RFC 7527 §4.1; 6 bytes, or
-    /// 8 more for each further unit) says whose question it is.
+    /// The source is the unspecified address (::), so an owner replies to all nodes. The nonce identifies the sender
+    /// (RFC 7527 §4.1) and must be 6 bytes plus a multiple of 8.
     public static func frame(for address: IPAddress, from mac: MACAddress, nonce: [UInt8]) -> [UInt8]? {
         guard let group = NeighbourDiscovery.solicitedNodeGroup(of: address) else { return nil }
         var message = ByteWriter(capacity: 40)
@@ -69,19 +69,21 @@ public enum NeighbourSolicitation {
     static let nonceOption: UInt8 = 14
 }
 
-/// What a neighbour solicitation or advertisement says of an address.
+/// A host's claim to an IPv6 address, parsed from a neighbour solicitation or advertisement.
 public struct NeighbourClaim: Hashable, Sendable {
-    /// The address.
+    /// The claimed address.
     public let ip: IPAddress
-    /// Whether its sender has not got the address yet, and only asks whether it may take it.
+    /// Whether this is a duplicate address detection probe, whose sender does not have the address yet.
     public let isProbe: Bool
-    /// The nonce of a question, if it has one.
+    /// The probe's nonce; empty if there is none.
     public let nonce: [UInt8]
-    /// The sender's Ethernet address as the message gives it, if it does.
+    /// The sender's MAC address from the link-layer address option, if present.
     public let mac: MACAddress?
 
-    /// Reads an IPv6 packet without its Ethernet header: an advertisement, a question, or a solicitation that comes from
-    /// an address, which its sender therefore has. Anything else, and what RFC 4861 §7.1 has dropped, is a bad value.
+    /// Parses an IPv6 packet without its Ethernet header.
+    ///
+    /// Accepts an advertisement, a probe, or a regular solicitation, which claims its source address. Throws `badValue`
+    /// for anything else and for packets that are invalid under RFC 4861 §7.1.
     public init(decoding bytes: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(bytes)
         guard try reader.readInteger(UInt32.self) >> 28 == 6 else { throw .badValue }
@@ -116,7 +118,7 @@ public struct NeighbourClaim: Hashable, Sendable {
         return address
     }
 
-    /// The options by type, without type and length; an option of length zero is a bad value (RFC 4861 §4.6).
+    /// Reads the option values by type. Throws `badValue` for an option of length zero (RFC 4861 §4.6).
     private static func readOptions(_ reader: inout ByteReader) throws(DecodeError) -> [UInt8: [UInt8]] {
         var remaining = reader.readRemainingBytes()
         var options: [UInt8: [UInt8]] = [:]

@@ -2,28 +2,27 @@ internal import CLinux
 internal import Glibc
 public import Wire
 
-/// Hears the neighbour solicitations and advertisements that others send on a link, to find out who else uses an IPv6
-/// address, or is about to.
+/// Receives neighbour solicitations and advertisements, to detect hosts that use an IPv6 address or are about to.
 public final class NeighbourWatcher: Sendable {
-    /// One message.
+    /// A received neighbour discovery message.
     public struct ReceivedClaim: Hashable, Sendable {
-        /// What it says.
+        /// The parsed claim.
         public let claim: NeighbourClaim
-        /// Who says it: the Ethernet address in the message, or else that of its frame.
+        /// The sender's MAC address from the message, or else from the Ethernet header.
         public let mac: MACAddress
-        /// The index of the interface it came in by.
+        /// The index of the receiving interface.
         public let interface: UInt32
     }
 
     private let socket: Descriptor
-    /// Joins the groups at which others ask for an address.
+    /// A UDP socket that only holds the solicited-node multicast memberships.
     private let membershipSocket: Descriptor
 
     /// Listens on all interfaces for these addresses (RFC 4862 §5.4). Needs CAP_NET_RAW.
     public init(for addresses: [IPAddress]) throws(SystemError) {
         do throws(SystemError) {
             let type = Int32(SOCK_DGRAM.rawValue | SOCK_NONBLOCK.rawValue)
-            // The protocol comes with the bind, when the filter is there.
+            // The protocol is set by bind, after the filter is attached.
             socket = try .socket(AF_PACKET, type, 0, "a packet socket")
         } catch {
             throw error.withAdvice(error.code == EPERM ? rawSocketAdvice : nil)
@@ -34,13 +33,13 @@ public final class NeighbourWatcher: Sendable {
         try check(bramble_bind_packet(socket.rawValue, EtherType.ipv6, 0), "listen for neighbour discovery")
     }
 
-    /// From now on, hears only what concerns these addresses: no other packet wakes anyone.
+    /// Attaches a filter that accepts only messages about these addresses, to avoid needless wake-ups.
     public func listen(for addresses: [IPAddress]) throws(SystemError) {
-        // The last words alone; the rest is compared when a packet is here.
+        // The filter compares only the last 32 bits. The full address is compared after a packet is received.
         let suffixes = addresses.compactMap { address -> UInt32? in
             if case .v6(_, let low) = address { UInt32(truncatingIfNeeded: low) } else { nil }
         }
-        // The ends of target and source, behind next header and type (RFC 8200 §3, RFC 4861 §4.3).
+        // Check the next header and ICMPv6 type, then the target and source suffixes (RFC 8200 §3, RFC 4861 §4.3).
         let messages = BPFFilter.require(
             byteAt: 6, isOneOf: [UInt32(NeighbourDiscovery.icmpv6)],
             then: BPFFilter.require(
@@ -51,21 +50,21 @@ public final class NeighbourWatcher: Sendable {
         try BPFFilter.attach(program, to: socket.rawValue)
     }
 
-    /// Joins the group at which others ask for the address on an interface (RFC 4862 §5.4.2); once is enough.
+    /// Joins the address's solicited-node group on an interface (RFC 4862 §5.4.2). One call is enough.
     public func join(_ address: IPAddress, on interface: UInt32) {
         guard let group = NeighbourDiscovery.solicitedNodeGroup(of: address) else { return }
         var endpoint = bramble_endpoint()
         endpoint.family = UInt16(AF_INET6)
         endpoint.interface = interface
         withUnsafeMutableBytes(of: &endpoint.address) { $0.copyBytes(from: group.bytes) }
-        // Joined already, or a link without multicast, on which nobody can ask.
+        // Errors are harmless: the group is already joined, or the link has no multicast and so no solicitations.
         _ = bramble_join(membershipSocket.rawValue, &endpoint)
     }
 
-    /// To be watched for reading.
+    /// The file descriptor to poll for reading.
     public var descriptor: Int32 { socket.rawValue }
 
-    /// The messages since the last call, at most `limit` packets of them; never blocks. Nil when there were no packets.
+    /// Reads at most `limit` queued packets and returns the valid ones; nil if none was queued. Never blocks.
     public func drain(limit: Int = 64) -> [ReceivedClaim]? {
         var received: [ReceivedClaim] = []
         var buffer = [UInt8](repeating: 0, count: 256)
@@ -74,7 +73,7 @@ public final class NeighbourWatcher: Sendable {
         for index in 0..<limit {
             let count = bramble_receive_packet(socket.rawValue, &buffer, buffer.count, &interface, &source)
             if count < 0 {
-                // The interface went down (ENETDOWN): said once, and nothing is lost by going on.
+                // ENETDOWN is reported once when the interface goes down, so it is safe to continue.
                 if errno == EINTR || errno == ENETDOWN { continue }
                 return index == 0 ? nil : received
             }

@@ -1,16 +1,16 @@
 internal import CLinux
 internal import Glibc
 
-/// A program of the user's that this process has started: in a session of its own, so that it can be ended with all that
-/// it has started, and with no descriptor of ours but the way for its output.
+/// A child process in its own session, so that it can be killed together with its descendants.
 ///
-/// It is started by `posix_spawn`, which copies no memory and takes no lock of ours along.
+/// It inherits no descriptors except its output pipe. It is started with `posix_spawn`, which copies neither memory nor
+/// held locks.
 public final class ChildProcess {
-    /// How a program ended.
+    /// How a process terminated.
     public enum ExitStatus: Hashable, Sendable {
-        /// By itself, with this code.
+        /// The process exited with this code.
         case exited(Int32)
-        /// By this signal.
+        /// The process was killed by this signal.
         case signalled(Int32)
     }
 
@@ -18,10 +18,10 @@ public final class ChildProcess {
     private let output: Descriptor
     private let pidfd: Descriptor?
 
-    /// Starts `arguments[0]`, an absolute path, with the others as its arguments and `environment` as its whole
-    /// environment ("NAME=value"). No shell reads them.
+    /// Starts the executable at the absolute path `arguments[0]`, without a shell.
     ///
-    /// Throws the error number of a program that is missing or cannot be executed, too.
+    /// `environment` is the complete environment, as "NAME=value" strings. Also throws if the program is missing or not
+    /// executable.
     public init(_ arguments: [String], environment: [String]) throws(SystemError) {
         guard let path = arguments.first else {
             throw SystemError(operation: "start a program without a name", code: EINVAL)
@@ -43,8 +43,10 @@ public final class ChildProcess {
         pidfd = handle >= 0 ? Descriptor(owning: handle) : nil
     }
 
-    /// Runs a system's program to its end, which may take a while. Throws the first line of what it said if it fails.
-    /// `killOnParentExit`: the kernel kills it when this process ends. It has a session of its own, so Ctrl-C doesn't reach it.
+    /// Runs a system program and blocks until it exits. If it fails, throws an error with the first line of its output.
+    ///
+    /// With `killOnParentExit`, the kernel kills it when this process exits. Ctrl-C does not reach it, because it has
+    /// its own session.
     public static func run(_ arguments: [String], killOnParentExit: Bool = false) throws(SystemError) {
         let wrapper = killOnParentExit ? ["/usr/bin/setpriv", "--pdeathsig", "KILL", "--"] : []
         let child = try ChildProcess(wrapper + arguments, environment: ["LC_ALL=C.UTF-8", "PATH=/usr/bin:/bin"])
@@ -61,10 +63,10 @@ public final class ChildProcess {
         }
     }
 
-    /// What it prints: to be watched for reading.
+    /// The read end of the output pipe, to poll for reading.
     public var outputDescriptor: Int32 { output.rawValue }
 
-    /// Becomes readable when it has ended; nil on kernels before 5.3, where `ending()` must be asked now and then.
+    /// A pidfd that becomes readable on exit; nil on kernels before 5.3, where `reap` must be polled instead.
     public var exitDescriptor: Int32? {
         switch pidfd {
         case .some(let pidfd): pidfd.rawValue
@@ -72,7 +74,8 @@ public final class ChildProcess {
         }
     }
 
-    /// What it has printed since the last call, at most `limit` bytes; never blocks. Nil when nothing more will come.
+    /// Reads at most `limit` bytes of output; never blocks. Returns an empty array if none is available and nil at end
+    /// of file.
     public func read(limit: Int = 4096) -> [UInt8]? {
         var buffer = [UInt8](repeating: 0, count: limit)
         let count = output.read(into: &buffer)
@@ -80,15 +83,15 @@ public final class ChildProcess {
         return count < 0 && (errno == EAGAIN || errno == EINTR) ? [] : nil
     }
 
-    /// Asks it, and all that it has started and that has made no session of its own, to end (SIGTERM), or ends it
-    /// (SIGKILL).
+    /// Sends SIGTERM, or SIGKILL if `force` is true, to the child's process group.
     public func terminate(force: Bool) { kill(-pid, force ? SIGKILL : SIGTERM) }
 
-    /// How it ended; nil while it runs. The kernel forgets it when this has said how it ended: to be asked no more then.
-    /// - Parameter rest: whether what it has started and left is ended with it.
+    /// Reaps the child and returns its exit status; nil while it is running. Do not call this again after a non-nil
+    /// result.
+    /// - Parameter killsGroup: whether to also kill the processes that remain in the child's process group.
     public func reap(killingGroup killsGroup: Bool = false) -> ExitStatus? {
         guard bramble_has_ended(pid) != 0 else { return nil }
-        // Before it is reaped: afterwards the number of its group may be another's.
+        // Kill before reaping, because the process group ID can be reused afterwards.
         if killsGroup { terminate(force: true) }
         var code: Int32 = -1
         var signal: Int32 = -1
