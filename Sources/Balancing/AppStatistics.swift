@@ -1,11 +1,11 @@
 public import Wire
 
-/// What the apps do for the visitors of all nodes, now and in the last hour.
+/// Cluster-wide proxy statistics for the last seconds and the last hour.
 ///
-/// Each node counts for its own visitors and tells the others, so those numbers are added up. All nodes see when a copy is down, so
-/// each keeps track of that by itself.
+/// Each node counts the requests of its own clients and broadcasts the counts, which are summed. Every node sees
+/// outages itself, so those are tracked locally.
 public struct AppStatistics: Sendable {
-    /// What this node has counted of a copy.
+    /// A reading of this node's counters for one upstream.
     public struct Reading: Sendable {
         let key: UpstreamKey
         let metrics: UpstreamMetrics
@@ -13,7 +13,8 @@ public struct AppStatistics: Sendable {
         let peak: Int
         let isDown: Bool
 
-        /// `numbers` are those since the node's start. `peak`: the most requests that were under way since the last reading.
+        /// Creates a reading. `metrics` are cumulative since startup. `peak` is the most in-flight requests since the
+        /// last reading.
         public init(
             _ key: UpstreamKey, _ metrics: UpstreamMetrics, inFlight: Int = 0, peak: Int = 0, isDown: Bool = false
         ) {
@@ -21,55 +22,55 @@ public struct AppStatistics: Sendable {
         }
     }
 
-    /// What a copy does for the visitors of all nodes.
+    /// The statistics of an upstream, summed over all nodes.
     public struct Total: Sendable {
-        /// How many requests it is answering.
+        /// The number of in-flight requests.
         public fileprivate(set) var inFlight = 0
-        /// The most that these were in the last hour.
+        /// The most in-flight requests in the last hour.
         public fileprivate(set) var peakInFlight = 0
         /// The highest ``rate`` of the last hour.
         public fileprivate(set) var peakRate = 0.0
-        /// What it did in the last seconds.
+        /// The metrics of the last ten seconds.
         public fileprivate(set) var recent = UpstreamMetrics()
-        /// What it did in the last hour.
+        /// The metrics of the last hour.
         public fileprivate(set) var lastHour = UpstreamMetrics()
 
-        /// Nothing done.
+        /// Creates a total of zero.
         public init() {}
 
-        /// Requests a second.
+        /// The recent requests per second.
         public var rate: Double { Double(recent[.requests]) / Double(SlidingWindow.recent.seconds) }
     }
 
-    /// The sums as of the last look: for each copy, each line and each whole app.
+    /// The totals as of the last update, for each upstream, each request queue and each app as a whole.
     public private(set) var totals: [UpstreamKey: Total] = [:]
     private var windows: [UpstreamKey: (recent: SlidingWindow, hour: SlidingWindow)] = [:]
     private var histories: [UpstreamKey: PeakAndOutageHistory] = [:]
-    /// What each other node has said, and when.
+    /// The latest traffic report from each other node, and when it arrived.
     private var peerTraffic: [NodeID: [UpstreamKey: (traffic: UpstreamTraffic, at: Instant)]] = [:]
     private var lastBroadcast: Instant?
     private var wasBusy = false
 
-    /// Between two looks.
+    /// The interval between updates.
     public static let updateInterval = Duration.seconds(1)
-    /// Between two reports to the others while there are no requests.
+    /// The interval between broadcasts while there are no requests.
     private static let idleBroadcastInterval = Duration.seconds(5)
-    /// How long each part of a report counts if no other follows: its node may have died.
+    /// How long each part of a peer's report stays valid without a newer one, since the peer may have died.
     private static let reportLifetime = (
         underWay: Duration.seconds(4), recent: Duration.seconds(10), hour: Duration.seconds(3600)
     )
 
-    /// Nothing counted yet.
+    /// Creates empty statistics.
     public init() {}
 
-    /// Another node says this of its visitors. It comes in parts.
+    /// Stores traffic that another node has reported. A report may span several messages.
     public mutating func receive(_ traffic: [UpstreamTraffic], from node: NodeID, at now: Instant) {
         for entry in traffic where windows[entry.key] != nil {
             peerTraffic[node, default: [:]][entry.key] = (entry, now)
         }
     }
 
-    /// Brings ``totals`` up to date, and returns what the other nodes are to be told now.
+    /// Updates ``totals`` from local readings, and returns the traffic to broadcast now, if any.
     public mutating func update(with readings: [Reading], _ now: Instant) -> [UpstreamTraffic] {
         let previous = windows
         windows = [:]
@@ -91,7 +92,7 @@ public struct AppStatistics: Sendable {
         return localTraffic
     }
 
-    /// What still counts of the others' reports.
+    /// Drops expired peer reports, and returns the parts of the others that are still valid.
     private mutating func validPeerTraffic(at now: Instant) -> [UpstreamTraffic] {
         peerTraffic = peerTraffic.mapValues { $0.filter { now < $0.value.at.advanced(by: Self.reportLifetime.hour) } }
         return peerTraffic.values.flatMap(\.values).map { traffic, at in
@@ -124,17 +125,17 @@ public struct AppStatistics: Sendable {
 }
 
 extension AppStatistics.Total {
-    /// `includesInFlight`: what is under way there counts here, too.
+    /// Adds one node's traffic. Its in-flight requests are added only if `includesInFlight` is set.
     fileprivate mutating func add(_ traffic: UpstreamTraffic, includesInFlight: Bool) {
         (recent, lastHour) = (recent + traffic.recent, lastHour + traffic.lastHour)
         guard includesInFlight else { return }
         inFlight += Int(traffic.inFlight)
-        // Peaks between two looks need not have come at the same time, so they don't add up.
+        // The nodes' peaks need not have been simultaneous, so they are not summed.
         peakInFlight = max(peakInFlight, inFlight, Int(traffic.peak))
     }
 }
 
-/// What can't be added up from the nodes' reports: peaks and outages.
+/// Tracks peaks and outages, which can't be summed from the nodes' reports.
 private struct PeakAndOutageHistory: Sendable {
     private var peaks: [(minute: Int64, underWay: Int, rate: Double)] = []
     private var last: (isDown: Bool, at: Instant)?
@@ -142,7 +143,7 @@ private struct PeakAndOutageHistory: Sendable {
     private var recent = SlidingWindow.recent
     private var hour = SlidingWindow.hour
 
-    /// Notes how it stands now, and returns that together with what came before.
+    /// Records the current state, and returns `total` extended with past peaks and outages.
     mutating func record(_ total: AppStatistics.Total, isDown: Bool, at now: Instant) -> AppStatistics.Total {
         if let last, isDown {
             outages[.downTime] += UInt64(clamping: (now.nanoseconds - last.at.nanoseconds) / 1000)

@@ -1,68 +1,68 @@
 public import Wire
 
-/// How requests for an app are spread over its copies.
+/// How requests for an app are distributed over its upstreams.
 public enum LoadBalancingPolicy: String, CaseIterable, Sendable {
-    /// A node uses its own copy, and the least busy other one if its own can't answer.
+    /// Prefers the node's local upstream, and falls back to the least loaded other one.
     case nearest
-    /// Each copy in turn.
+    /// Uses each upstream in turn.
     case roundRobin = "round-robin"
-    /// A visitor always gets the same copy, for as long as that can answer.
+    /// Sends a client to the same upstream for as long as that upstream is available.
     case sticky
 }
 
-/// The copies of one app, as one node sees them. It decides which of them gets the next request.
+/// Tracks the health of one app's upstreams as one node sees them, and selects the upstream for each request.
 public struct LoadBalancer: Sendable {
-    /// The app on one node.
+    /// The health and load of the app's upstream on one node.
     public struct UpstreamState: Hashable, Sendable {
-        /// Its node.
+        /// The node that runs the upstream.
         public let node: NodeID
-        /// Why it gets no requests; nil if it does.
+        /// Why the upstream is down; nil if it is healthy.
         public internal(set) var problem: UpstreamProblem?
-        /// Since when that is so.
+        /// When the upstream last changed between up, draining and down.
         public internal(set) var since: Instant
-        /// Whether it has been taken out of service, alone or with its node.
+        /// Whether the upstream is draining, alone or with its whole node.
         public internal(set) var isDraining = false
-        /// Whether it is certain that its whole computer is out of reach.
+        /// Whether the upstream's whole host is known to be unreachable.
         public internal(set) var isHostUnreachable = false
-        /// How many requests it is answering in all, as its own node says.
+        /// The upstream's total in-flight requests, as reported by its node.
         var load = 0
-        /// It has failed here: until then, it doesn't count what its node says.
+        /// Until this time, healthy reports from the upstream's node are ignored, because a request to it failed here.
         var cooldownEnd = Instant.zero
     }
 
-    /// What becomes of a request.
+    /// The result of selecting an upstream for a request.
     public enum Selection: Hashable, Sendable {
-        /// The copy at this place in ``copies`` gets it.
+        /// The request goes to the upstream at this index in ``upstreams``.
         case upstream(Int)
-        /// It has to wait until a copy has less to do.
+        /// All eligible upstreams are at their limit, so the request must be queued.
         case allBusy
-        /// No copy can answer.
+        /// No healthy, untried upstream exists.
         case unavailable
     }
 
-    /// The node that looks at them.
+    /// The node on which this load balancer runs.
     public let localNode: NodeID
-    /// How requests are spread.
+    /// How requests are distributed.
     public var policy: LoadBalancingPolicy
-    /// How many requests of this node a copy gets at once.
+    /// The most concurrent requests that this node sends to one upstream.
     public var maxInFlight: Int
-    /// The copies that are known, in the order of their nodes.
+    /// The known upstreams, ordered by node ID.
     public private(set) var upstreams: [UpstreamState] = []
-    /// Where this node's copy is among them.
+    /// The index of the local upstream in ``upstreams``.
     private var localIndex: Int?
 
-    /// How long a copy that has failed gets nothing, although its own node finds it well.
+    /// How long a remote upstream stays down after a failure, even if its own node reports it healthy.
     private static let failureCooldown = Duration.seconds(1)
 
-    /// No copy yet.
+    /// Creates a load balancer without upstreams.
     public init(localNode: NodeID, policy: LoadBalancingPolicy, maxInFlight: Int = .max) {
         (self.localNode, self.policy, self.maxInFlight) = (localNode, policy, maxInFlight)
     }
 
-    /// The copy on this node; nil if none is known.
+    /// The upstream on `node`; nil if none is known.
     public subscript(node: NodeID) -> UpstreamState? { upstreams.first { $0.node == node } }
 
-    /// Somebody has looked at a copy: its own node, or this one at its own.
+    /// Records the result of a health check that `node` ran on its own upstream.
     public mutating func record(_ report: UpstreamReport, of node: NodeID, at now: Instant) {
         var upstream = self[node] ?? UpstreamState(node: node, since: now)
         if upstream.problem == nil, upstream.isDraining != report.isDraining { upstream.since = now }
@@ -82,7 +82,8 @@ public struct LoadBalancer: Sendable {
         }
     }
 
-    /// This node can't be reached. Its copy stays in the list, so the status can show how long it has been down.
+    /// Marks a node as unreachable. Its upstream stays in the list, so that the status can show how long it has been
+    /// down.
     public mutating func markUnreachable(_ node: NodeID, at now: Instant) {
         guard var upstream = self[node] else { return }
         if upstream.problem == nil { upstream.since = now }
@@ -90,13 +91,13 @@ public struct LoadBalancer: Sendable {
         upsert(upstream)
     }
 
-    /// This node has the app no more.
+    /// Removes the upstream of a node that no longer has the app.
     public mutating func remove(_ node: NodeID) {
         upstreams.removeAll { $0.node == node }
         localIndex = upstreams.firstIndex { $0.node == localNode }
     }
 
-    /// A copy could not be reached: it gets nothing more until its next check finds it well.
+    /// Marks an upstream as down after a failed request, until a health check passes again.
     public mutating func markFailed(
         _ node: NodeID, _ problem: UpstreamProblem, isHostUnreachable: Bool = false, at now: Instant
     ) {
@@ -109,10 +110,11 @@ public struct LoadBalancer: Sendable {
         upsert(upstream)
     }
 
-    /// The copy that gets the next request of a visitor, who is known by a number.
+    /// Selects the upstream for a request.
     ///
-    /// `turn` is another one for each request. `tried` have just failed at this one. `inFlight` says how many requests of this node the
-    /// copy at a place is answering.
+    /// `affinityKey` identifies the client for the sticky policy. `rotation` is a round-robin counter. `tried` lists
+    /// the nodes that have already failed this request. `inFlight` returns this node's in-flight requests to the
+    /// upstream at an index.
     public func selectUpstream(
         for affinityKey: UInt64 = 0, rotation: Int, excluding tried: [NodeID] = [], inFlight: (Int) -> Int
     ) -> Selection {
@@ -122,7 +124,7 @@ public struct LoadBalancer: Sendable {
             return .upstream(localIndex)
         }
         let healthy = upstreams.indices.filter { isEligible($0, tried) }
-        // Out of service is better than nothing.
+        // A draining upstream is better than none.
         let inService = healthy.filter { !upstreams[$0].isDraining }
         let candidates = inService.isEmpty ? healthy : inService
         if candidates.isEmpty { return .unavailable }
@@ -137,7 +139,7 @@ public struct LoadBalancer: Sendable {
         if free.isEmpty { return .allBusy }
         guard policy == .nearest else { return Self.selectRoundRobin(free, rotation) }
         let loads = free.map { max(upstreams[$0].load, inFlight($0)) }
-        // Of those that have the same to do, each in turn.
+        // Ties are broken round-robin.
         let minLoad = loads.min()
         return Self.selectRoundRobin(zip(free, loads).filter { $0.1 == minLoad }.map(\.0), rotation)
     }
@@ -150,7 +152,7 @@ public struct LoadBalancer: Sendable {
         .upstream(candidates[Int(UInt(bitPattern: rotation) % UInt(candidates.count))])
     }
 
-    /// The highest one wins: all nodes come to the same copy, and when one is gone, only its visitors move.
+    /// The rendezvous hashing score. All nodes pick the same upstream, and losing one moves only its own clients.
     private static func rendezvousScore(_ node: NodeID, _ affinityKey: UInt64) -> UInt64 {
         var random = SeededGenerator(seed: node.high ^ affinityKey &* 0x9E37_79B9_7F4A_7C15)
         return random.next()

@@ -1,23 +1,23 @@
 public import Wire
 
-/// Which release of an app's program a node runs: nodes change theirs one after the other.
+/// The release of an app's program that a node runs, broadcast to coordinate rolling updates.
 public struct ProgramReport: Hashable, Sendable {
     /// The name of the app.
     public var app: String
-    /// The first bytes of the release's ID.
+    /// The first bytes of the running release's ID.
     public var release: UInt64
-    /// The same of a release that didn't get well there; 0 for none.
+    /// The first bytes of the ID of a release that failed to become healthy on the node; 0 for none.
     public var failedRelease: UInt64
 
-    /// The node runs this release; 0 for none.
+    /// Creates a report. A `release` of 0 means that none is running.
     public init(app: String, release: UInt64, failedRelease: UInt64 = 0) {
         (self.app, self.release, self.failedRelease) = (app, release, failedRelease)
     }
 
-    /// So many fit into one datagram, and there are no more.
+    /// The most reports that a node can send. They fit into one datagram.
     public static let maxPerMessage = 16
 
-    /// The message with these reports. It says also that there is no other.
+    /// Encodes up to ``maxPerMessage`` reports. The message is the node's complete list of programs.
     public static func encodeMessage(of reports: [ProgramReport]) -> [UInt8] {
         let reports = reports.prefix(maxPerMessage)
         var writer = ByteWriter(capacity: 256)
@@ -30,7 +30,7 @@ public struct ProgramReport: Hashable, Sendable {
         return writer.bytes
     }
 
-    /// Reads a message. What a later version adds at its end is passed over.
+    /// Decodes a message, ignoring trailing bytes that a newer version may add.
     public static func decode(_ bytes: ArraySlice<UInt8>) throws(DecodeError) -> [ProgramReport] {
         var reader = ByteReader(bytes)
         var reports: [ProgramReport] = []

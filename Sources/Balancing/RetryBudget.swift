@@ -1,22 +1,22 @@
 public import Wire
 
-/// Limits how many requests are sent a second time, to another copy.
+/// A token bucket that limits how many requests are retried on another upstream.
 ///
-/// When all copies have too much to do, repeating what they didn't answer would give them twice as much.
+/// Without it, retries would double the load when all upstreams are already overloaded.
 public struct RetryBudget: Sendable {
     private var tokens: Double
     private var lastRequestCount: UInt64 = 0
     private var refilledAt: Instant
 
-    /// One request in five may be repeated, and ten a second in any case.
+    /// The refill: one retry per five requests, plus ten per second.
     private static let (retryRatio, retriesPerSecond) = (0.2, 10.0)
-    /// So many that were saved up: what was under way with a copy that dies all at once.
+    /// The burst size, meant to cover the in-flight requests of an upstream that dies suddenly.
     private static let maxTokens = 500.0
 
-    /// Full from the beginning.
+    /// Creates a full budget.
     public init(at now: Instant) { (tokens, refilledAt) = (Self.maxTokens, now) }
 
-    /// Takes one out; false if none is left. `requests`: how many there were in all up to now.
+    /// Takes one retry from the budget; false if none is left. `totalRequests` is the cumulative request count.
     public mutating func acquire(totalRequests: UInt64, at now: Instant) -> Bool {
         let seconds = Double(refilledAt.duration(to: now).components.seconds)
         tokens = min(

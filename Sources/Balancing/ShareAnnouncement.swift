@@ -1,44 +1,44 @@
 public import Wire
 
-/// What a node tells the others of its part in answering for the floating addresses.
+/// What a node broadcasts about its role in load sharing at the floating addresses.
 public struct ShareAnnouncement: Hashable, Sendable {
-    /// Whether it takes packets to the addresses while another node holds them, so that connections to them can end there.
+    /// Whether the node accepts packets for the floating addresses while another node holds them.
     public var isSharing: Bool
-    /// Whether it is still answering visitors.
+    /// Whether the node is still serving clients.
     public var isBusy = false
-    /// Whether it passes new connections on to others while it holds an address.
+    /// Whether the node distributes new connections to other nodes while it holds an address.
     public var distributesConnections = true
-    /// Which addresses and ports it answers at, as ``hashEndpoints(of:ports:)`` sums them up.
+    /// The hash of the addresses and ports that the node serves, from ``hashEndpoints(of:ports:)``.
     public var endpointHash: UInt32 = 0
-    /// How many new connections it takes beside the others: 0 for none, else 1 to 100.
+    /// The node's relative share of new connections: 0 for none, otherwise 1 to 100.
     public var weight: UInt8
-    /// Where packets for it go.
+    /// Where other nodes forward packets for this node.
     public var address: ShareAddress
-    /// The services that it has, each by its port at the floating addresses.
+    /// The node's services, identified by their ports at the floating addresses.
     public var services: [UInt16]
-    /// The other nodes that it passes packets on to, each by its ``mark(of:)``.
+    /// The other nodes that this node forwards packets to, identified by ``shortID(of:)``.
     public var knownPeers: Set<UInt32> = []
 
-    /// What a node says.
+    /// Creates an announcement.
     public init(isSharing: Bool, weight: UInt8, address: ShareAddress, services: [UInt16] = []) {
         (self.isSharing, self.weight, self.address, self.services) = (isSharing, weight, address, services)
     }
 
-    /// The most that a weight can be.
+    /// The highest valid weight.
     public static let maxWeight: UInt8 = 100
-    /// The most services that there can be.
+    /// The most services that an announcement can list.
     public static let maxServices = 32
 
-    /// What tells a node from others, in few bytes.
+    /// A compact identifier of a node: the low 32 bits of its ID.
     public static func shortID(of node: NodeID) -> UInt32 { UInt32(truncatingIfNeeded: node.low) }
 
-    /// The same number for nodes that answer at the same addresses and ports (FNV-1a).
+    /// An order-independent hash (FNV-1a) that is equal for nodes that serve the same addresses and ports.
     public static func hashEndpoints(of addresses: [IPAddress], ports: [UInt16]) -> UInt32 {
         let parts = addresses.map(\.bytes) + ports.map { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
         return parts.reduce(0) { $0 &+ $1.reduce(UInt32(0x811C_9DC5)) { ($0 ^ UInt32($1)) &* 0x0100_0193 } }
     }
 
-    /// The message that says it.
+    /// The announcement in its wire format.
     public var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 24)
         writer.writeInteger(UInt8((isSharing ? 1 : 0) | (isBusy ? 2 : 0) | (distributesConnections ? 4 : 0)))
@@ -53,7 +53,7 @@ public struct ShareAnnouncement: Hashable, Sendable {
         return writer.bytes
     }
 
-    /// Reads a message. What a later version adds at its end is passed over.
+    /// Decodes a message, ignoring trailing bytes that a newer version may add.
     public static func decode(_ bytes: ArraySlice<UInt8>) throws(DecodeError) -> ShareAnnouncement {
         var reader = ByteReader(bytes)
         let flags = try reader.readInteger(UInt8.self)
@@ -74,14 +74,14 @@ public struct ShareAnnouncement: Hashable, Sendable {
     }
 }
 
-/// Where on the floating addresses' own network a node gets packets that others pass on to it.
+/// A node's own addresses on the floating addresses' network, where it receives forwarded packets.
 public struct ShareAddress: Hashable, Sendable {
-    /// Its IPv4 address; nil if it has none.
+    /// The node's IPv4 address; nil if it has none.
     public let ipv4: IPAddress?
-    /// Its link-local IPv6 address; nil if it has none.
+    /// The node's link-local IPv6 address; nil if it has none.
     public let ipv6: IPAddress?
 
-    /// The place with these addresses. What can't be one, as 0.0.0.0 or a public IPv6 address, counts as none.
+    /// Creates the address pair. Unusable addresses, such as 0.0.0.0 or a public IPv6 address, become nil.
     public init(ipv4: IPAddress?, ipv6: IPAddress?) {
         let isHost = if case .v4(let number)? = ipv4 { number >> 24 != 0 && number >> 28 < 14 } else { false }
         self.ipv4 = isHost ? ipv4 : nil

@@ -1,78 +1,81 @@
 public import Wire
 
-/// Who answers whom at the floating addresses, as one node sees it.
+/// One node's view of which node serves which connection at the floating addresses.
 ///
-/// The network leads all packets to the node that holds an address. Which node a connection belongs to follows from the client's
-/// address alone, or from that and its port: they fall into one of ``slotCount`` slots, and each slot has an owner. The holder passes packets on to the owner, and the owner answers the client directly.
+/// All packets arrive at the holder of an address. The client's address, alone or with its port, hashes to one of
+/// ``slotCount`` slots, and each slot has an owner. The holder forwards packets to the owner, which replies to the
+/// client directly (direct server return).
 ///
-/// Owners change when nodes come, go or are taken out of service, and connections that began before don't move. So a node that
-/// gets a packet of a connection it doesn't know passes it on to the next node of the ring, until one knows it. It has gone
-/// round when it is back at the owner, which then answers that there is no such connection. A packet counts its hops itself,
-/// in its TTL: nodes that disagree on who owns what can't send it in circles.
+/// Owners change when nodes join, leave or drain, but existing connections don't move. A node that gets a packet of an
+/// unknown connection therefore forwards it to the next node in the ring, until one has the connection. After a full
+/// round the packet is back at the owner, which resets the connection. The TTL counts the hops, so nodes that disagree
+/// about the owners can't create a loop.
 ///
-/// None of this is remembered anywhere, so any node can take the address over and goes on in the same way.
+/// The scheme is stateless, so any node can take over the address and forward in the same way.
 public struct SharePlan: Hashable, Sendable {
-    /// A node that shares.
+    /// A node that takes part in load sharing.
     public struct Member: Hashable, Sendable {
-        /// The node.
+        /// The member's node ID.
         public let node: NodeID
-        /// How many new connections it takes beside the others; 0 for none.
+        /// The member's relative share of new connections; 0 for none.
         public let weight: UInt8
-        /// Where packets for it go.
+        /// Where packets for the member are forwarded.
         public let address: ShareAddress
-        /// The services that it has, each by its port at the floating addresses.
+        /// The member's services, identified by their ports at the floating addresses.
         public let services: [UInt16]
-        /// Whether its daemon is gone. Its services may still be there, and nobody else has them.
+        /// Whether the member's daemon is gone. Its services may still be running, and no other node has them.
         public var isLost = false
 
-        /// A node that takes so many.
+        /// Creates a member with the given weight.
         public init(node: NodeID, weight: UInt8, address: ShareAddress, services: [UInt16] = []) {
             (self.node, self.weight, self.address, self.services) = (node, weight, address, services)
         }
     }
 
-    /// The node whose plan it is.
+    /// The local node, whose view this plan is.
     public let node: NodeID
-    /// The nodes of the ring, in its order, and this node among them.
+    /// The members in ring order, including the local node.
     public let members: [Member]
 
-    /// The plan of `node`, which is one of the members.
+    /// Creates the plan of `node`, which must be one of `members`.
     public init(of node: NodeID, members: [Member]) {
         self.node = node
-        // In any case with the node itself: it may have to lead others to theirs.
+        // The local node is always kept when the list is truncated: it may have to forward packets to the others.
         let others = members.filter { $0.node != node }.sorted { $0.node < $1.node }.prefix(Self.maxMembers - 1)
         self.members = (others + members.filter { $0.node == node }).sorted { $0.node < $1.node }
     }
 
-    /// Into how many parts connections are divided. With three nodes, shares differ by about 5 % from what they should be.
+    /// The number of hash slots. With three nodes, actual shares deviate from their targets by about 5 %.
     public static let slotCount = 1024
-    /// The TTL (or hop limit) of a packet that has found its owner. A client's packet has a higher one when it arrives: systems
-    /// begin with 64 at least, and few ways are longer than thirty hops.
+    /// The TTL (or hop limit) that marks a packet as already routed to its owner.
+    ///
+    /// Packets from clients arrive with a higher TTL: systems start at 64 or more, and few paths exceed thirty hops.
     public static let ownerTTL: UInt8 = 32
-    /// So many hops fit below that, and leave out the lowest two, which have another meaning.
+    /// The most members whose hops fit below ``ownerTTL`` without the lowest two TTLs, which have another meaning.
     static let maxMembers = 29
 
-    /// The place of this node among the members.
+    /// The index of the local node in ``members``.
     public var localIndex: Int? { members.firstIndex { $0.node == node } }
 
-    /// The TTL at which a packet has been everywhere.
+    /// The TTL at which a packet has visited the whole ring.
     public var finalTTL: UInt8 { Self.ownerTTL - UInt8(ring.count) }
 
-    /// The place among the members of each slot's owner.
+    /// The owner of each slot, as an index into ``members``.
     ///
-    /// For each slot the members stand in another order, which depends on nothing but their IDs, and the first one that takes
-    /// connections owns it (rendezvous hashing; Thaler and Ravishankar, 1998). So when one goes, only its own slots get
-    /// another owner. Where nobody takes connections, this node does.
+    /// Each slot ranks the members by a hash of their IDs, and the best one that takes connections owns it (rendezvous
+    /// hashing; Thaler and Ravishankar, 1998). When a member leaves, only its own slots change owner. If no member
+    /// takes connections, the local node owns all slots.
     public func slotOwners() -> [Int] { slotOwners(by: members.map(\.weight), fallback: localIndex ?? 0) }
 
-    /// The same for a service: the nodes that have it take equal parts. None if nobody has it.
+    /// The slot owners for a service, whose nodes get equal shares. One element if only one node has it, and empty if
+    /// none does.
     public func slotOwners(of service: UInt16) -> [Int] {
         let providers = ring(of: service)
         if providers.count < 2 { return providers }
         return slotOwners(by: members.indices.map { providers.contains($0) ? 1 : 0 }, fallback: providers[0])
     }
 
-    /// The places of the nodes that have a service.
+    /// The indices of the members that have a service.
     public func ring(of service: UInt16) -> [Int] {
         members.indices.filter { members[$0].services.contains(service) }
     }
@@ -80,7 +83,7 @@ public struct SharePlan: Hashable, Sendable {
     private func slotOwners(by weights: [UInt8], fallback: Int) -> [Int] {
         var best = [(score: UInt64, index: Int)](repeating: (0, fallback), count: Self.slotCount)
         for (index, member) in members.enumerated() {
-            // One of double weight has two chances to be the first.
+            // Each unit of weight is one more chance at the best score.
             for chance in 0..<UInt64(weights[index]) {
                 let seed = Self.mix(member.node.high ^ Self.mix(member.node.low &+ chance))
                 for slot in best.indices {
@@ -92,10 +95,10 @@ public struct SharePlan: Hashable, Sendable {
         return best.map(\.index)
     }
 
-    /// The places of the nodes that web connections may be on.
+    /// The indices of the members that may have web connections.
     public var ring: [Int] { members.indices.filter { !members[$0].isLost } }
 
-    /// Which share of the new connections each member gets, in their order; they add up to 1.
+    /// Each member's fraction of new connections, in member order. The fractions sum to 1.
     public func shares() -> [Double] {
         let total = members.reduce(0) { $0 + Int($1.weight) }
         guard total > 0 else { return members.map { $0.node == node ? 1 : 0 } }
@@ -111,33 +114,33 @@ public struct SharePlan: Hashable, Sendable {
 }
 
 extension SharePlan {
-    /// What a packet's way depends on.
+    /// The properties of a packet that determine its route.
     public struct Packet: Hashable, Sendable {
-        /// The slot that the client's address and port fall into.
+        /// The slot that the client's address and port hash to.
         public let slot: Int
-        /// Its TTL.
+        /// The packet's TTL.
         public var ttl: UInt8
-        /// Whether it begins a connection.
+        /// Whether the packet opens a connection (a SYN).
         public let opensConnection: Bool
 
-        /// A packet as it comes from a client.
+        /// Creates a packet, by default with the TTL of one from a client.
         public init(slot: Int, ttl: UInt8 = 64, opensConnection: Bool) {
             (self.slot, self.ttl, self.opensConnection) = (slot, ttl, opensConnection)
         }
     }
 
-    /// What a node knows that a packet has reached.
+    /// The state of a node's socket for a packet that has reached it.
     public enum SocketState: Sendable {
-        /// It has this connection.
+        /// The node has the packet's connection.
         case established
-        /// It answers at this port, and has no such connection.
+        /// The node listens on the port, but doesn't have the connection.
         case listening
-        /// Nothing answers at this port.
+        /// Nothing listens on the port.
         case closed
     }
 
-    /// Where a packet goes that has reached this node: to another one, or nil if it stays. The kernel does the same by the rules that
-    /// are made of this plan.
+    /// The member to forward a packet to; nil if it is delivered locally. The kernel rules built from this plan do the
+    /// same.
     public func nextHop(_ packet: inout Packet, owners: [Int], socketState: SocketState) -> Member? {
         guard let own = localIndex else { return nil }
         if packet.ttl > Self.ownerTTL {

@@ -1,35 +1,36 @@
-/// What copies of an app have done for visitors in some time.
+/// The counters and the latency histogram of one or more upstreams over some period.
 public struct UpstreamMetrics: Hashable, Sendable {
-    /// What is counted. Nodes send the counts in this order, so new ones go at the end.
+    /// The counters. Their order is part of the wire format, so new ones go at the end.
     public enum Counter: Int, CaseIterable, Sendable {
-        /// Requests that were given to them.
+        /// Requests assigned to the upstream.
         case requests
-        /// Those that got no answer, or only a part of one.
+        /// Requests whose response was missing or truncated.
         case failures
-        /// Failed requests that were given to another copy: their visitors notice nothing.
+        /// Failed requests that were retried on another upstream, unnoticed by the client.
         case retries
-        /// Requests whose visitor left before the answer's end.
+        /// Requests whose client disconnected before the response ended.
         case abandoned
-        /// Answers by the first digit of their status.
+        /// Responses by status class, 1xx to 5xx.
         case upgrades, successes, redirects, clientErrors, serverErrors
-        /// Bytes that visitors have sent and got, without the heads.
+        /// Body bytes received from clients and sent to clients.
         case bytesReceived, bytesSent
-        /// Connections that were made to them, and attempts that failed.
+        /// Upstream connections opened, and failed connection attempts.
         case connections, failedConnections
-        /// Requests that had to wait in line.
+        /// Requests that had to be queued.
         case queued
-        /// Requests that no copy could take, and those that lacked a password.
+        /// Requests that no upstream could take, and requests that lacked a valid password.
         case rejected, unauthorized
-        /// Answers that came to their end.
+        /// Responses that were completed.
         case completed
-        /// Health checks, and those that failed.
+        /// Health checks run, and those that failed.
         case checks, failedChecks
-        /// Sums of microseconds: to connect, in line, until answers began, until they ended, for checks.
+        /// Total microseconds spent connecting, queued, until the response head, until the response's end, and in
+        /// health checks.
         case connectTime, queueTime, timeToFirstByte, totalTime, checkTime
-        /// How often they went down, and for how many microseconds.
+        /// The number of outages, and their total duration in microseconds.
         case outages, downTime
 
-        /// Where an answer with this status counts.
+        /// The counter for responses with this status.
         public init(status: UInt16) {
             self =
                 switch status {
@@ -43,24 +44,24 @@ public struct UpstreamMetrics: Hashable, Sendable {
     }
 
     var counts = [UInt64](repeating: 0, count: Counter.allCases.count)
-    /// How long it took until their answers began.
+    /// The distribution of the time to first byte.
     public var latencies = UpstreamLatencyHistogram()
 
-    /// Nothing done.
+    /// Creates metrics with all counters at zero.
     public init() {}
 
-    /// One of the counts.
+    /// The value of one counter.
     public subscript(count: Counter) -> UInt64 {
         get { counts[count.rawValue] }
         set { counts[count.rawValue] = newValue }
     }
 
-    /// All that either has done.
+    /// The sum of two sets of metrics.
     public static func + (one: UpstreamMetrics, other: UpstreamMetrics) -> UpstreamMetrics {
         one.combined(with: other, &+)
     }
 
-    /// What has been done since `earlier`; nothing where the count has begun anew.
+    /// The increase since `earlier`; zero for counters that have been reset.
     public static func - (now: UpstreamMetrics, earlier: UpstreamMetrics) -> UpstreamMetrics {
         now.combined(with: earlier) { $0 - min($0, $1) }
     }
@@ -73,31 +74,31 @@ public struct UpstreamMetrics: Hashable, Sendable {
     }
 }
 
-/// How many answers began within which time.
+/// A histogram of response latencies.
 public struct UpstreamLatencyHistogram: Hashable, Sendable {
-    /// The longest time of each group in microseconds. What took longer is in one more.
+    /// The inclusive upper bound of each bucket, in microseconds. One more bucket holds all longer latencies.
     public static let upperBounds: [UInt64] = [
         500, 1000, 2500, 5000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000, 1_000_000, 2_500_000, 5_000_000,
         10_000_000,
     ]
 
-    /// How many there are in each group.
+    /// The number of samples in each bucket.
     public var counts = [UInt64](repeating: 0, count: upperBounds.count + 1)
 
-    /// No answer yet.
+    /// Creates an empty histogram.
     public init() {}
 
-    /// The group that a time belongs to.
+    /// The index of the bucket for a latency.
     public static func bucketIndex(microseconds: UInt64) -> Int {
         upperBounds.firstIndex { microseconds <= $0 } ?? upperBounds.count
     }
 
-    /// How many there are in all.
+    /// The total number of samples.
     public var total: UInt64 { counts.reduce(0, &+) }
 
-    /// Within which time this share of the answers has begun, in microseconds: 0.5 is the median. Nil if there is none.
+    /// The latency at a quantile (0.5 is the median), in microseconds; nil if there are no samples.
     ///
-    /// Within a group, they are taken to be spread evenly. Of those that took longest, it is only known that they did.
+    /// Values are interpolated linearly within a bucket. The overflow bucket yields the highest bound.
     public func microseconds(atQuantile quantile: Double) -> UInt64? {
         let total = total
         guard total > 0 else { return nil }

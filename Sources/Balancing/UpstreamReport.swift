@@ -1,25 +1,25 @@
 public import Wire
 
-/// Why a copy of an app gets no requests.
+/// Why an upstream is down.
 public enum UpstreamProblem: Error, Hashable, Sendable {
-    /// Nothing listens on its port.
+    /// Nothing listens on the upstream's port.
     case connectionRefused
-    /// It didn't answer in time.
+    /// The upstream didn't respond in time.
     case timedOut
-    /// Its check was answered with this status.
+    /// The health check got this failing status.
     case badStatus(UInt16)
-    /// It ended the connection, or said something that isn't HTTP.
+    /// The upstream closed the connection, or sent something that isn't HTTP.
     case connectionBroken
-    /// No host has its name.
+    /// The upstream's host name doesn't resolve.
     case unknownHost
-    /// Its certificate isn't valid for its name, or nobody trusts it.
+    /// The upstream's certificate is untrusted or not valid for its name.
     case untrustedCertificate
-    /// Its node is off, or can't be reached.
+    /// The upstream's node is off or unreachable.
     case nodeUnreachable
-    /// One that a later version knows.
+    /// A problem code from a newer version that this one doesn't know.
     case other
 
-    /// What is wrong, for people.
+    /// A human-readable description, for an upstream that listens on `port`.
     public func text(at port: UInt16) -> String {
         switch self {
         case .connectionRefused: "nothing listens on port \(port)"
@@ -33,7 +33,7 @@ public enum UpstreamProblem: Error, Hashable, Sendable {
         }
     }
 
-    /// The code and the number that other nodes are told.
+    /// The wire encoding: a problem code, and the HTTP status or 0.
     var wireCode: (UInt8, UInt16) {
         switch self {
         case .connectionRefused: (1, 0)
@@ -46,7 +46,7 @@ public enum UpstreamProblem: Error, Hashable, Sendable {
         }
     }
 
-    /// Nil if there is no problem.
+    /// Decodes the wire encoding; nil for code 0, which means healthy.
     init?(wireCode: UInt8, number: UInt16) {
         switch wireCode {
         case 0: return nil
@@ -61,28 +61,28 @@ public enum UpstreamProblem: Error, Hashable, Sendable {
     }
 }
 
-/// What a node tells the others of its copy of an app.
+/// The health and load of a node's local upstream, as broadcast to the other nodes.
 public struct UpstreamReport: Hashable, Sendable {
     /// The name of the app.
     public var app: String
-    /// Why it gets no requests; nil if it does.
+    /// Why the upstream is down; nil if it is healthy.
     public var problem: UpstreamProblem?
-    /// Whether it gets some only where no other copy can answer, because its node is out of service.
+    /// Whether the upstream is draining, so that it gets requests only if no other is available.
     public var isDraining: Bool
-    /// How many requests it is answering.
+    /// The number of requests that the upstream is handling.
     public var load: UInt16
 
-    /// A report of this copy.
+    /// Creates a report for the app's local upstream.
     public init(app: String, problem: UpstreamProblem? = nil, isDraining: Bool = false, load: UInt16 = 0) {
         (self.app, self.problem, self.isDraining, self.load) = (app, problem, isDraining, load)
     }
 
-    /// The longest name of an app in bytes.
+    /// The maximum length of an app name, in bytes.
     public static let maxAppNameLength = 32
-    /// So many fit into one datagram, whatever their names are.
+    /// The most reports that fit into one datagram, whatever the app names.
     public static let maxPerMessage = 28
 
-    /// The message with these reports, of which there are at most ``most``. It says also that there is no other.
+    /// Encodes up to ``maxPerMessage`` reports. The message is the node's complete list of upstreams.
     public static func encodeMessage(of reports: [UpstreamReport]) -> [UInt8] {
         let reports = reports.prefix(maxPerMessage)
         var writer = ByteWriter(capacity: 512)
@@ -98,7 +98,7 @@ public struct UpstreamReport: Hashable, Sendable {
         return writer.bytes
     }
 
-    /// Reads a message. What a later version adds at its end is passed over.
+    /// Decodes a message, ignoring trailing bytes that a newer version may add.
     public static func decode(_ bytes: ArraySlice<UInt8>) throws(DecodeError) -> [UpstreamReport] {
         var reader = ByteReader(bytes)
         var reports: [UpstreamReport] = []

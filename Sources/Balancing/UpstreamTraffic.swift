@@ -1,47 +1,47 @@
 public import Wire
 
-/// What is counted by itself: a copy of an app, one of its backups, or the line in front of them.
+/// Identifies a statistics series: an app's upstream, one of its backups, its request queue, or its total.
 public struct UpstreamKey: Hashable, Sendable {
     /// The name of the app.
     public let app: String
-    /// The node on which the copy runs. What is no copy has a small number here, which no node has.
+    /// The node that runs the upstream. Other series use small reserved IDs that no node has.
     public let node: NodeID
 
-    /// The copy on this node.
+    /// Creates the key of the app's upstream on `node`.
     public init(app: String, node: NodeID) { (self.app, self.node) = (app, node) }
 
-    /// The requests that no copy has: they wait, or are turned away.
+    /// The key for the app's queued and rejected requests.
     public static func queue(of app: String) -> UpstreamKey { UpstreamKey(app: app, node: NodeID(high: 0, low: 0)) }
 
-    /// All of the app together.
+    /// The key for the app as a whole.
     public static func appTotal(_ app: String) -> UpstreamKey { UpstreamKey(app: app, node: NodeID(high: 0, low: 1)) }
 
-    /// A server outside the cluster, by its place in the settings.
+    /// The key for an external backup server, by its index in the settings.
     public static func backup(_ index: Int, of app: String) -> UpstreamKey {
         UpstreamKey(app: app, node: NodeID(high: 0, low: UInt64(index + 2)))
     }
 }
 
-/// What the visitors of one node have got from one copy of an app: nodes tell each other, so that any of them knows the whole.
+/// The traffic from one node's clients to one upstream. Nodes exchange these, so that each knows the cluster's totals.
 public struct UpstreamTraffic: Hashable, Sendable {
-    /// Which copy.
+    /// The upstream that the traffic went to.
     public var key: UpstreamKey
-    /// How many requests it is answering for them.
+    /// The number of in-flight requests.
     public var inFlight: UInt16 = 0
-    /// How many that were at most in the last second.
+    /// The most in-flight requests in the last second.
     public var peak: UInt16 = 0
-    /// What it has done for them in the last seconds (``SlidingWindow/recent``).
+    /// The metrics of the last ten seconds (``SlidingWindow/recent``).
     public var recent = UpstreamMetrics()
-    /// The same for the last hour.
+    /// The metrics of the last hour.
     public var lastHour = UpstreamMetrics()
 
-    /// A copy that has done nothing.
+    /// Creates an entry without traffic.
     public init(_ key: UpstreamKey) { self.key = key }
 
-    /// So many bytes fit into a sealed datagram.
+    /// The payload bytes that fit into a sealed datagram.
     private static let maxMessageSize = 1100
 
-    /// The messages with all of these, each for one datagram.
+    /// Encodes the entries into as many messages as needed, each fitting one datagram.
     public static func encodeMessages(of traffic: [UpstreamTraffic]) -> [[UInt8]] {
         var messages: [[UInt8]] = []
         for entry in traffic.map(\.encoded) {
@@ -64,7 +64,7 @@ public struct UpstreamTraffic: Hashable, Sendable {
         return writer.bytes
     }
 
-    /// Reads a message. What a later version adds at its end is passed over.
+    /// Decodes a message, ignoring trailing bytes that a newer version may add.
     public static func decode(_ bytes: ArraySlice<UInt8>) throws(DecodeError) -> [UpstreamTraffic] {
         var reader = ByteReader(bytes)
         var traffic: [UpstreamTraffic] = []
@@ -83,7 +83,7 @@ public struct UpstreamTraffic: Hashable, Sendable {
 }
 
 extension ByteWriter {
-    /// How many there are; then for each, how many bytes it needs, and those. Most are small.
+    /// Writes the number of counters, then each as a length byte and that many big-endian bytes. Most values are small.
     fileprivate mutating func counts(_ counts: [UInt64]) {
         writeInteger(UInt8(counts.count))
         for count in counts {
@@ -97,7 +97,7 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    /// A later version may count more: that is passed over.
+    /// Reads a list of counters, ignoring extra ones from a newer version.
     fileprivate mutating func counts(into counts: inout [UInt64]) throws(DecodeError) {
         for index in 0..<Int(try readInteger(UInt8.self)) {
             let length = Int(try readInteger(UInt8.self))

@@ -1,28 +1,30 @@
 public import Wire
 
-/// Stops people who try one password or token after another.
+/// Rate-limits failed password and token attempts per client network, against brute-force guessing.
 public struct AuthFailureLimiter: Sendable {
-    /// So many wrong ones may come from one network in ``period``; after that, also a good one has to wait.
+    /// The failures allowed per network within ``window``. After that, even correct credentials must wait.
     public static let maxFailures = 10
-    /// Counted from the first wrong one.
+    /// The length of the rate limit window, counted from the first failure.
     public static let window = Duration.seconds(60)
-    /// Networks that are remembered at once.
+    /// The maximum number of networks tracked at once.
     private static let maxNetworks = 256
 
     private var failures: [IPAddress: (count: Int, since: Instant)] = [:]
 
-    /// Nobody has guessed yet.
+    /// Creates a limiter with no recorded failures.
     public init() {}
 
-    /// How many seconds this address has to wait; nil if it need not.
+    /// The number of seconds that `address` must wait; nil if it isn't blocked.
     public func retryAfter(for address: IPAddress, at now: Instant) -> Int? {
         guard let known = failures[address.clientNetwork], known.count >= Self.maxFailures else { return nil }
         let end = known.since.advanced(by: Self.window)
         return now < end ? Int(now.duration(to: end).components.seconds) + 1 : nil
     }
 
-    /// A wrong one has come from there. Says whether it is the first in a while: more aren't worth a line in the log, for anybody on
-    /// the Internet can send them.
+    /// Records a failed attempt from `address`.
+    ///
+    /// Returns true for the first failure in a window. Only that one should be logged, because anyone on the Internet
+    /// can cause more.
     @discardableResult
     public mutating func recordFailure(_ address: IPAddress, at now: Instant) -> Bool {
         let network = address.clientNetwork
@@ -36,7 +38,7 @@ public struct AuthFailureLimiter: Sendable {
         return failures[network]?.count == 1
     }
 
-    /// What was noted has turned out to be right.
+    /// Removes one failure that was recorded in advance for an attempt that then succeeded.
     mutating func revokeFailure(_ address: IPAddress) {
         guard let known = failures[address.clientNetwork], known.count > 0 else { return }
         failures[address.clientNetwork]?.count -= 1
@@ -44,6 +46,6 @@ public struct AuthFailureLimiter: Sendable {
 }
 
 extension IPAddress {
-    /// The address that stands for all that one visitor can have: many homes get 2⁷² IPv6 addresses, a /56.
+    /// The key for per-client limits: the IPv4 address, or the IPv6 /56 prefix, which many homes get as a whole.
     var clientNetwork: IPAddress { if case .v6(let high, _) = self { .v6(high & ~0xFF, 0) } else { self } }
 }

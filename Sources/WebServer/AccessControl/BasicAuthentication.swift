@@ -1,8 +1,8 @@
 internal import FoundationEssentials
 
-/// A name and a password that a browser sends with its requests (RFC 7617).
+/// HTTP Basic authentication (RFC 7617).
 enum BasicAuthentication {
-    /// What the request has of them: `name:password`; nil if it has nothing.
+    /// The decoded `name:password` from the `Authorization` header; nil if it is missing or malformed.
     static func credentials(_ head: RequestHead, in bytes: Span<UInt8>) -> [UInt8]? {
         guard let field = HeaderLookup(head).value(of: "authorization", in: bytes),
             let space = bytes.firstIndex(of: UInt8(ascii: " "), in: field),

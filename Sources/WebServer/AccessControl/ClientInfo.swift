@@ -2,37 +2,37 @@ internal import NIOCore
 internal import SiteRules
 public import Wire
 
-/// Who asks, as far as it decides what there is to see.
+/// What the server knows about the client of a request, for access decisions.
 public struct ClientInfo: Hashable, Sendable {
-    /// The other end of the connection, an IPv4 address always as one; nil if the connection has ended already.
+    /// The connection's remote address, with IPv4-mapped addresses unmapped; nil if the connection has closed.
     public var address: IPAddress?
-    /// Whether the node itself is at the other end.
+    /// Whether the connection comes from the node itself.
     public var isThisNode: Bool
-    /// Whether a proxy or a tunnel is at the other end, as it says itself: then `address` is that one's, not the visitor's.
+    /// Whether the request's headers indicate a proxy or tunnel. If so, `address` is the proxy's and not the client's.
     public var cameThroughProxy: Bool
 
-    /// The address of this node that was asked, an IPv4 address always as one.
+    /// The address of this node that the client connected to, with IPv4-mapped addresses unmapped.
     public var localAddress: IPAddress?
-    /// Whether nobody on the way could read along.
+    /// Whether the connection uses TLS.
     public var isSecure = false
-    /// The visitor's own address, if a trusted proxy tells it.
+    /// The client's real address, if a trusted proxy has forwarded it.
     public var forwardedAddress: IPAddress?
-    /// The password that came with the request, once it has been compared.
+    /// The result of verifying the request's password, once it is available.
     var completedPasswordCheck: CompletedPasswordCheck?
-    /// By which scheme the visitor came to that proxy, if it tells that.
+    /// The scheme that the client used, if a trusted proxy has forwarded it.
     var forwardedScheme: String?
-    /// Which host the visitor asked that proxy for, if it tells that.
+    /// The host that the client requested, if a trusted proxy has forwarded it.
     var forwardedHost: String?
-    /// What the other end of the connection may say about the visitor.
+    /// How far the connection's remote end is trusted as a proxy.
     var proxyTrust = ProxyTrust.none
-    /// The `Host` of a request for the status over plain HTTP, without its port. Nil if DNS rebinding can't be behind the request.
+    /// The `Host` of a status request over plain HTTP, without its port; nil if DNS rebinding is ruled out.
     public var unverifiedHost: String?
 
-    /// Whether the visitor's browser shows an address with `https://`. A proxy that doesn't say is taken to use HTTPS: if it does, a redirect
-    /// would send visitors round in circles.
+    /// Whether the client's URL starts with `https://`. A proxy that doesn't report the scheme is assumed to use HTTPS,
+    /// because a wrong redirect would loop.
     var usesHTTPS: Bool { forwardedScheme.map { $0 == "https" } ?? (isSecure || cameThroughProxy) }
 
-    /// A visitor of whom this is known.
+    /// Creates a client from its addresses and flags.
     public init(
         address: IPAddress?, connectedTo localAddress: IPAddress? = nil, isThisNode: Bool = false,
         cameThroughProxy: Bool = false
@@ -42,7 +42,7 @@ public struct ClientInfo: Hashable, Sendable {
         self.cameThroughProxy = cameThroughProxy
     }
 
-    /// Whoever is at the other end of this connection.
+    /// Describes the remote end of `channel`.
     init(_ channel: any Channel) {
         let address = Self.unmappedAddress(channel.remoteAddress)
         let localAddress = Self.unmappedAddress(channel.localAddress)
@@ -51,7 +51,8 @@ public struct ClientInfo: Hashable, Sendable {
             address: address, connectedTo: localAddress, isThisNode: address != nil && ownAddresses.contains(address))
     }
 
-    /// The same visitor with ``unverifiedHost``. Over TLS, a browser has checked the host against the certificate.
+    /// A copy with ``unverifiedHost`` set. Over TLS it stays nil, because the browser has checked the host against the
+    /// certificate.
     func withUnverifiedHost(_ head: RequestHead, in bytes: Span<UInt8>) -> ClientInfo {
         guard !isSecure, let host = head.host else { return self }
         // A script can't remove Accept-Language from a browser's request. Prometheus doesn't send it.
@@ -65,7 +66,7 @@ public struct ClientInfo: Hashable, Sendable {
         return client
     }
 
-    /// The path that a trusted proxy has stripped, without a slash at its end; nil if there is none that is valid.
+    /// The path prefix that a trusted proxy has stripped, without a trailing slash; nil if there is no valid one.
     func forwardedPrefix(_ head: RequestHead, in bytes: Span<UInt8>) -> String? {
         guard proxyTrust >= .trusted, let value = HeaderLookup(head).value(of: "x-forwarded-prefix", in: bytes) else {
             return nil
@@ -74,15 +75,15 @@ public struct ClientInfo: Hashable, Sendable {
         return segments.isEmpty ? nil : "/" + segments.joined(separator: "/")
     }
 
-    /// A socket for both families has IPv4 addresses in an IPv6 form.
+    /// The IP address of a socket address, unmapping the IPv4-mapped form that dual-stack sockets report.
     static func unmappedAddress(_ socketAddress: NIOCore.SocketAddress?) -> IPAddress? {
         socketAddress.flatMap { IPAddress($0) }?.unmapped
     }
 }
 
 extension RequestHeaderParser {
-    /// Whether a field of this name is one that proxies, tunnels and content networks add and no browser sends: `Via` and
-    /// `Forwarded` (RFC 9110 §7.6.3, RFC 7239), `CDN-Loop` (RFC 8586), and what they had before there was a standard.
+    /// Whether `name` is a header that only proxies, tunnels and CDNs add: `Via`, `Forwarded` (RFC 9110 §7.6.3, RFC
+    /// 7239), `CDN-Loop` (RFC 8586), or a non-standard predecessor.
     static func isProxyHeader(_ name: Range<Int>, of bytes: Span<UInt8>) -> Bool {
         switch bytes[name.lowerBound].lowercased {
         case UInt8(ascii: "v"): bytes.matchesIgnoringCase(name, "via")

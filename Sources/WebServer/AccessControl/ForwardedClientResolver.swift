@@ -1,9 +1,9 @@
 internal import Wire
 
-/// Finds out who the visitor behind a proxy is (RFC 7239, and the fields that were there before it).
+/// Determines the real client behind a proxy from `Forwarded` (RFC 7239), `X-Forwarded-For` and similar headers.
 ///
-/// Anybody can send these fields. So they count only where the other end of the connection is trusted, and of a list of addresses only
-/// the part that trusted proxies have added: the last one that is not theirs is the visitor's.
+/// Anyone can forge these headers, so they count only if the connection comes from a trusted proxy. In a chain of
+/// addresses, the client is the last one that isn't a trusted proxy.
 struct ForwardedClientResolver {
     private let trusted: [IPNetwork]
     private let signIn: [IPNetwork]
@@ -11,7 +11,7 @@ struct ForwardedClientResolver {
     /// Sign-in proxies are trusted, too.
     init(trusted: [IPNetwork], signIn: [IPNetwork] = []) { (self.trusted, self.signIn) = (trusted + signIn, signIn) }
 
-    /// The visitor whose request came over a connection.
+    /// The client of one request, given the remote end of its connection.
     func resolve(_ head: RequestHead, in bytes: Span<UInt8>, over connection: ClientInfo) -> ClientInfo {
         var client = connection
         if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
@@ -20,7 +20,7 @@ struct ForwardedClientResolver {
         guard head.cameThroughProxy else { return client }
         let headers = HeaderLookup(head)
         var hops = 0
-        // Most proxies add to this one, and pass the others on as visitors have sent them.
+        // Prefer this header: most proxies append to it, and pass the others through unchecked.
         if let list = headers.joined("x-forwarded-for", in: bytes) {
             let chain = list.split(separator: ",").map { Self.parseAddress(String($0)) }
             if let index = clientIndex(in: chain) {
@@ -49,12 +49,12 @@ struct ForwardedClientResolver {
 
     func isTrusted(_ address: IPAddress) -> Bool { trusted.contains { $0.contains(address) } }
 
-    /// The last entry that isn't a trusted proxy's address. It may be no address at all: a proxy may hide it.
+    /// The index of the last entry that isn't a trusted proxy. The entry is nil if a proxy has obfuscated the address.
     private func clientIndex(in chain: [IPAddress?]) -> Int? {
         chain.lastIndex { $0.map(isTrusted) != true } ?? chain.indices.first
     }
 
-    /// The element of `Forwarded` that describes the visitor's own connection. Later ones fill in what it lacks.
+    /// The `Forwarded` element that describes the client's own connection. Later elements supply missing parameters.
     private func clientElement(_ list: String) -> [String: String]? {
         let elements = Self.parseElements(list)
         guard let index = clientIndex(in: elements.map { Self.parseAddress($0["for"]) }) else { return nil }
@@ -63,18 +63,19 @@ struct ForwardedClientResolver {
         }
     }
 
-    /// Some proxies append to `X-Forwarded-Proto` and `-Host`. The visitor's entry is the one before those of `hops` further
-    /// proxies. Earlier ones may be forged.
+    /// Picks the client's entry from `X-Forwarded-Proto` or `X-Forwarded-Host`, to which some proxies append.
+    ///
+    /// The entry precedes those of the `hops` later proxies. Earlier entries may be forged.
     private static func clientEntry(of list: String?, hops: Int) -> String? {
         list?.split(separator: ",").suffix(hops + 1).first.map { $0.filter { $0 != " " && $0 != "\t" } }
     }
 
-    /// Traefik writes `wss` for a WebSocket over TLS.
+    /// Normalizes a scheme to `http` or `https`. Traefik sends `wss` for a WebSocket over TLS.
     private static func normalizedScheme(_ text: String) -> String {
         ["https", "wss"].contains(text.lowercased()) ? "https" : "http"
     }
 
-    /// The parameters of each element of `Forwarded`.
+    /// Parses `Forwarded` into the parameters of each element.
     private static func parseElements(_ list: String) -> [[String: String]] {
         list.split(separator: ",").map { element in
             var parameters: [String: String] = [:]
@@ -86,7 +87,7 @@ struct ForwardedClientResolver {
         }
     }
 
-    /// An address as these fields have it: perhaps with a port, and with brackets if it is an IPv6 one.
+    /// Parses an address that may have a port, quotes, and IPv6 brackets.
     private static func parseAddress(_ text: String?) -> IPAddress? {
         guard var text = text?.filter({ !" \t\"".contains($0) }) else { return nil }
         if text.first == "[" {

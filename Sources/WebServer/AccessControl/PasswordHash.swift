@@ -1,30 +1,30 @@
 internal import CCrypt
 internal import Glibc
 
-/// A password as a bcrypt hash, from which nobody can tell it: `$2b$10$…`, as `htpasswd -B` and others make it, too.
+/// A bcrypt password hash in the `$2b$10$…` format, compatible with `htpasswd -B`.
 public struct PasswordHash: Hashable, Sendable {
     /// Why a password can't be hashed.
     public enum Failure: Error, Hashable, Sendable {
-        /// It has more than ``PasswordHash/longest`` bytes, and bcrypt would pass over the rest.
+        /// The password is longer than ``PasswordHash/maxPasswordLength`` bytes, and bcrypt would ignore the rest.
         case tooLong
-        /// It has a zero byte, where bcrypt would stop.
+        /// The password contains a NUL byte, at which bcrypt would stop.
         case zeroByte
-        /// The system's library does not do it.
+        /// The system's libcrypt doesn't support bcrypt.
         case unsupported
     }
 
-    /// How many bytes of a password count.
+    /// The number of password bytes that bcrypt uses.
     public static let maxPasswordLength = 72
-    /// How much work it is to compare a password: each step doubles it. This takes a Pi about a tenth of a second.
+    /// The bcrypt cost factor; each step doubles the work. This value takes about 100 ms on a Pi.
     static let defaultCost: UInt = 10
 
-    /// The hash as it is written.
+    /// The encoded hash.
     public let text: String
 
-    /// A hash that somebody has made.
+    /// Wraps an existing encoded hash.
     public init(_ text: String) { self.text = text }
 
-    /// Hashes a password; it takes a while.
+    /// Hashes a password with a random salt. This is deliberately slow.
     public init(of password: String) throws(Failure) { try self.init(of: password, cost: Self.defaultCost) }
 
     init(of password: String, cost: UInt) throws(Failure) {
@@ -40,7 +40,7 @@ public struct PasswordHash: Hashable, Sendable {
         self.text = text
     }
 
-    /// Whether it is this password's. This takes a tenth of a second and more: never ask on an event loop.
+    /// Whether `password` matches this hash. Takes 100 ms or more, so never call it on an event loop.
     func matches(_ password: [UInt8]) -> Bool {
         guard !password.contains(0), let computed = Self.hash(password, text.utf8CString.map { $0 }) else {
             return false
@@ -50,13 +50,13 @@ public struct PasswordHash: Hashable, Sendable {
         return zip(left, right).reduce(0) { $0 | ($1.0 ^ $1.1) } == 0
     }
 
-    /// `setting` is a hash or the beginning of one, with a zero at its end. Nil if the library does not know its kind.
+    /// Calls `crypt_rn`. `setting` is a NUL-terminated hash or salt prefix. Returns nil for an unsupported algorithm.
     private static func hash(_ password: [UInt8], _ setting: [CChar]) -> String? {
         let size = MemoryLayout<CInt>.size * 8192
         let scratch = UnsafeMutableRawPointer.allocate(byteCount: size, alignment: 16)
         scratch.initializeMemory(as: UInt8.self, repeating: 0, count: size)
         defer {
-            // It has seen the password.
+            // Wipe the scratch memory, which has held the password.
             explicit_bzero(scratch, size)
             scratch.deallocate()
         }

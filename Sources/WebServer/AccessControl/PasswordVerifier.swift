@@ -4,72 +4,76 @@ internal import NIOPosix
 internal import Synchronization
 internal import Wire
 
-/// Whether a visitor's password belongs to a hash.
+/// A request to verify a client's password against a hash.
 struct PasswordCheck: Hashable, Sendable {
-    /// What the visitor says.
+    /// The password that the client sent.
     let password: [UInt8]
-    /// The hash that it must belong to.
+    /// The hash to verify against.
     let hash: PasswordHash
-    /// Whether nobody has this name. The comparison runs anyway: its time must not tell which names there are.
+    /// Whether the user name is unknown. The password is hashed anyway, so that timing doesn't reveal which users
+    /// exist.
     let isUnknownUser: Bool
-    /// Who asks.
+    /// The address that the rate limit applies to.
     let clientAddress: IPAddress
 }
 
-/// What becomes of a question.
+/// The outcome of a ``PasswordCheck``.
 enum PasswordCheckResult: Hashable, Sendable {
     case correct
     case incorrect
-    /// Too many wrong ones have come from there: even a right one has to wait so many seconds.
+    /// The client's network has failed too often; even a correct password must wait this many seconds.
     case rateLimited(seconds: Int)
-    /// Too many others are waiting.
+    /// The verification queue is full.
     case busy
 }
 
-/// A question with its answer.
+/// A password check with its result.
 struct CompletedPasswordCheck: Hashable, Sendable {
     let check: PasswordCheck
     let result: PasswordCheckResult
 }
 
-/// Compares passwords with hashes. That takes a Pi a tenth of a second, so threads of their own do it, few at a time, and what was
-/// right is remembered for a while.
+/// Verifies passwords against bcrypt hashes.
+///
+/// One check takes about 100 ms on a Pi, so checks run on a thread pool with limited concurrency, and correct passwords
+/// are cached.
 final class PasswordVerifier: Sendable {
     typealias Completion = @Sendable (PasswordCheckResult) -> Void
-    /// What stands for a question in memory: from it nobody can tell the password.
+    /// An HMAC that identifies a check in memory without revealing the password.
     private typealias Fingerprint = [UInt8]
 
     private struct State {
         var failures = AuthFailureLimiter()
-        /// Until when each right one is remembered.
+        /// The expiry time of each cached correct password.
         var verified: [Fingerprint: Instant] = [:]
         var queue: [(mark: Fingerprint, question: PasswordCheck)] = []
         var completions: [Fingerprint: [Completion]] = [:]
         var running = 0
-        /// Guesses at the passwords of the site's own rules.
+        /// Failed attempts at passwords from the site's `_headers` rules.
         var siteRuleFailures = AuthFailureLimiter()
-        /// Wrong ones that these rules have refused: browsers send them again with each request.
+        /// Credentials that those rules have rejected. Browsers resend them with every request, so each counts only
+        /// once.
         var rejected: Set<Fingerprint> = []
     }
 
-    /// How long a right password is remembered.
+    /// How long a correct password stays cached.
     static let cacheLifetime = Duration.seconds(600)
     private static let maxCacheEntries = 1024
-    /// So many different questions may wait.
+    /// The maximum number of distinct checks that may wait.
     private static let maxQueueLength = 64
-    /// Half of the processors at most: the others serve.
+    /// At most half of the cores, so that the others keep serving.
     private static let maxConcurrentChecks = max(1, min(2, System.coreCount / 2))
 
     private let key = SymmetricKey(size: .bits256)
     private let state = Mutex(State())
 
-    /// What is known without any work; nil if the password must be compared.
+    /// The result from the cache or the rate limiter; nil if the password must be hashed.
     func cachedResult(_ check: PasswordCheck) -> PasswordCheckResult? {
         let fingerprint = fingerprint(check)
         return state.withLock { Self.cachedResult(fingerprint, check.clientAddress, $0) }
     }
 
-    /// Who has guessed too often gets no answer, not even from memory: else there would be a quick way to guess on.
+    /// Checks the rate limit before the cache, which would otherwise be a fast way to keep guessing.
     private static func cachedResult(_ fingerprint: Fingerprint, _ clientAddress: IPAddress, _ state: State)
         -> PasswordCheckResult?
     {
@@ -80,12 +84,12 @@ final class PasswordVerifier: Sendable {
         return state.verified[fingerprint].map { now < $0 } ?? false ? .correct : nil
     }
 
-    /// How many seconds this address has to wait before a rule of the site looks at its password; nil if it need not.
+    /// The number of seconds this address must wait before trying a `_headers` password again; nil if it isn't blocked.
     func siteRuleRetryAfter(for clientAddress: IPAddress) -> Int? {
         state.withLock { $0.siteRuleFailures.retryAfter(for: clientAddress, at: Self.now) }
     }
 
-    /// A rule of the site has refused this name with its password.
+    /// Records that a `_headers` rule has rejected these credentials.
     func recordSiteRuleFailure(_ userAndPassword: [UInt8], from clientAddress: IPAddress) {
         let fingerprint = Array(HMAC<SHA256>.authenticationCode(for: [2] + userAndPassword, using: key))
         state.withLock { state in
@@ -96,18 +100,18 @@ final class PasswordVerifier: Sendable {
         }
     }
 
-    /// Answers a question, at once or later, on any thread.
+    /// Verifies a password. `completion` is called either immediately or later, on any thread.
     func verify(_ check: PasswordCheck, _ completion: @escaping Completion) {
         let fingerprint = fingerprint(check)
         let result: PasswordCheckResult? = state.withLock { state in
             if let cached = Self.cachedResult(fingerprint, check.clientAddress, state) { return cached }
-            // A browser asks for a page's images all at once.
+            // Join an identical check in progress: a browser requests a page's images all at once.
             guard state.completions[fingerprint] == nil else {
                 state.completions[fingerprint]?.append(completion)
                 return nil
             }
             guard state.queue.count < Self.maxQueueLength else { return .busy }
-            // It counts until it turns out to be right: else many could be tried at the same time.
+            // Count the attempt as failed until it succeeds, so that parallel guesses can't bypass the limit.
             state.failures.recordFailure(check.clientAddress, at: Self.now)
             state.completions[fingerprint] = [completion]
             state.queue.append((fingerprint, check))

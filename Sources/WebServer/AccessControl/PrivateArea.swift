@@ -1,21 +1,22 @@
-/// A part of the site that needs a name and a password, as the node's settings say.
+/// A password-protected part of the site, configured in the node's settings.
 public struct PrivateArea: Hashable, Sendable {
     /// The hash of each user's password, by name.
     let users: [String: PasswordHash]
-    /// As the settings have it.
+    /// The path as written in the settings.
     let path: String
-    /// The names on the way to it; none for the whole site.
+    /// The lowercased path components; empty for the whole site.
     private let components: [String]
 
-    /// What is at `path`, decoded, and everything below it; `/` is the whole site.
+    /// Creates an area for the decoded `path` and everything below it; `/` is the whole site.
     public init(path: String, users: [String: PasswordHash]) {
         (self.path, self.users, components) = (path, users, Self.components(of: path))
     }
 
-    /// How far down it is: of two areas, the deeper one is the narrower.
+    /// The number of path components. Of two nested areas, the deeper one is more specific.
     var depth: Int { components.count }
 
-    /// Whether a path with these names belongs to it, be it an address or a file: `/team` has `/team.html`, for that is shown there.
+    /// Whether the URL or file with these path components is in the area. `/team` also covers `/team.html`, which is
+    /// served there.
     func covers(_ path: [String]) -> Bool {
         guard let last = components.last else { return true }
         guard path.count >= components.count, path.prefix(components.count - 1).elementsEqual(components.dropLast())
@@ -26,13 +27,13 @@ public struct PrivateArea: Hashable, Sendable {
         return name == last || path.count == components.count && Self.aliases(of: name).contains(last)
     }
 
-    /// The names in a path, without the difference of capital and small letters: a slip there must not leave a page open. Strings are
-    /// equal in all spellings that Unicode has for them.
+    /// Splits a path into lowercased components, so that a case mismatch can't leave a page unprotected. String
+    /// comparison also covers Unicode normalization.
     static func components(of path: String) -> [String] {
         path.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self).lowercased() }
     }
 
-    /// What a file is called at its other addresses: `a.html.gz` has the content of `a.html`, and that is shown at `a`.
+    /// The other names that serve a file's content: `a.html.gz` is also served as `a.html` and as `a`.
     private static func aliases(of name: String) -> [String] {
         let plain = [".gz", ".br", ".zst"].first(where: name.hasSuffix).map { String(name.dropLast($0.count)) }
         let page = plain ?? name

@@ -2,17 +2,18 @@ public import Releases
 internal import SiteRules
 internal import Synchronization
 
-/// Private areas that no page belongs to: somebody may have made a typing mistake, and the page is open.
+/// Detects private areas that match no page, which suggests a typo that leaves the intended page unprotected.
 extension PrivatePages {
-    /// The paths of these areas, as the settings have them; nil while a site isn't there. It reads through all paths of all sites: don't
-    /// call it on an event loop.
+    /// The configured paths of the areas that match no page; nil while a site is unavailable.
+    ///
+    /// This scans every path of every site, so don't call it on an event loop.
     public func unusedPaths(in site: ServedSite) -> [String]? {
         let contents = site.allSites.compactMap { site in
             if case .active(let content) = site.effectiveState { content } else { nil }
         }
-        // What a site that isn't there would have is unknown.
+        // An unavailable site might contain the pages.
         guard contents.count == site.allSites.count else { return nil }
-        // With a fallback page, there is something at every address.
+        // A fallback page is served at every path.
         let hasFallback = zip(site.allSites, contents).contains { site, content in
             site.options.fallback.map { content.index.file(at: $0) != nil } ?? false
         }
@@ -21,13 +22,13 @@ extension PrivatePages {
 }
 
 extension ServedSite {
-    /// This one, and those of single hosts.
+    /// This site and all virtual host sites.
     fileprivate var allSites: [ServedSite] { [self] + virtualHosts.withLock { Array($0.sites.values) } }
 
-    /// What is served now, of all sites, in no order.
+    /// The releases that all sites currently serve.
     public var releases: Set<ReleaseID> { Set(allSites.compactMap(\.release)) }
 
-    /// The fallback pages that the settings name and no site has; nil while a site isn't there.
+    /// The configured fallback pages that their sites lack; nil while such a site is unavailable.
     public var missingFallbacks: [String]? {
         var missing: Set<String> = []
         for site in allSites {
@@ -38,12 +39,12 @@ extension ServedSite {
         return missing.sorted()
     }
 
-    /// What the settings say of all sites, in no order.
+    /// The options of all sites.
     public var allOptions: Set<SiteOptions> { Set(allSites.map(\.options)) }
 }
 
 extension SiteContent {
-    /// Whether the site has a page there, or a rule that shows one.
+    /// Whether a file or a redirect rule matches `area`.
     fileprivate func hasContent(_ area: PrivateArea) -> Bool {
         index.files.contains { area.covers(PrivateArea.components(of: $0.path)) }
             || redirects.decision(for: RuleRequest(path: RulePath.canonical(decoded: area.path))) != nil

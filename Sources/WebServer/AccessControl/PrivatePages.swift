@@ -1,32 +1,33 @@
 internal import Synchronization
 
-/// Which parts of the site need a name and a password, whatever the site itself says. It may change at any time.
+/// The password-protected areas from the node's settings, independent of the site's own rules. They can change at any
+/// time.
 public final class PrivatePages: Sendable {
-    /// The narrowest first.
+    /// Sorted with the most specific area first.
     private let areas = Mutex<[PrivateArea]>([])
-    /// Whether there are any, for those who should not wait for a lock.
+    /// Mirrors `!areas.isEmpty`, so that requests can skip the lock.
     private let hasAreasFlag = Atomic(false)
     let verifier = PasswordVerifier()
 
-    /// These areas are private.
+    /// Creates a set that protects `areas`.
     public init(_ areas: [PrivateArea] = []) { setAreas(areas) }
 
-    /// From now on these areas are private, and no others.
+    /// Replaces all protected areas.
     public func setAreas(_ areas: [PrivateArea]) {
         self.areas.withLock { $0 = areas.sorted { $0.depth > $1.depth } }
         hasAreasFlag.store(!areas.isEmpty, ordering: .releasing)
     }
 
-    /// Whether there are any.
+    /// Whether any area is protected. Takes no lock.
     var hasAreas: Bool { hasAreasFlag.load(ordering: .acquiring) }
 
-    /// The private areas, the narrowest first.
+    /// The protected areas, most specific first.
     public var all: [PrivateArea] { areas.withLock { $0 } }
 
-    /// The hash for somebody's password, in whichever area they are let in.
+    /// The password hash of the user `name`, from any area that lists that user.
     func hash(for name: String) -> PasswordHash? { areas.withLock { $0.lazy.compactMap { $0.users[name] }.first } }
 
-    /// The narrowest area that an address or a file belongs to, by its decoded path; nil if everybody may see it.
+    /// The most specific area that covers a decoded URL or file path; nil if the path is public.
     func area(of path: String) -> PrivateArea? {
         guard hasAreas else { return nil }
         let components = PrivateArea.components(of: path)

@@ -1,9 +1,9 @@
-/// What the other end of a connection may say about the visitor. Each level includes the ones before it.
+/// How far a connection's remote end is trusted to describe the client. Each level includes the previous ones.
 enum ProxyTrust: Comparable, Hashable, Sendable {
-    /// Nothing.
+    /// Forwarding headers are ignored.
     case none
-    /// Address, scheme and host: it's in `trusted_proxies`.
+    /// Listed in `trusted_proxies`: may forward the client's address, scheme and host.
     case trusted
-    /// Also which user has signed in: it's in `sign_in_proxies`.
+    /// Listed in `sign_in_proxies`: may also name the signed-in user.
     case signIn
 }

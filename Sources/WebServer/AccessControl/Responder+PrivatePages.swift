@@ -1,9 +1,9 @@
 internal import NIOCore
 internal import SiteRules
 
-/// Pages that need a name and a password because the node's settings say so.
+/// Authentication for the private areas in the node's settings.
 extension Responder {
-    /// The response, if this visitor may have what is at `path`, which is that of an address or of a file.
+    /// Returns `response()` if the client may access the URL or file at `path`, and a rejection otherwise.
     func withAccessControl(
         _ path: String, _ head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo, _ response: () -> Response
     ) -> Response {
@@ -14,7 +14,9 @@ extension Responder {
         return response
     }
 
-    /// What a visitor gets who may not see an area, or not yet; nil for one who may.
+    /// The response that denies access to `area`; nil if the client is authorized.
+    ///
+    /// If the password has yet to be verified, the response is a placeholder with `pendingPasswordCheck` set.
     func accessDeniedResponse(
         _ area: PrivateArea, _ head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo
     ) -> Response? {
@@ -24,7 +26,8 @@ extension Responder {
             let decoy = area.users.values.min(by: { $0.text < $1.text })
         else { return unauthorized }
         let name = String(decoding: userAndPassword[..<colon], as: UTF8.self)
-        // Browsers send the password for one area to others, too. That is no guess, though it lets nobody in there.
+        // Browsers send one area's password to other areas too. That grants no access, but must not count as a failed
+        // guess.
         let hash = area.users[name] ?? privatePages.hash(for: name)
         let check = PasswordCheck(
             password: Array(userAndPassword[(colon + 1)...]), hash: hash ?? decoy, isUnknownUser: hash == nil,
@@ -51,7 +54,7 @@ extension Responder {
         }
     }
 
-    /// Asks for a name and a password.
+    /// The 401 response that asks for Basic authentication.
     var unauthorized: Response {
         BuiltInPages.response(.unauthorized, "You need a name and a password for this page.", node: nodeName) {
             $0.add("WWW-Authenticate", "Basic realm=\"private pages\", charset=\"UTF-8\"")
@@ -61,12 +64,12 @@ extension Responder {
 }
 
 extension ResponseHead {
-    /// Lets nobody but the visitor's own browser keep the response, whatever the site says.
+    /// Replaces the site's caching headers so that only the client's own browser may cache the response.
     mutating func preventSharedCaching() {
         let lines = String(buffer: bytes).split(separator: "\r\n", omittingEmptySubsequences: true)
         let isKept = { (line: Substring) in !HeaderField.controlsCaching(String(line.prefix { $0 != ":" })) }
         guard let first = lines.first else { return }
-        // What no one may keep stays so.
+        // Preserve `no-store`, which is stricter.
         let isNoStore = lines.contains { !isKept($0) && $0.lowercased().contains("no-store") }
         replaceLines([first] + lines.dropFirst().filter(isKept))
         add("Cache-Control", isNoStore ? "no-store" : "private, no-cache")

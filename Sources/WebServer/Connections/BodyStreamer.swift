@@ -2,9 +2,9 @@ internal import Glibc
 internal import NIOCore
 
 extension OpenFile {
-    /// A part of the file, at most `limit` bytes; nil if it can't be read.
+    /// Reads at most `limit` bytes from the start of `range`; nil if the read fails.
     ///
-    /// It is for what `sendfile` can't do: what is encrypted goes through this process.
+    /// Used over TLS, where `sendfile` is impossible because this process must encrypt the bytes.
     func read(_ range: Range<Int>, atMost limit: Int) -> ByteBuffer? {
         var buffer = ByteBuffer()
         let wanted = min(range.count, limit)
@@ -17,24 +17,24 @@ extension OpenFile {
     }
 }
 
-/// Sends a response's body piece by piece, the next one when the client's system has taken the one before.
+/// Sends a response body in chunks, writing each one only after the previous write has completed.
 final class BodyStreamer {
-    /// Gives the beginning of this part of the body; nil if it can't be read.
+    /// Reads at most `limit` bytes from the start of `part`; nil if the read fails.
     typealias Source = (_ part: Range<Int>, _ limit: Int) -> ByteBuffer?
 
-    /// What is in memory and longer than this is sent so where each client needs a copy of its own.
+    /// The chunk size. Larger in-memory bodies are also streamed when each client needs its own encrypted copy.
     static let maxChunkSize = 32 << 10
 
     private let read: Source
     private var remaining: Range<Int>
     private let send: (_ piece: ByteBuffer, _ isLast: Bool, _ sent: EventLoopPromise<Void>) -> Void
     private let eventLoop: any EventLoop
-    /// Since when one piece has followed the other without a pause.
+    /// When the current run of chunks without yielding to the event loop started.
     private var sliceStart = NIODeadline.now()
     private var isSending = false
     private let done: EventLoopPromise<Void>
 
-    /// `send` puts a piece on the connection.
+    /// `send` writes one chunk to the connection.
     init(
         _ range: Range<Int>, of read: @escaping Source, on eventLoop: any EventLoop,
         send: @escaping (ByteBuffer, Bool, EventLoopPromise<Void>) -> Void
@@ -43,14 +43,14 @@ final class BodyStreamer {
         done = eventLoop.makePromise()
     }
 
-    /// The bytes of a buffer, which stays as it is.
+    /// A source that returns slices of `body` without consuming it.
     static func source(_ body: ByteBuffer) -> Source {
         { part, limit in
             body.getSlice(at: body.readerIndex + part.lowerBound, length: min(part.count, limit))
         }
     }
 
-    /// Begins. The result comes when the last piece has been taken, or with the error that has ended it.
+    /// Starts sending. The future succeeds when the last chunk is written, or fails with the first error.
     func start() -> EventLoopFuture<Void> {
         sendNextChunk()
         return done.futureResult
@@ -67,7 +67,7 @@ final class BodyStreamer {
             case .success: if isLast { self.done.succeed() } else { self.continueOrYield() }
             }
         }
-        // It may be called from within the write before, which goes on afterwards.
+        // This can be called reentrantly from the previous write.
         let wasSending = isSending
         isSending = true
         send(chunk, isLast, sent)
@@ -80,7 +80,7 @@ final class BodyStreamer {
             self.sliceStart = .now()
             self.sendNextChunk()
         }
-        // This may also come from within a write, which would then go on and on.
+        // Never continue inline here: the completion may come from within a write, which would then never return.
         if isSending {
             TimeSlice.resumeAfterYielding(on: eventLoop, resume)
         } else {

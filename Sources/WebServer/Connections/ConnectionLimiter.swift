@@ -3,13 +3,13 @@ internal import NIOCore
 internal import Synchronization
 internal import Wire
 
-/// How many connections the whole server has room for, and each visitor.
+/// Limits the number of open connections, both for the whole server and per client.
 final class ConnectionLimiter: Sendable {
     private struct State {
         var openCount = 0
         var isFull = false
         var countsByClient: [IPAddress: Int] = [:]
-        /// When the log last named a visitor with too many.
+        /// When a client over its limit was last logged.
         var lastWarning: NIODeadline?
     }
 
@@ -19,9 +19,9 @@ final class ConnectionLimiter: Sendable {
         case clientLimitReached(shouldLog: Bool)
     }
 
-    /// Room beyond the limit for the node itself: it must be able to see that a full server is alive.
+    /// Extra slots for the node's own health checks, so that a full server isn't taken for dead.
     static let reservedSlots = 16
-    /// Many visitors may have too many. The log names one a minute.
+    /// The minimum time between warnings about clients over their limit.
     private static let warningInterval = TimeAmount.minutes(1)
 
     private let limit: Int
@@ -33,8 +33,10 @@ final class ConnectionLimiter: Sendable {
         (self.limit, self.perClientLimit, self.logger) = (limit, perClientLimit, logger)
     }
 
-    /// Takes room for one; false if there is none. That is logged once, until a tenth is free again. `visitor` is nil where
-    /// nobody's share counts.
+    /// Acquires a connection slot; returns false if a limit is reached.
+    ///
+    /// A full server is logged once, until a tenth of the slots is free again. A nil `client` skips the per-client
+    /// limit.
     func acquire(isThisNode: Bool, for client: IPAddress?) -> Bool {
         let limit = isThisNode ? limit + Self.reservedSlots : limit
         let admission = state.withLock { state -> Admission in

@@ -1,43 +1,46 @@
 internal import NIOCore
 
-/// How long a client may take.
+/// The timeouts for client connections.
 struct ConnectionTimeouts: Sendable {
-    /// From a request's first byte (or from the accept) to the end of its head and of a small body.
+    /// The time allowed for a request's head and a small body, from the first byte or from the accept.
     var head = TimeAmount.seconds(10)
-    /// From one request's end to the next one's beginning.
+    /// The time allowed between the end of one request and the start of the next.
     var idle = TimeAmount.seconds(60)
-    /// From one piece of a response that the client took to the next (``WriteProgress/least``).
+    /// The time allowed for the client to read the next ``WriteProgress/minBytes`` of a response.
     var write = TimeAmount.seconds(30)
-    /// From one piece of an upload to the next.
+    /// The time allowed between two reads of an upload.
     var upload = TimeAmount.seconds(60)
-    /// From the end of the last response to the client's end of the connection.
+    /// The time allowed for the client to close after the last response.
     var linger = TimeAmount.seconds(2)
-    /// How long a connection that has sent nothing yet may stay when the server stops.
+    /// How long a connection that hasn't sent anything yet stays open during a drain or shutdown.
     var unusedWhileClosing = TimeAmount.seconds(1)
 
-    /// How often connections are looked at while the server drains or stops: what waits for their end waits no longer.
+    /// The sweep interval during a drain or shutdown. It is short so that the end of the last request is noticed
+    /// quickly.
     static let sweepIntervalWhileClosing = TimeAmount.milliseconds(50)
 
-    /// How often they are looked at: this is also how late they may be.
+    /// How often timeouts are checked, and therefore how late one can fire.
     var sweepInterval: TimeAmount {
         let shortest = min(head, idle, write, upload, linger)
         return max(.milliseconds(20), min(.seconds(1), .nanoseconds(shortest.nanoseconds / 4)))
     }
 }
 
-/// How far a client has come in taking its responses: tells a slow reader from one that hardly reads.
+/// Tracks how fast a client reads its responses, to tell a slow reader from a stalled one.
 struct WriteProgress {
-    /// What a client must take within the limit, in bytes, if as much waits for it.
+    /// The number of bytes a client must read within the write timeout, if that many are buffered.
     static let minBytes = 4 << 10
 
-    /// How much had been taken, how much more is owed from there, and since when.
+    /// The bytes sent at the last checkpoint, how many more must follow, and the checkpoint's time.
     private var checkpoint: (taken: UInt64, owed: UInt64, since: NIODeadline)?
 
-    /// Since when the client has taken next to nothing; nil if nothing waits for it.
+    /// When the client last made enough progress; nil if nothing is buffered.
     var stalledSince: NIODeadline? { checkpoint?.since }
 
-    /// Whether too little was taken for longer than `limit`: less than ``least`` bytes, and less than all that waited.
-    /// `written` is how many bytes were handed to the connection so far, `waiting` how many of them are still there.
+    /// Records the progress, and returns true if the client has read neither ``minBytes`` nor everything buffered
+    /// within `timeout`.
+    ///
+    /// `written` is the total written to the channel, and `buffered` is the part of it that is still unsent.
     mutating func checkForStall(buffered: Int, written: UInt64, now: NIODeadline, timeout: TimeAmount) -> Bool {
         guard buffered > 0 else {
             checkpoint = nil

@@ -3,7 +3,7 @@ internal import SiteRules
 internal import Synchronization
 
 extension EventLoopState {
-    /// Counts a request that has just got its response. What the node asks itself doesn't count.
+    /// Records the latency and the visit for an answered request. The node's own requests are skipped.
     func recordRequest(
         _ response: Response, to head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo,
         since arrival: NIODeadline
@@ -13,7 +13,7 @@ extension EventLoopState {
         guard let salt = visits.salt, var visit = Visit(head, in: bytes, of: client, response.head, salt: salt) else {
             return
         }
-        // Each site has an `/about`.
+        // Prefix the host, because different sites have the same paths.
         if let host = head.host, responder.site.hasVirtualHosts.load(ordering: .relaxed),
             let siteHost = responder.site.canonicalHost(of: RuleRequest.host(of: bytes.text(host)))
         {

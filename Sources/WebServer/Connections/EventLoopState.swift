@@ -1,36 +1,34 @@
 internal import NIOCore
 internal import Wire
 
-/// What connections need to know; the same on each event loop.
+/// The settings that connections use, shared by all event loops.
 struct ServerSettings: Sendable {
     var requestLimits = RequestLimits()
-    /// A body of at most so many bytes is read and dropped; with a larger one, the connection ends.
+    /// An unwanted request body up to this size is read and discarded. A larger one closes the connection.
     var maxSkippedBodySize: UInt64 = 64 << 10
     var maxConnections = 2048
-    /// How many of them one visitor may have.
     var maxConnectionsPerClient = 256
-    /// How many bytes of their responses the clients of one event loop may leave in memory.
+    /// The maximum number of bytes buffered for the clients of one event loop.
     var maxBufferedBytes = 16 << 20
-    /// What HTTP/2 connections may borrow for request bodies, on all event loops together.
+    /// The memory that HTTP/2 connections may use for request bodies, across all event loops.
     var requestBodyQuota = MemoryQuota(16 << 20)
-    /// The largest upload in bytes.
+    /// The maximum upload size in bytes.
     var maxUploadSize: UInt64 = 4 << 30
     var timeouts = ConnectionTimeouts()
-    /// Finds out who the visitor is behind a proxy.
+    /// Determines the real client behind a trusted proxy.
     var clientResolver = ForwardedClientResolver(trusted: [])
-    /// Who wants to know of each request.
+    /// Receives an entry for each request; nil disables logging.
     var accessLog: (@Sendable (AccessLogEntry) -> Void)?
-    /// Who counts visits.
+    /// Collects visit statistics; nil disables them.
     var visits: VisitStatistics?
-    /// Whether browsers are told to use only HTTPS from now on.
+    /// Whether HTTPS responses carry `Strict-Transport-Security`.
     var sendsHSTS = false
-    /// How many event loops there are.
     var eventLoopCount = 1
     /// The apps behind this server.
     var apps = AppRegistry()
 }
 
-/// What the connections on one event loop share. It belongs to that loop: no lock, no other thread.
+/// The state shared by the connections of one event loop. It is confined to that loop and needs no lock.
 final class EventLoopState {
     let settings: ServerSettings
     let responder: Responder
@@ -43,7 +41,7 @@ final class EventLoopState {
     private(set) var isDraining = false
     private var commonHeaders: CommonHeaders
     private let connectionLimiter: ConnectionLimiter
-    /// With the visitors on whom they count.
+    /// The open connections, each with the client network whose limit it counts against.
     private var connections: [ObjectIdentifier: (connection: any ServedConnection, visitor: IPAddress?)] = [:]
     private var sweepTask: Scheduled<Void>?
     private var drainTimeoutTask: Scheduled<Void>?
@@ -67,30 +65,30 @@ final class EventLoopState {
         commonHeaders = CommonHeaders(responder.endpoints.node, sendsHSTS: settings.sendsHSTS)
     }
 
-    /// Whether each response is the last on its connection.
+    /// Whether the server is stopping or draining, so that connections close after their next response.
     var isClosing: Bool { isStopping || isDraining }
 
-    /// `X-Served-By`, and `Date` if it is known, as of now.
+    /// The current ``CommonHeaders`` as HTTP/1 lines.
     func commonHeaderLines(isSecure: Bool) -> ByteBuffer {
         commonHeaders.refresh()
         return isSecure ? commonHeaders.http1SecureLines : commonHeaders.http1Lines
     }
 
-    /// Whether the common lines have the time.
+    /// Whether the wall clock is set, so that the common headers include `Date`.
     var isClockSet: Bool {
         commonHeaders.refresh()
         return commonHeaders.hasDate
     }
 
-    /// The same for HTTP/2. `hasOwnHSTS`: the response says itself for how long browsers are to use HTTPS.
+    /// The current ``CommonHeaders`` for HTTP/2. Pass `omittingHSTS` if the response has its own HSTS header.
     func commonHTTP2Fields(omittingHSTS hasOwnHSTS: Bool = false) -> ByteBuffer {
         commonHeaders.refresh()
         return hasOwnHSTS ? commonHeaders.http2FieldsWithoutHSTS : commonHeaders.http2Fields
     }
 
-    /// Takes a connection in; false if there are too many.
+    /// Registers a new connection; returns false if a connection limit is reached.
     func register(_ connection: any ServedConnection, of client: ClientInfo) -> Bool {
-        // All visitors of a proxy have its address.
+        // All clients of a proxy share its address, so it is exempt from the per-client limit.
         let isExempt = client.isThisNode || client.address.map(settings.clientResolver.isTrusted) ?? true
         let network = isExempt ? nil : client.address?.clientNetwork
         guard connectionLimiter.acquire(isThisNode: client.isThisNode, for: network) else {
@@ -103,7 +101,7 @@ final class EventLoopState {
         return true
     }
 
-    /// The same connection is looked after by another one from now on.
+    /// Transfers a connection's registration to a new handler, after the TLS handshake.
     func replace(_ former: any ServedConnection, with connection: any ServedConnection) {
         guard let known = connections.removeValue(forKey: ObjectIdentifier(former)) else { return }
         connections[ObjectIdentifier(connection)] = (connection, known.visitor)
@@ -122,7 +120,8 @@ final class EventLoopState {
         allClosedPromises = []
     }
 
-    /// With nothing open, there is no timer: an idle node sleeps. Connections to apps wait a few seconds for the next visitor.
+    /// Cancels the sweep timer when nothing is open, so that an idle node sleeps. Pooled upstream connections stay open
+    /// for a few seconds.
     private func stopSweepIfIdle() {
         guard connections.isEmpty, upstreamPool.isEmpty else { return }
         sweepTask?.cancel()
@@ -135,7 +134,7 @@ final class EventLoopState {
     }
 
     private func sweep() {
-        // Before the connections: the last one to end cancels it.
+        // Reschedule first, so that closing the last connection cancels the new timer.
         scheduleSweep()
         let now = NIODeadline.now()
         for connection in openConnections { connection.checkDeadlines(now) }
@@ -146,10 +145,10 @@ final class EventLoopState {
         stopSweepIfIdle()
     }
 
-    /// All connections that are there now: to end one changes the table.
+    /// A snapshot of the open connections, safe to iterate while closing them.
     private var openConnections: [any ServedConnection] { connections.values.map(\.connection) }
 
-    /// Ends those that have taken nothing for longest, until the others have room.
+    /// Aborts the longest-stalled connections until the buffered bytes are within the limit.
     private func enforceBufferLimit() {
         let buffering = openConnections.map { (connection: $0, bytes: $0.bufferedByteCount) }.filter { $0.bytes > 0 }
         var sum = buffering.reduce(0) { $0 + $1.bytes }
@@ -166,8 +165,9 @@ final class EventLoopState {
 
     private func updateInFlightCount() { counters.setInFlight(connections.values.count { $0.connection.isBusy }) }
 
-    /// Every connection ends with what it is doing now or next, and the idle ones at once. Those that were there are
-    /// ended when `limit` has passed, if there is one; new ones are served.
+    /// Closes idle connections now, and all others after their next response. New connections are still served.
+    ///
+    /// Connections that are open now are aborted after `gracePeriod`, unless it is nil.
     func beginDrain(within gracePeriod: TimeAmount?) {
         if !isDraining { beginGracefulClose() }
         isDraining = true
@@ -178,14 +178,14 @@ final class EventLoopState {
         }
     }
 
-    /// Connections may stay open again.
+    /// Stops draining, so that connections are kept alive again.
     func endDrain() {
         isDraining = false
         drainTimeoutTask?.cancel()
         drainTimeoutTask = nil
     }
 
-    /// Ends the connections on which nothing is under way: there are no descriptors left for new ones.
+    /// Closes idle connections to free file descriptors.
     func closeIdleConnections() { for connection in openConnections where !connection.isBusy { connection.stop() } }
 
     private func beginGracefulClose() {
@@ -197,7 +197,7 @@ final class EventLoopState {
         stopSweepIfIdle()
     }
 
-    /// Lets each connection finish what it is doing. The result comes when none is left.
+    /// Closes all connections gracefully. The future completes when the last one has closed.
     func stop() -> EventLoopFuture<Void> {
         isStopping = true
         beginGracefulClose()
@@ -207,7 +207,7 @@ final class EventLoopState {
         return promise.futureResult
     }
 
-    /// Ends each connection, whatever it is doing.
+    /// Closes all connections immediately.
     func abortAll() {
         for connection in openConnections { connection.abort() }
     }

@@ -1,14 +1,14 @@
 internal import NIOCore
 
-/// Sends what the connections of one event loop have written, one after the other, when the loop has read all that has come.
+/// Defers the flushes of one event loop's connections until the loop has handled all pending reads.
 ///
-/// Under load, this is about a tenth faster than a flush after each request.
-/// The first of each round doesn't wait: on a quiet node, it is the only one.
+/// Under load, this is about 10% faster than flushing after each request. The first flush of each loop iteration is
+/// immediate, because on a quiet node it is the only one.
 final class FlushBatch {
     private var pending: [ChannelPipeline] = []
     private var isBatching = false
 
-    /// Flushes a connection, now or at the end of this round.
+    /// Flushes a connection, either now or at the end of this loop iteration.
     func flush(_ context: ChannelHandlerContext) {
         guard !isBatching else { return pending.append(context.pipeline) }
         isBatching = true
@@ -17,7 +17,7 @@ final class FlushBatch {
     }
 
     private func flushAll() {
-        // A flush may lead to more.
+        // A flush can append to `pending`.
         var index = 0
         while index < pending.count {
             pending[index].flush()

@@ -1,17 +1,17 @@
 internal import NIOCore
 
-/// A connection, whatever it speaks, as its event loop looks after it.
+/// A client connection of any protocol, as tracked by its ``EventLoopState``.
 protocol ServedConnection: AnyObject {
-    /// Whether a request or a response is under way. What the node asks itself does not count.
+    /// Whether a request or response is in flight. The node's own requests don't count.
     var isBusy: Bool { get }
-    /// How many bytes of responses are in memory because the client has not taken them.
+    /// The number of bytes buffered in memory for this connection, mainly responses that the client hasn't read.
     var bufferedByteCount: Int { get }
-    /// Since when it has taken nothing of them, or next to nothing.
+    /// When the client last made progress in reading its responses.
     var lastReadProgress: NIODeadline { get }
-    /// Ends the connection if its client is too slow.
+    /// Closes the connection if one of its timeouts has expired.
     func checkDeadlines(_ now: NIODeadline)
-    /// The server stops: an idle connection ends, any other one with its next response.
+    /// Closes gracefully: an idle connection now, a busy one after its next response.
     func stop()
-    /// The server can't wait any longer.
+    /// Closes the connection immediately, dropping whatever is in flight.
     func abort()
 }

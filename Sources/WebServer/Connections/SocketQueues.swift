@@ -1,9 +1,9 @@
 internal import Glibc
 internal import NIOCore
 
-/// What the system knows of a connection.
+/// Queries the kernel's send and receive queues of a connection.
 enum SocketQueues {
-    /// Whether the client has yet to acknowledge something that was handed to the system.
+    /// Whether the kernel still holds output that the client hasn't acknowledged.
     static func hasUnacknowledgedOutput(_ channel: any Channel) -> Bool { queuedBytes(TIOCOUTQ, of: channel) > 0 }
 
     /// Whether the kernel has received bytes that the event loop hasn't read yet. Closing then resets the connection.

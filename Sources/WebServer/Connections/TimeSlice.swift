@@ -1,15 +1,15 @@
 internal import NIOCore
 
-/// Connections on one event loop take turns: a client that takes everything at once would keep the others waiting.
+/// Cooperative scheduling between the connections of an event loop, so that one fast client can't starve the others.
 enum TimeSlice {
-    /// The longest time that one connection works before the others.
+    /// How long one connection may run before it yields.
     static let maxDuration = TimeAmount.milliseconds(5)
 
-    /// Goes on when the event loop has looked after the others. To be called on the event loop.
+    /// Runs `work` after the event loop has polled its other connections. Call only on that event loop.
     static func resumeAfterYielding(on eventLoop: any EventLoop, _ work: @escaping () -> Void) {
         let eventLoop = eventLoop.assumeIsolated()
-        // An event loop does all that is due before it looks at its connections. A turn may end late, and then even what was to be done
-        // a moment later is due. After the first, tiny task, the second one is not.
+        // An event loop runs all due tasks before it polls for I/O, and after a long slice even a slightly delayed task
+        // is already due. Scheduling from a second, short task avoids that.
         eventLoop.execute { _ = eventLoop.scheduleTask(in: .microseconds(200), work) }
     }
 }

@@ -1,7 +1,7 @@
 internal import Releases
 
 extension CompressedVariants.Coding {
-    /// Its name in `Accept-Encoding` and `Content-Encoding`, from the IANA registry.
+    /// The coding's token in `Accept-Encoding` and `Content-Encoding`, from the IANA registry.
     var token: String {
         switch self {
         case .brotli: "br"
@@ -11,14 +11,14 @@ extension CompressedVariants.Coding {
     }
 }
 
-/// What a client says in `Accept-Encoding` (RFC 9110 §12.5.3).
+/// A parsed `Accept-Encoding` header (RFC 9110 §12.5.3).
 struct AcceptEncoding {
-    /// In thousandths, by the codings' order; nil where the client names none.
+    /// The q-value of each coding in thousandths; nil if the client doesn't list the coding.
     private var weights: (brotli: Int?, zstd: Int?, gzip: Int?) = (nil, nil, nil)
     private var identityWeight: Int?
     private var wildcardWeight: Int?
 
-    /// All lines of the field mean the same as one (RFC 9110 §5.3).
+    /// Parses the header. Repeated header lines count as one list (RFC 9110 §5.3).
     init(_ value: Range<Int>, and more: [Range<Int>] = [], in bytes: Span<UInt8>) {
         parse(value, in: bytes)
         for value in more { parse(value, in: bytes) }
@@ -39,14 +39,14 @@ struct AcceptEncoding {
         case 2 where bytes.matchesIgnoringCase(name, "br"): weights.brotli = weight
         case 4 where bytes.matchesIgnoringCase(name, "gzip"): weights.gzip = weight
         case 4 where bytes.matchesIgnoringCase(name, "zstd"): weights.zstd = weight
-        // RFC 9110 §8.4.1.3: an old name for the same.
+        // RFC 9110 §8.4.1.3: a legacy alias of gzip.
         case 6 where bytes.matchesIgnoringCase(name, "x-gzip"): weights.gzip = weight
         case 8 where bytes.matchesIgnoringCase(name, "identity"): identityWeight = weight
         default: break
         }
     }
 
-    /// The number after `;q=`; 1 without one.
+    /// Parses the q-value after `;q=`, in thousandths. The default is 1000.
     private static func weight(_ parameters: Range<Int>, in bytes: Span<UInt8>) -> Int {
         guard let equals = bytes.firstIndex(of: UInt8(ascii: "="), in: parameters) else { return 1000 }
         var (weight, unit, isFraction) = (0, 1000, false)
@@ -62,7 +62,7 @@ struct AcceptEncoding {
         return min(weight, 1000)
     }
 
-    /// 0 if the client doesn't want it.
+    /// The q-value of `coding` (nil for identity) in thousandths; 0 means not acceptable.
     func weight(of coding: CompressedVariants.Coding?) -> Int {
         switch coding {
         case nil: identityWeight ?? 1
@@ -72,7 +72,7 @@ struct AcceptEncoding {
         }
     }
 
-    /// The version that the client likes best, the first of several; nil if it had rather have the file as it is.
+    /// The variant with the highest q-value, the first on a tie; nil if the uncompressed file should be sent.
     func preferredVariant(of variants: [FileVariant]) -> FileVariant? {
         var (best, bestWeight) = (FileVariant?.none, 0)
         for variant in variants {

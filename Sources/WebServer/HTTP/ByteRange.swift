@@ -1,17 +1,17 @@
-/// What a `Range` field asks for of a representation of a certain size (RFC 9110 §14.1.2, §14.2).
+/// A `Range` header, resolved against a representation of known size (RFC 9110 §14.1.2, §14.2).
 enum ByteRange: Equatable {
-    /// All of it: there is no valid range, or there are several.
+    /// The whole representation: the header is invalid or has several ranges.
     case whole
-    /// These bytes; at least one.
+    /// A non-empty range of bytes.
     case part(Range<UInt64>)
-    /// None of what is asked for exists: 416.
+    /// The range lies outside the representation (416).
     case unsatisfiable
 
     init(_ value: Range<Int>, of bytes: Span<UInt8>, size: UInt64) {
         self = Self.parse(value, of: bytes, size: size) ?? .whole
     }
 
-    /// Nil for what is not `bytes=` and a single range.
+    /// Returns nil unless the value is `bytes=` followed by a single range.
     private static func parse(_ value: Range<Int>, of bytes: Span<UInt8>, size: UInt64) -> ByteRange? {
         let start = value.lowerBound
         guard value.count > 6, bytes.matchesIgnoringCase(start..<start + 6, "bytes=") else { return nil }
@@ -27,12 +27,12 @@ enum ByteRange: Equatable {
         guard !before.isEmpty else { return after.isEmpty ? nil : suffix(last, size: size) }
         let first = bytes.decimal(before) ?? .max
         guard first <= last else { return nil }
-        // Some clients put a range into every request, and an empty file is no error.
+        // Some clients send a range with every request, and an empty file must not be an error.
         guard first < size else { return size == 0 ? .whole : .unsatisfiable }
         return .part(first..<min(last, size - 1) + 1)
     }
 
-    /// The last `length` bytes. An empty file has none, and no 206 can say so: it is sent whole.
+    /// The last `length` bytes. An empty file is sent whole, because a 206 can't express an empty range.
     private static func suffix(_ length: UInt64, size: UInt64) -> ByteRange {
         if length == 0 { return .unsatisfiable }
         return size == 0 ? .whole : .part(size - min(length, size)..<size)

@@ -1,27 +1,27 @@
 internal import Glibc
 internal import NIOCore
 
-/// The lines that end each response's head but for `Connection`: `X-Served-By`, and `Date`, which is made once a second.
+/// The pre-encoded headers that are added to every response: `X-Served-By`, `Date` and HSTS. Rebuilt once a second.
 ///
-/// RFC 9110 §6.6.1 wants no `Date` from a server that doesn't know the time, and a Pi doesn't after a power cut: caches
-/// would reckon with a date of months ago.
+/// RFC 9110 §6.6.1 forbids `Date` while the clock isn't set, as on a Pi after a power cut: caches would calculate with
+/// a date that is months old.
 struct CommonHeaders {
     private let servedBy: String
     private let isClockSet: @Sendable () -> Bool
     private var cachedSecond: Int = .min
     private(set) var http1Lines = ByteBuffer()
     private(set) var hasDate = false
-    /// The same for connections over HTTPS.
+    /// The HTTP/1 header lines for HTTPS, with HSTS if it is enabled.
     private(set) var http1SecureLines = ByteBuffer()
-    /// The same for HTTP/2.
+    /// The HPACK-encoded headers for HTTP/2, with HSTS if it is enabled.
     private(set) var http2Fields = ByteBuffer()
-    /// The same without what is for HTTPS alone.
+    /// The HPACK-encoded headers without HSTS.
     private(set) var http2FieldsWithoutHSTS = ByteBuffer()
     private let sendsHSTS: Bool
 
-    /// What of the node's name may not stand in a field becomes a hyphen.
+    /// Bytes of the node's name that aren't visible ASCII become hyphens.
     ///
-    /// `sendsHSTS`: browsers that use HTTPS are told to stay with it for a year (RFC 6797).
+    /// `sendsHSTS` adds `Strict-Transport-Security` for one year to HTTPS responses (RFC 6797).
     init(_ node: NodeEndpoints, sendsHSTS: Bool = false) {
         self.sendsHSTS = sendsHSTS
         isClockSet = node.isClockSet
@@ -29,7 +29,7 @@ struct CommonHeaders {
         servedBy = String(decoding: name, as: UTF8.self)
     }
 
-    /// Brings the date up to date.
+    /// Rebuilds the headers if the current second has changed.
     mutating func refresh() {
         var now = timespec()
         clock_gettime(CLOCK_REALTIME_COARSE, &now)
@@ -54,7 +54,7 @@ struct CommonHeaders {
         self.http2Fields = HPACKResponseEncoder.encode(fields)
     }
 
-    /// `Sun, 06 Nov 1994 08:49:37 GMT` (RFC 9110 §5.6.7) for a number of seconds since 1970.
+    /// Formats seconds since 1970 as an HTTP date, such as `Sun, 06 Nov 1994 08:49:37 GMT` (RFC 9110 §5.6.7).
     static func httpDate(_ second: Int) -> String {
         var time = time_t(second)
         var parts = tm()

@@ -1,14 +1,14 @@
-/// What the preconditions of a GET or HEAD say of a file with a strong entity tag (RFC 9110 §13).
+/// The result of evaluating the preconditions of a GET or HEAD against a strong entity tag (RFC 9110 §13).
 ///
-/// Dates play no part: a file here has no time of last change, so fields with one are ignored (§13.1.3, §13.1.4).
+/// Date preconditions are ignored, because files have no modification time here (§13.1.3, §13.1.4).
 enum ConditionalRequest: Equatable {
     case proceed
-    /// 304
+    /// 304 Not Modified.
     case notModified
-    /// 412
+    /// 412 Precondition Failed.
     case preconditionFailed
 
-    /// The order is that of RFC 9110 §13.2.2. `etag` has its quotes.
+    /// Evaluates the preconditions in the order of RFC 9110 §13.2.2. `etag` includes its quotes.
     init(_ head: RequestHead, of bytes: Span<UInt8>, etag: [UInt8]) {
         if !head.ifMatch.isEmpty, !Self.matches(etag, in: head.ifMatch, of: bytes, weakly: false) {
             self = .preconditionFailed
@@ -19,7 +19,7 @@ enum ConditionalRequest: Equatable {
         }
     }
 
-    /// Whether a `Range` counts: there is no `If-Range`, or it has this very entity tag (§13.1.5: strong comparison).
+    /// Whether `Range` applies: `If-Range` is absent or equals `etag` (strong comparison, §13.1.5).
     static func allowsRange(_ head: RequestHead, of bytes: Span<UInt8>, etag: [UInt8]) -> Bool {
         guard let condition = head.ifRange else { return true }
         return equal(condition, of: bytes, etag)
@@ -32,7 +32,7 @@ enum ConditionalRequest: Equatable {
         return false
     }
 
-    /// Whether `*` or a list of entity tags names this one. What comes after a malformed tag does not count.
+    /// Whether the value is `*` or a list that contains `etag`. Everything after a malformed tag is ignored.
     private static func matches(_ etag: [UInt8], in value: Range<Int>, of bytes: Span<UInt8>, weakly: Bool) -> Bool {
         if bytes.matches(value, "*") { return true }
         var index = value.lowerBound
@@ -50,7 +50,7 @@ enum ConditionalRequest: Equatable {
         return false
     }
 
-    /// The end of the quoted tag that the range begins with, if a comma or nothing comes after it.
+    /// The end of the quoted tag at the start of `range`; nil unless a comma or the end of the value follows.
     private static func endOfTag(_ range: Range<Int>, of bytes: Span<UInt8>) -> Int? {
         let quote = UInt8(ascii: "\"")
         guard !range.isEmpty, bytes[range.lowerBound] == quote,

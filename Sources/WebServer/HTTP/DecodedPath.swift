@@ -1,11 +1,13 @@
 internal import SiteRules
 
-/// The path of a request, decoded once (RFC 3986 §2.1), without `.` and `..` (§5.2.4). Repeated slashes count as one: many sites have
-/// links such as `//css/site.css`, and other web servers follow them. Whoever judges by the path judges by what is looked up.
+/// A request path, percent-decoded once (RFC 3986 §2.1) and without dot segments (§5.2.4).
+///
+/// Repeated slashes are merged, because many sites have links such as `//css/site.css` that other servers accept.
+/// Access checks and file lookups both use this form.
 enum DecodedPath: Equatable {
-    /// Look this up.
+    /// The normalized path to look up.
     case path(String)
-    /// Well-formed, but no file can have it: it is not UTF-8, or a name in it has a slash.
+    /// Well-formed, but can't name a file: it isn't UTF-8, or a segment contains an encoded slash.
     case unrepresentable
     /// A `%` without two hexadecimal digits, or a NUL.
     case malformed
@@ -20,7 +22,8 @@ enum DecodedPath: Equatable {
         }
     }
 
-    /// Whether the path is what it says, as most are: ASCII without `%`, repeated slashes and names that begin with a dot.
+    /// Whether the path needs no decoding, as is usual: ASCII without `%`, repeated slashes or segments that start with
+    /// a dot.
     private static func isNormalized(_ range: Range<Int>, of bytes: Span<UInt8>) -> Bool {
         var isAfterSlash = false
         for index in range {
@@ -49,12 +52,12 @@ enum DecodedPath: Equatable {
             guard index + 2 < range.upperBound, let high = bytes[index + 1].hexadecimalValue,
                 let low = bytes[index + 2].hexadecimalValue, high << 4 | low != 0
             else { return .malformed }
-            // Decoded, it would be taken for a separator, which it is not.
+            // A decoded `%2F` would be mistaken for a separator.
             hasEncodedSlash = hasEncodedSlash || high << 4 | low == slash
             decoded.append(high << 4 | low)
             index += 3
         }
-        // Browsers resolve `.` and `..` before they ask, also encoded ones.
+        // Resolve `.` and `..` as browsers do, including encoded ones.
         let resolved = RulePath.join(decoded.split(separator: slash), endsInSlash: decoded.last == slash)
         guard !hasEncodedSlash, let path = String(validating: resolved, as: UTF8.self) else { return .unrepresentable }
         return .path(path)

@@ -1,18 +1,18 @@
-/// Looks fields up in a head that was read before: those that hardly any request needs, so that the others pay nothing for them.
+/// Looks up rarely needed headers by rescanning a parsed head, so that requests that don't need them pay nothing.
 struct HeaderLookup {
     private let end: Int
     private let start: Int
 
-    /// The fields of this head. Its lines are known to be valid.
+    /// `head` must come from the parser, which has validated its lines.
     init(_ head: RequestHead) { (start, end) = (max(head.path.upperBound, head.query.upperBound), head.length) }
 
-    /// The value of the field with this name, which is in lower case; nil if there is none, or more than one.
+    /// The value of the header `name`, which must be lowercase; nil if it is missing or repeated.
     func value(of name: StaticString, in bytes: Span<UInt8>) -> Range<Int>? {
         let found = values(of: name, in: bytes)
         return found.count == 1 ? found[0] : nil
     }
 
-    /// All values of a field that is a list, one after the other (RFC 9110 §5.3); nil if there is none.
+    /// All values of a list header, joined with commas (RFC 9110 §5.3); nil if it is missing.
     func joined(_ name: StaticString, in bytes: Span<UInt8>) -> String? {
         let found = values(of: name, in: bytes)
         if found.isEmpty { return nil }
@@ -24,7 +24,7 @@ struct HeaderLookup {
     private func values(of name: StaticString, in bytes: Span<UInt8>) -> [Range<Int>] {
         var found: [Range<Int>] = []
         var line = self.line(at: start, in: bytes)
-        // The first is what is left of the request line, and an empty one is the last.
+        // The first line is the remainder of the request line, and the last one is empty.
         while line.upperBound + 2 < end {
             line = self.line(at: line.upperBound + 2, in: bytes)
             guard let colon = bytes.firstIndex(of: UInt8(ascii: ":"), in: line),

@@ -1,9 +1,9 @@
-/// A request method, as far as this server tells them apart (RFC 9110 §9).
+/// The request methods that this server distinguishes (RFC 9110 §9).
 enum RequestMethod: Equatable, Sendable {
     case get
     case head
     case options
-    /// POST or PUT: taken at a few places, elsewhere 405.
+    /// POST or PUT: accepted by the upload endpoints, and 405 for the site.
     case postOrPut
     /// Another method of RFC 9110 or RFC 5789 that this server does not allow: 405.
     case notAllowed
@@ -11,30 +11,30 @@ enum RequestMethod: Equatable, Sendable {
     case unknown
 }
 
-/// What follows the head of a request (RFC 9112 §6).
+/// How a request's body is framed (RFC 9112 §6).
 enum BodyFraming: Equatable, Sendable {
     case none
-    /// So many bytes.
+    /// A body with this `Content-Length`.
     case length(UInt64)
-    /// Chunks. Only uploads read them: else the connection ends after the response.
+    /// Chunked transfer coding. If the body isn't consumed, the connection closes after the response.
     case chunked
-    /// All that comes until the client says that it has ended, as HTTP/2 can.
+    /// The body lasts until the sender ends the stream, as in HTTP/2.
     case untilEndOfStream
 }
 
-/// What a request's target is (RFC 9112 §3.2).
+/// The form of a request target (RFC 9112 §3.2).
 enum TargetForm: Equatable, Sendable {
-    /// `/path?query`, also when it came as `http://host/path?query`.
+    /// Origin form (`/path?query`) or absolute form (`http://host/path?query`).
     case path
-    /// `*`, of OPTIONS.
+    /// `*`, for OPTIONS.
     case asterisk
-    /// `host:port`, of CONNECT.
+    /// `host:port`, for CONNECT.
     case authority
 }
 
-/// The head of a request: what of it has a meaning here.
+/// The parsed request line and the headers that the server commonly needs.
 ///
-/// Ranges are offsets from the first byte of the head, so nothing is copied. They hold for the bytes that were parsed.
+/// Ranges are offsets from the first byte of the head, so nothing is copied. They are valid only for the parsed bytes.
 struct RequestHead: Equatable, Sendable {
     var method = RequestMethod.unknown
     var targetForm = TargetForm.path
@@ -49,32 +49,32 @@ struct RequestHead: Equatable, Sendable {
     var body = BodyFraming.none
     /// Whether the client waits for `100 Continue` before it sends the body.
     var expectsContinue = false
-    /// The value of each such line.
+    /// The value of each `If-Match` line.
     var ifMatch: [Range<Int>] = []
-    /// The value of each such line.
+    /// The value of each `If-None-Match` line.
     var ifNoneMatch: [Range<Int>] = []
     var ifRange: Range<Int>?
-    /// The value of the last such line.
+    /// The value of the first `Accept-Encoding` line.
     var acceptEncoding: Range<Int>?
-    /// Further lines of it, which nearly nobody sends.
+    /// The values of further `Accept-Encoding` lines, which are rare.
     var extraAcceptEncodings: [Range<Int>] = []
-    /// Nil only where none is needed, in HTTP/1.0.
+    /// The requested host; nil only in HTTP/1.0, where it is optional.
     var host: Range<Int>?
-    /// Whether the request line says it.
+    /// Whether `host` comes from an absolute-form target instead of the `Host` header.
     var hasHostInTarget = false
-    /// Nil also when it came more than once.
+    /// The value of `Range`; nil if it is missing, or if it or `If-Range` is repeated.
     var range: Range<Int>?
-    /// The value of the field `Cookie`, of which browsers send one.
+    /// The value of the `Cookie` header, of which browsers send only one.
     var cookie: Range<Int>?
-    /// The value of the last such line.
+    /// The value of the last `Referer` line.
     var referrer: Range<Int>?
-    /// Whether a field says that a proxy has passed the request on.
+    /// Whether a header such as `Via` or `Forwarded` shows that a proxy forwarded the request.
     var cameThroughProxy = false
-    /// How many bytes the head is long, with the empty line that ends it.
+    /// The size of the head in bytes, including the empty line that ends it.
     var length = 0
 }
 
-/// Why a request is refused. The connection ends after the response, for where the next request begins is unknown.
+/// Why a request is rejected. The connection closes after the response, because the next request's start is unknown.
 enum RequestRejection: Equatable, Sendable {
     case badRequest(BadRequestReason)
     case requestLineTooLong
@@ -84,7 +84,7 @@ enum RequestRejection: Equatable, Sendable {
     case unsupportedTransferCoding
     case timeout
 
-    /// What is wrong with a request that answers 400.
+    /// The reason for a 400 response. The raw value is shown to the client.
     enum BadRequestReason: String, Sendable {
         case requestLine = "The request line is malformed."
         case target = "The request target is malformed."
@@ -113,7 +113,7 @@ enum RequestRejection: Equatable, Sendable {
         }
     }
 
-    /// A sentence for people.
+    /// The message for the error page.
     var explanation: String {
         switch self {
         case .badRequest(let reason): reason.rawValue

@@ -1,10 +1,10 @@
-/// What a client is going to do with the response, as far as its request tells.
+/// Whether a request is a page navigation or a subresource fetch, judged by its `Sec-Fetch-*` and `Accept` headers.
 enum RequestPurpose {
-    /// A browser shows it as a page.
+    /// A browser will display the response as a page.
     case navigation
-    /// It's a part of a page, or data.
+    /// A subresource of a page, or data.
     case resource
-    /// The client accepts anything, and doesn't say.
+    /// The client accepts anything and gives no hint.
     case unknown
 
     init(_ head: RequestHead, in bytes: Span<UInt8>) {
@@ -14,7 +14,8 @@ enum RequestPurpose {
             self = ["document", "iframe", "frame"].contains(destination) ? .navigation : .resource
             return
         }
-        // A navigation that a service worker passes on has the destination `empty`. It keeps its mode, or at least its `Accept`.
+        // A navigation forwarded by a service worker has the destination `empty`, but keeps its mode or at least its
+        // `Accept`.
         let mode = headers.value(of: "sec-fetch-mode", in: bytes).map { bytes.text($0).lowercased() }
         let types = (headers.joined("accept", in: bytes) ?? "*/*").lowercased().split(separator: ",").map {
             $0.drop { $0 == " " }

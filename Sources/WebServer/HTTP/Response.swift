@@ -1,7 +1,7 @@
 internal import NIOCore
 internal import SiteRules
 
-/// The status codes this server answers with (RFC 9110 §15).
+/// The status codes that this server sends (RFC 9110 §15).
 enum ResponseStatus: UInt16, Sendable {
     case ok = 200
     case noContent = 204
@@ -37,7 +37,6 @@ enum ResponseStatus: UInt16, Sendable {
     case insufficientStorage = 507
     case loopDetected = 508
 
-    /// The reason phrase.
     var reasonPhrase: StaticString {
         switch self {
         case .ok: "OK"
@@ -77,21 +76,21 @@ enum ResponseStatus: UInt16, Sendable {
     }
 }
 
-/// The head of a response as bytes: the status line and the fields, each with its CR LF.
+/// A serialized response head: the status line and the headers, each ending in CR LF.
 ///
-/// What differs from response to response (Date, X-Served-By, Connection, and the empty line) is not in it: the
-/// connection appends that. So the head of a file is made once and sent for ever.
+/// The connection appends whatever varies per response (`Date`, `X-Served-By`, `Connection`, and the empty line), so a
+/// file's head is built once and reused.
 struct ResponseHead: Sendable {
     let status: ResponseStatus
     private(set) var bytes: ByteBuffer
-    /// Whether it is that of a page, as opposed to a picture or a script.
+    /// Whether the response is an HTML page. Used for visit statistics.
     var isHTML = false
-    /// Whether the site says itself for how long browsers are to use HTTPS: then the server must not (RFC 6797 §7.1).
+    /// Whether the site sets its own `Strict-Transport-Security`, so that the server must not add one (RFC 6797 §7.1).
     private(set) var hasHSTSHeader = false
-    /// For heads that are sent again and again.
+    /// Caches the HPACK encoding of a head that is sent repeatedly.
     private(set) var http2Cache: HPACKBlockCache?
 
-    /// The same, to be sent again and again.
+    /// A copy that caches its HPACK encoding, for a head that is sent repeatedly.
     var withHTTP2Cache: ResponseHead {
         var head = self
         head.http2Cache = HPACKBlockCache()
@@ -105,7 +104,7 @@ struct ResponseHead: Sendable {
         bytes.writeString("HTTP/1.1 \(status.rawValue) \(status.reasonPhrase)\r\n")
     }
 
-    /// Adds a field. `value` must be a valid one: no control characters.
+    /// Adds a header. `value` must not contain control characters.
     mutating func add(_ name: StaticString, _ value: String) {
         http2Cache = nil
         bytes.writeStaticString(name)
@@ -114,21 +113,21 @@ struct ResponseHead: Sendable {
         bytes.writeStaticString("\r\n")
     }
 
-    /// Puts these lines in place of those that are there, the status line first.
+    /// Replaces the whole head with `lines`, starting with the status line.
     mutating func replaceLines(_ lines: [Substring]) {
         http2Cache = nil
         bytes.clear()
         for line in lines { bytes.writeString("\(line)\r\n") }
     }
 
-    /// Adds a field that a site names itself; both parts were checked.
+    /// Adds a header from the site's rules. Name and value must already be validated.
     mutating func add(field name: String, _ value: String) {
         http2Cache = nil
         if name.lowercased() == "strict-transport-security" { hasHSTSHeader = true }
         bytes.writeString("\(name): \(value)\r\n")
     }
 
-    /// Adds those of a site's fields that the head doesn't have yet.
+    /// Adds those of the site's headers that the head doesn't have yet.
     mutating func addMissing(_ fields: [HeaderChanges.Field]) {
         guard !fields.isEmpty else { return }
         let present = Set(String(buffer: bytes).split(separator: "\r\n").map { $0.prefix { $0 != ":" }.lowercased() })
@@ -141,17 +140,17 @@ struct Response {
     enum Body {
         case none
         case memory(ByteBuffer)
-        /// This part of an open file.
+        /// A byte range of an open file.
         case file(OpenFile, Range<Int>)
     }
 
     var head: ResponseHead
     var body: Body
-    /// What must be known before the request can be answered: this is no answer yet.
+    /// If set, this response is a placeholder: the password must be verified first.
     var pendingPasswordCheck: PasswordCheck?
-    /// Who is to answer in its place.
+    /// If set, this response is a placeholder: the request must be proxied to this target.
     var proxyTarget: ProxyTarget?
-    /// Whose memory the body is in: it counts as taken until the client has all of it.
+    /// The file that owns the body's memory. Retaining it keeps the memory reserved until the body is sent.
     var bodyOwner: PreparedFile?
 
     init(_ head: ResponseHead, _ body: Body = .none) {
@@ -168,25 +167,25 @@ struct Response {
         }
     }
 
-    /// The same without a body: what HEAD gets.
+    /// A copy without the body, for HEAD requests.
     var withoutBody: Response { Response(head) }
 }
 
-/// A file that is open while parts of it are sent.
+/// An open file that is being sent, closed on deinit.
 final class OpenFile: Sendable {
     private let handle: NIOFileHandle
 
-    /// Takes the descriptor over.
+    /// Takes ownership of the descriptor.
     init(descriptor: Int32) { handle = NIOFileHandle(_deprecatedTakingOwnershipOfDescriptor: descriptor) }
 
     deinit { try? handle.close() }
 
-    /// Calls with the file's descriptor.
+    /// Calls `body` with the file descriptor, or with -1 if the file is closed.
     func withDescriptor<Value>(_ body: (CInt) -> Value) -> Value {
         do { return try handle.withUnsafeFileDescriptor(body) } catch { return body(-1) }
     }
 
-    /// This part of the file, for `sendfile`. It must not outlive the file.
+    /// A region of the file for `sendfile`. The region must not outlive this object.
     func region(_ range: Range<Int>) -> FileRegion {
         FileRegion(fileHandle: handle, readerIndex: range.lowerBound, endIndex: range.upperBound)
     }

@@ -1,38 +1,38 @@
-/// Finds the content in the bytes of a request's body, which arrive in any pieces (RFC 9112 §6.2, §7.1), strictly.
+/// A strict, incremental decoder for fixed-length and chunked message bodies (RFC 9112 §6.2, §7.1).
 ///
-/// Where the body ends is where the next request would begin. So lines end with CR LF only, and a size has digits only. What
-/// chunks and their lines say beside their size is passed over, and so are the fields after the last one; neither may be long.
+/// The end of the body is the start of the next request, so lines must end with CR LF and chunk sizes may contain only
+/// digits. Chunk extensions and trailers are skipped, up to a size limit.
 struct BodyDecoder {
     enum Step: Equatable {
-        /// All bytes were looked at, and no more content is in them.
+        /// All input was consumed without finding more content.
         case incomplete
-        /// Content is here. The next call begins after it.
+        /// The range holds content. The next call must start after it.
         case content(Range<Int>)
-        /// The body has ended so many bytes further.
+        /// The body ends after this many bytes of the input.
         case ended(Int)
         case malformed
     }
 
     private enum State {
-        /// So many bytes of content come next; then the body ends, or the chunk does.
+        /// This many content bytes remain in the body or the current chunk.
         case content(UInt64, isChunk: Bool)
         case size(UInt64, digits: Int)
-        /// What a chunk says beside its size.
+        /// Inside the chunk extensions.
         case extensions(UInt64)
         /// The LF after a chunk's size.
         case sizeEnd(UInt64)
         /// The CR or the LF after a chunk.
         case chunkEnd(hasCR: Bool)
-        /// In the fields after the last chunk: how many bytes this line has so far, and whether its CR was there.
+        /// Inside the trailers: the length of the current line so far, and whether its CR was seen.
         case trailer(Int, hasCR: Bool)
         case ended
     }
 
     private var state: State
-    /// How many bytes of extensions and trailers have been passed over.
+    /// The number of extension and trailer bytes skipped so far.
     private var skippedBytes = 0
 
-    /// More of what nobody reads is refused.
+    /// The limit on extension and trailer bytes; more makes the body malformed.
     static let maxSkippedBytes = 16 << 10
     private static let maxSizeDigits = 16
 
@@ -45,7 +45,7 @@ struct BodyDecoder {
         }
     }
 
-    /// The next step in these bytes, of which none has been looked at before.
+    /// Decodes the next step from `bytes`, which must start at the first unconsumed byte.
     mutating func decode(_ bytes: Span<UInt8>) -> Step {
         var index = 0
         while true {
@@ -63,7 +63,7 @@ struct BodyDecoder {
         }
     }
 
-    /// What a byte leads to that is no content; nil if it can't be there.
+    /// The state after a framing byte; nil if the byte is invalid here.
     private mutating func nextState(_ byte: UInt8) -> State? {
         let (isCR, isLF) = (byte == UInt8(ascii: "\r"), byte == UInt8(ascii: "\n"))
         switch state {

@@ -1,8 +1,8 @@
 internal import NIOCore
 
-/// Deadlines and the end.
+/// Timeouts and closing.
 extension ConnectionHandler {
-    /// Ends the connection if its client is too slow.
+    /// Closes the connection if one of its timeouts has expired.
     func checkDeadlines(_ now: NIODeadline) {
         guard let context else { return }
         let timeouts = loop.settings.timeouts
@@ -13,7 +13,7 @@ extension ConnectionHandler {
             return timeOut(context)
         }
         switch phase {
-        // What the node itself has yet to do is not the client's fault.
+        // Time spent waiting for the server doesn't count against the client.
         case .open where context.channel.isWritable && !isVerifyingPassword:
             checkRequestDeadline(now, buffered: buffered, context)
         case .lingering(let since, untilAcknowledged: true):
@@ -35,7 +35,7 @@ extension ConnectionHandler {
         } else if hasPartialRequest {
             guard waited > timeouts.head else { return }
             loop.counters.countTimeout()
-            // A body that does not come has had its response already.
+            // If only the body is missing, the response has been sent already.
             if bodyBytesToSkip > 0 { return closeAfterWriting(context, lingers: false) }
             reject(.timeout, context)
         } else if responseCount == 0 {
@@ -55,16 +55,16 @@ extension ConnectionHandler {
     }
 
     var bufferedByteCount: Int {
-        // The system reads a file as the client takes it.
+        // With `sendfile`, the kernel reads the file on demand, so nothing is buffered here.
         if output.isSendingFile, !isSecure { return 0 }
         let buffered = (try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
-        // Large files in memory are there once for all who want them, unless they must be encrypted for each.
+        // Cached bodies are shared between clients, unless each needs its own encrypted copy.
         return isSecure || proxiedRequest != nil ? buffered : min(buffered, ResponseWriter.coalescingLimit)
     }
 
     var lastReadProgress: NIODeadline { writeProgress.stalledSince ?? .now() }
 
-    /// Whether a request or a response is under way. What the node asks itself does not count.
+    /// Whether a request or response is in flight. The node's own requests don't count.
     var isBusy: Bool {
         guard !client.isThisNode, let context else { return false }
         switch phase {
@@ -74,18 +74,19 @@ extension ConnectionHandler {
         case .open:
             let buffered = (try? context.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
             return !isBetweenRequests || output.isSendingFile || buffered > 0
-                // Many idle connections are looked at otherwise; nobody waits for them then.
+                // Query the kernel only while closing: otherwise there are many idle connections and nobody waits for
+                // them.
                 || (loop.isClosing && SocketQueues.hasUnacknowledgedOutput(context.channel))
         }
     }
 
-    /// The server stops: an idle connection ends, any other one with its next response.
+    /// Closes the connection if it is idle. A busy one closes after its next response.
     func stop() {
         guard let context, isOpen, responseCount > 0, isBetweenRequests else { return }
         if !SocketQueues.hasUnreadInput(context.channel) { closeAfterWriting(context, lingers: false) }
     }
 
-    /// The server can't wait any longer.
+    /// Closes the connection immediately, dropping whatever is in flight.
     func abort() {
         guard let context else { return }
         phase = .closed
@@ -94,15 +95,17 @@ extension ConnectionHandler {
         context.channel.closeImmediately()
     }
 
-    /// Ends the connection when all responses are sent. With unread input, closing at once would make the system tell
-    /// the client to forget what it has not read of the response yet: then only the sending side is closed first.
+    /// Closes the connection once all responses are written.
+    ///
+    /// Closing a socket with unread input sends a TCP reset, which can discard the response at the client. To avoid
+    /// that, `lingers` shuts down only the sending side first.
     func closeAfterWriting(_ context: ChannelHandlerContext, lingers: Bool) {
         guard isOpen else { return }
         phase = .closing
         input = ByteBuffer()
         output.finish(context).assumeIsolated().whenComplete { _ in
             guard case .closing = self.phase else { return }
-            // The system has it all, the client not yet: who waits for the requests in flight waits for that.
+            // During a drain or shutdown, the request stays in flight until the client has acknowledged every byte.
             let isAcknowledged = !self.loop.isClosing || !SocketQueues.hasUnacknowledgedOutput(context.channel)
             guard lingers || !isAcknowledged, !self.isInputClosed || !isAcknowledged else { return self.close(context) }
             self.phase = .lingering(since: .now(), untilAcknowledged: !isAcknowledged)

@@ -1,8 +1,8 @@
 internal import NIOCore
 
-/// Requests that wait until their password has been compared.
+/// Suspends a request while its password is verified off the event loop.
 extension ConnectionHandler {
-    /// The request stays in the input meanwhile, and is read again then.
+    /// Starts the verification. The request stays in `input` and is parsed again when the result arrives.
     func verifyPassword(_ check: PasswordCheck, _ context: ChannelHandlerContext) {
         isVerifyingPassword = true
         let handler = NIOLoopBound(self, eventLoop: context.eventLoop)

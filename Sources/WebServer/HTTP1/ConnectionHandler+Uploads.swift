@@ -1,8 +1,8 @@
 internal import NIOCore
 
-/// What clients send: its bytes pass by here, into a pipe.
+/// Uploads: streams the request body into a pipe.
 extension ConnectionHandler {
-    /// Has the body of a request taken by whoever wants it.
+    /// Starts streaming the request body to `consumer`.
     func startUpload(
         _ consumer: @Sendable (UploadBody) -> Void, _ head: RequestHead, _ context: ChannelHandlerContext
     ) {
@@ -15,12 +15,12 @@ extension ConnectionHandler {
         }
         upload = receiver
         guard let receiver else { return send(loop.responder.tooBusy, to: head, context) }
-        // Once it was told to go on, a client may send the body at any time.
+        // After `100 Continue`, the client may send the body at any time.
         if head.expectsContinue, head.minorVersion > 0 { output.appendContinue() }
         consumer(receiver.body)
     }
 
-    /// Takes what has come, and reads on when that is with whoever wants it.
+    /// Forwards the buffered input to the upload, and reads more once the pipe has accepted it.
     func feedUpload(_ upload: UploadReceiver, _ context: ChannelHandlerContext) {
         guard isOpen else { return }
         let progress = upload.consume(&input)
@@ -41,7 +41,7 @@ extension ConnectionHandler {
         }
     }
 
-    /// The answer is the last on its connection: what the client still sends has no reader any more.
+    /// Sends the upload's response and closes the connection, because nothing reads the rest of the body.
     private func finishUpload(_ uploadResponse: UploadResponse) {
         guard let upload, let context, isOpen else { return }
         self.upload = nil
@@ -52,7 +52,7 @@ extension ConnectionHandler {
         closeAfterWriting(context, lingers: !upload.isBodyComplete || input.readableBytes > 0)
     }
 
-    /// The client is gone, or too slow.
+    /// Cancels the upload because the client has disconnected or timed out.
     func cancelUpload() {
         let cancelled = upload
         upload = nil

@@ -1,19 +1,20 @@
 internal import NIOCore
 
-/// One connection: bytes in, responses out, with nothing between it and the socket.
+/// Serves one HTTP/1 connection: parses requests from raw bytes and writes responses, without a separate codec.
 ///
-/// It reads only when all that was read is answered and the client takes its responses, so a client that does not read
-/// holds no more memory than one full buffer. All responses to one read leave in one flush.
+/// For backpressure, it reads only when all buffered requests are answered and the channel is writable, so a client
+/// that doesn't read holds at most one full buffer. All responses to one read go out in one flush.
 final class ConnectionHandler: ChannelInboundHandler, ServedConnection {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = IOData
 
     enum Phase {
-        /// Requests are answered.
+        /// Requests are being served.
         case open
-        /// The last response is on its way to the system.
+        /// The last response is being written to the socket.
         case closing
-        /// All was sent; what the client still sends is dropped, so that it gets to read the last response.
+        /// Lingering close: all output is written, and input is discarded so that the client can read the last
+        /// response.
         case lingering(since: NIODeadline, untilAcknowledged: Bool)
         case closed
     }
@@ -23,31 +24,32 @@ final class ConnectionHandler: ChannelInboundHandler, ServedConnection {
     var phase = Phase.open
     private var parser: RequestParser
     var input = ByteBuffer()
-    /// How much of the last request's body is still to come.
+    /// The number of bytes of the last request's body that are still to be discarded.
     var bodyBytesToSkip: UInt64 = 0
     var isInputClosed = false
     let output: ResponseWriter
     let isSecure: Bool
     var responseCount: UInt64 = 0
     private(set) var isProcessingInput = false
-    /// When the client last began to owe us something: a request's rest, or the next request.
+    /// When the server started waiting for the next request, or for the rest of the current one.
     var waitingSince = NIODeadline.now()
     var hasPartialRequest = false
     var writeProgress = WriteProgress()
-    /// What the client is sending, or waits for an answer to.
+    /// The upload that is being received or is waiting for its response.
     var upload: UploadReceiver?
-    /// What is logged of it in the end.
+    /// The access log entry for `upload`, logged when the response is sent.
     var uploadLogEntry: AccessLogEntry?
-    /// What an app is answering.
+    /// The request that is being proxied to an app.
     var proxiedRequest: HTTP1ProxiedRequest?
     var forwardedHeaderCache = ForwardedHeaderCache()
-    /// Whether a request's password is being compared, and what came of the last one.
+    /// Whether a request is suspended while its password is verified.
     var isVerifyingPassword = false
+    /// The verification result for the suspended request.
     var completedPasswordCheck: CompletedPasswordCheck?
-    /// Who is at the other end.
+    /// The remote end of the connection.
     var client = ClientInfo(address: nil)
 
-    /// `isSecure`: what it reads and writes is encrypted on its way.
+    /// `isSecure` means that a TLS handler precedes this one in the pipeline.
     init(_ loop: EventLoopState, isSecure: Bool = false) {
         self.loop = loop
         self.isSecure = isSecure
@@ -57,7 +59,7 @@ final class ConnectionHandler: ChannelInboundHandler, ServedConnection {
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
-        // A secure one was there before this was known.
+        // Over TLS, this handler is added after the handshake and never receives `channelActive`.
         guard isSecure else { return }
         client = ClientInfo(context.channel)
         client.isSecure = true
@@ -107,7 +109,7 @@ final class ConnectionHandler: ChannelInboundHandler, ServedConnection {
             switch phase {
             case .open: processInput(context)
             case .lingering(_, untilAcknowledged: false): close(context)
-            // It sends no more, and may still read.
+            // The client has half-closed and may still be reading.
             case .lingering(_, untilAcknowledged: true): break
             case .closing, .closed: break
             }
@@ -115,15 +117,15 @@ final class ConnectionHandler: ChannelInboundHandler, ServedConnection {
         context.fireUserInboundEventTriggered(event)
     }
 
-    /// A broken connection is the network's daily bread, not an error of ours.
+    /// Closes without logging, because broken connections are routine.
     func errorCaught(context: ChannelHandlerContext, error: any Error) { close(context) }
 }
 
-// Requests.
+// Request handling.
 extension ConnectionHandler {
     var isOpen: Bool { if case .open = phase { true } else { false } }
 
-    /// Answers all that can be answered, sends it in one flush, and reads on if the client keeps up.
+    /// Responds to as many buffered requests as possible, flushes once, and reads more if the channel is writable.
     func processInput(_ context: ChannelHandlerContext) {
         guard !isProcessingInput else { return }
         isProcessingInput = true
@@ -133,7 +135,7 @@ extension ConnectionHandler {
             needsInput = respondToBufferedRequests(context)
             if isOpen { output.flush(context) }
         }
-        // The next read can use the memory again.
+        // Release the buffer so that the next read can reuse its memory.
         if input.readableBytes == 0 { input = ByteBuffer() }
         if isOpen, needsInput { readMoreOrClose(context) }
         if let upload { feedUpload(upload, context) }
@@ -143,20 +145,20 @@ extension ConnectionHandler {
         }
     }
 
-    /// Whether the client may be answered now: it keeps up, and no file is on its way, of which there is one at a time.
+    /// Whether the next response can start: the channel is writable and no earlier request is still in progress.
     private func canRespond(_ context: ChannelHandlerContext) -> Bool {
         isOpen && proxiedRequest == nil && !output.isSendingFile && upload == nil && !isVerifyingPassword
             && context.channel.isWritable
     }
 
-    /// Answers the requests in `input` until the client must take some of the responses. True if more input is needed.
+    /// Responds to the requests in `input` for as long as that is possible. Returns true if more input is needed.
     private func respondToBufferedRequests(_ context: ChannelHandlerContext) -> Bool {
         while canRespond(context) {
             let skipped = Int(min(bodyBytesToSkip, UInt64(input.readableBytes)))
             input.moveReaderIndex(forwardBy: skipped)
             bodyBytesToSkip -= UInt64(skipped)
             guard bodyBytesToSkip == 0, input.readableBytes > 0 else { return true }
-            // A copy of the reference: the bytes must not change while they are read.
+            // Borrow from a copy-on-write copy, because `input` is mutated while the span is in use.
             let bytes = input
             switch parser.parse(bytes.readableBytesUInt8Span) {
             case .incomplete: return true
@@ -164,7 +166,7 @@ extension ConnectionHandler {
             case .request(let head):
                 let arrival = NIODeadline.now()
                 hasPartialRequest = false
-                // Whoever passes one request on does so with all of a connection.
+                // If one request came through a proxy, the whole connection belongs to that proxy.
                 if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
                 var requester = loop.settings.clientResolver.resolve(
                     head, in: bytes.readableBytesUInt8Span, over: client)
@@ -211,20 +213,21 @@ extension ConnectionHandler {
         }
     }
 
-    /// Whether the body can be passed over to reach the next request; notes how much that is.
+    /// Arranges to discard the request's body. Returns false if the next request can't be reached that way.
     private func prepareToSkipBody(_ head: RequestHead) -> Bool {
         switch head.body {
         case .none: return true
         case .chunked, .untilEndOfStream: return false
         case .length(let length):
-            // A client that waits for 100 may send the body or leave it: no one knows where the next request begins.
+            // A client that expects `100 Continue` may or may not send the body, so the next request's start is
+            // unknown.
             guard length <= loop.settings.maxSkippedBodySize, !head.expectsContinue else { return false }
             bodyBytesToSkip = length
             return true
         }
     }
 
-    /// `bytes` begin with what is refused; nil for the rest of the input.
+    /// Sends an error response and closes. `bytes` start at the rejected request; nil means the remaining input.
     func reject(_ rejection: RequestRejection, in bytes: ByteBuffer? = nil, _ context: ChannelHandlerContext) {
         let bytes = bytes ?? input
         let response = loop.responder.respond(to: rejection, in: bytes.readableBytesUInt8Span)
@@ -248,7 +251,7 @@ extension ConnectionHandler {
         }
     }
 
-    /// All input is answered: asks for more, or ends if there will be none.
+    /// Reads more input after all requests are answered, or closes if no more will be served.
     private func readMoreOrClose(_ context: ChannelHandlerContext) {
         guard !isInputClosed else { return closeAfterWriting(context, lingers: false) }
         if loop.isClosing, isBetweenRequests, responseCount > 0 { return closeAfterWriting(context, lingers: false) }

@@ -1,5 +1,5 @@
 extension RequestHead {
-    /// Reads `method SP target SP version` (RFC 9112 §3), with single spaces.
+    /// Parses `method SP target SP version` (RFC 9112 §3), allowing only single spaces.
     mutating func parseRequestLine(_ line: Range<Int>, of bytes: Span<UInt8>) -> RequestRejection? {
         let space = UInt8(ascii: " ")
         guard let first = bytes.firstIndex(of: space, in: line),
@@ -33,8 +33,10 @@ extension RequestHead {
         return .unknown
     }
 
-    /// Anything but blanks, control characters and `#`. RFC 3986 allows less, but browsers send `|`, `{` or `^` as they
-    /// are, and old clients UTF-8; all that a path can do here is to be looked up.
+    /// Allows any byte except whitespace, control characters and `#`.
+    ///
+    /// RFC 3986 is stricter, but browsers send `|`, `{` or `^` unescaped, and old clients send UTF-8. That is harmless,
+    /// because a path is only looked up.
     private static func isValidTarget(_ target: Range<Int>, of bytes: Span<UInt8>) -> Bool {
         for index in target where bytes[index] <= 0x20 || bytes[index] == 0x7F || bytes[index] == UInt8(ascii: "#") {
             return false
@@ -42,7 +44,7 @@ extension RequestHead {
         return true
     }
 
-    /// `HTTP/1.1`, or a later 1.x, which is spoken as 1.1 (RFC 9110 §2.5), or 1.0.
+    /// Accepts HTTP/1.0, HTTP/1.1, and any later 1.x, which is treated as 1.1 (RFC 9110 §2.5).
     private mutating func parseVersion(_ variant: Range<Int>, of bytes: Span<UInt8>) -> RequestRejection? {
         let start = variant.lowerBound
         guard variant.count == 8, bytes.matches(start..<start + 5, "HTTP/"), bytes[start + 5].isDigit,
@@ -53,7 +55,7 @@ extension RequestHead {
         return nil
     }
 
-    /// The four forms of RFC 9112 §3.2.
+    /// Parses the four target forms of RFC 9112 §3.2.
     private mutating func parseTarget(_ target: Range<Int>, of bytes: Span<UInt8>, isConnect: Bool) -> Bool {
         if isConnect {
             targetForm = .authority
@@ -84,7 +86,7 @@ extension RequestHead {
         while end < target.upperBound, bytes[end] != UInt8(ascii: "/"), bytes[end] != UInt8(ascii: "?") { end += 1 }
         let authority = start + schemeLength..<end
         guard !authority.isEmpty, Authority.isValid(authority, of: bytes) else { return false }
-        // It counts, whatever Host says (RFC 9112 §3.2.2).
+        // The target's authority overrides the `Host` header (RFC 9112 §3.2.2).
         (host, hasHostInTarget) = (authority, true)
         splitPath(end..<target.upperBound, of: bytes)
         return true
@@ -97,9 +99,9 @@ extension RequestHead {
     }
 }
 
-/// `host` or `host:port`: the value of Host, and part of a target (RFC 9110 §7.2, RFC 3986 §3.2).
+/// Validates `host` or `host:port` in a `Host` header or a request target (RFC 9110 §7.2, RFC 3986 §3.2).
 enum Authority {
-    /// Whether it has valid characters only, at most one port, and brackets only around an IPv6 address.
+    /// Whether the authority has only valid characters, at most one port, and brackets only around an IPv6 address.
     static func isValid(_ range: Range<Int>, of bytes: Span<UInt8>) -> Bool {
         var index = range.lowerBound
         if index < range.upperBound, bytes[index] == UInt8(ascii: "[") {
@@ -116,7 +118,7 @@ enum Authority {
         return range.upperBound - index <= 6
     }
 
-    /// Unreserved characters, sub-delimiters and `%` (RFC 3986 §3.2.2). No `@`: HTTP has no user names here.
+    /// Unreserved characters, sub-delimiters and `%` (RFC 3986 §3.2.2). `@` is excluded, because HTTP forbids userinfo.
     private static func isHostCharacter(_ byte: UInt8) -> Bool {
         switch byte {
         case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),

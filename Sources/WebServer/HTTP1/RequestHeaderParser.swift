@@ -1,4 +1,4 @@
-/// Reads the fields of a head one by one, and judges at the end whether they go together (RFC 9112 §5, §6).
+/// Parses request headers line by line, and finally checks that they are consistent (RFC 9112 §5, §6).
 struct RequestHeaderParser {
     var head = RequestHead()
     private var headerCount = 0
@@ -10,7 +10,7 @@ struct RequestHeaderParser {
     private var wantsClose = false
     private var wantsKeepAlive = false
 
-    /// Reads `name: value`.
+    /// Parses one `name: value` line. `limit` is the maximum number of headers.
     mutating func parse(_ line: Range<Int>, of bytes: Span<UInt8>, limit: Int) -> RequestRejection? {
         guard headerCount < limit else { return .tooManyHeaders }
         headerCount += 1
@@ -23,7 +23,7 @@ struct RequestHeaderParser {
         return record(line.lowerBound..<colon, bytes.trimmed(colon + 1..<line.upperBound), of: bytes)
     }
 
-    /// Tells by the length of a name which it may be: most fields cost no comparison.
+    /// Records a header in `head`. Switching on the name's length first avoids most string comparisons.
     private mutating func record(_ name: Range<Int>, _ value: Range<Int>, of bytes: Span<UInt8>) -> RequestRejection? {
         switch name.count {
         case 4 where bytes.matchesIgnoringCase(name, "host"):
@@ -67,7 +67,7 @@ struct RequestHeaderParser {
         }
     }
 
-    /// `chunked` alone is understood. After it, nothing may come (RFC 9112 §6.1); before it, what is not known here.
+    /// Only `chunked` is supported. It must come last (RFC 9112 §6.1); any coding before it results in 501.
     private mutating func parseTransferEncoding(_ value: Range<Int>, of bytes: Span<UInt8>) -> RequestRejection? {
         guard !isChunked else { return .badRequest(.transferEncoding) }
         var list = HeaderListIterator(value)
@@ -84,7 +84,7 @@ struct RequestHeaderParser {
         return codings == 1 ? nil : .unsupportedTransferCoding
     }
 
-    /// The head, if its fields go together.
+    /// Returns the request head, or a rejection if its headers are inconsistent.
     func finish() -> Result<RequestHead, RequestRejection> {
         if hostCount == 0, head.minorVersion > 0 { return .failure(.badRequest(.host)) }
         if isChunked, contentLength != nil { return .failure(.badRequest(.conflictingFraming)) }
@@ -93,7 +93,7 @@ struct RequestHeaderParser {
         if isChunked { head.body = .chunked }
         if let contentLength, contentLength > 0 { head.body = .length(contentLength) }
         head.keepAlive = !wantsClose && (head.minorVersion > 0 || wantsKeepAlive)
-        // Each may come once. Without a clear range the whole is sent, which is always right.
+        // Each of these may appear only once. Otherwise ignore the range: sending the whole file is always correct.
         if rangeCount > 1 || ifRangeCount > 1 { head.range = nil }
         return .success(head)
     }
@@ -101,7 +101,7 @@ struct RequestHeaderParser {
 
 extension RequestRejection: Error {}
 
-/// The elements of a comma-separated list without blanks and without empty ones (RFC 9110 §5.6.1).
+/// Iterates over a comma-separated header value, trimming whitespace and skipping empty elements (RFC 9110 §5.6.1).
 struct HeaderListIterator {
     private var remaining: Range<Int>
 

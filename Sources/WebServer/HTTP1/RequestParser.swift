@@ -1,24 +1,24 @@
-/// How much of a request is read before it is refused.
+/// The size limits for a request head.
 struct RequestLimits: Sendable {
-    /// The longest request line in bytes; beyond it: 414.
+    /// The maximum length of the request line in bytes; exceeding it results in 414.
     var maxRequestLineLength = 8 << 10
-    /// The longest head in bytes, request line and final empty line included; beyond it: 431.
+    /// The maximum size of the head in bytes, including the request line and the final empty line; exceeding it results
+    /// in 431.
     var maxHeadSize = 16 << 10
-    /// The most fields; beyond it: 431.
+    /// The maximum number of headers; exceeding it results in 431.
     var maxHeaderCount = 100
 }
 
-/// Reads the heads of requests from bytes that arrive in any pieces (RFC 9112 §2–§6), strictly.
+/// A strict, incremental parser for HTTP/1 request heads (RFC 9112 §2–§6).
 ///
-/// Each byte is looked at once, each line is parsed when its end is there, and what can't become a request is refused
-/// at the first byte that shows it. Two readings of the same bytes are how requests are smuggled past a proxy: so line
-/// ends are CR LF, nothing is folded, and lengths that contradict each other are refused, not mended.
-/// The outcome does not depend on how the bytes were cut.
+/// Each byte is scanned once, each line is parsed when it is complete, and invalid input is rejected as early as
+/// possible. To prevent request smuggling, it requires CR LF line endings and rejects folded headers and conflicting
+/// lengths. The outcome doesn't depend on how the input is split.
 struct RequestParser {
     enum Outcome: Equatable {
         /// More bytes are needed.
         case incomplete
-        /// A whole head; the parser is ready for the next one, which begins `length` bytes further (and after the body).
+        /// A complete head. The parser is ready for the next one, which starts after `length` bytes and the body.
         case request(RequestHead)
         case rejected(RequestRejection)
     }
@@ -32,16 +32,16 @@ struct RequestParser {
     private let limits: RequestLimits
     private var headerParser = RequestHeaderParser()
     private var hasRequestLine = false
-    /// Where the current line begins, and up to where it has been searched for its end.
+    /// The offset of the current line. `scanOffset` is how far it has been searched for its end.
     private var lineStart = 0
     private var scanOffset = 0
 
     init(_ limits: RequestLimits) { self.limits = limits }
 
-    /// Whether a part of a head has been read. An empty line before it does not count.
+    /// Whether part of a head has been read. A leading empty line doesn't count.
     var hasPartialHead: Bool { hasRequestLine || scanOffset > lineStart }
 
-    /// Reads on. `bytes` begin at the head's first byte: those of the call before, and what arrived since.
+    /// Continues parsing. `bytes` must start at the head's first byte: the previous call's input plus any new bytes.
     mutating func parse(_ bytes: Span<UInt8>) -> Outcome {
         while true {
             switch nextLine(bytes) {
@@ -54,10 +54,10 @@ struct RequestParser {
         }
     }
 
-    /// One line more; nil while the head goes on.
+    /// Parses one line; nil if the head continues.
     private mutating func parseLine(_ line: Range<Int>, of bytes: Span<UInt8>) -> Outcome? {
         if !hasRequestLine {
-            // RFC 9112 §2.2: an empty line before the request is a leftover of the one before.
+            // RFC 9112 §2.2: ignore an empty line left over from the previous request.
             if line == 0..<0 { return nil }
             hasRequestLine = true
             if let rejection = headerParser.head.parseRequestLine(line, of: bytes) { return .rejected(rejection) }
@@ -86,7 +86,7 @@ struct RequestParser {
         var index = scanOffset
         while index < end, !bytes[index].isControl { index += 1 }
         scanOffset = max(scanOffset, index)
-        // A CR whose LF has not arrived is looked at again.
+        // A CR whose LF hasn't arrived yet is scanned again on the next call.
         if index == end || (bytes[index] == UInt8(ascii: "\r") && index + 1 == end) {
             guard end == limit else { return .incomplete }
             return .rejected(hasRequestLine ? .headTooLong : .requestLineTooLong)

@@ -1,36 +1,36 @@
 internal import Glibc
 internal import NIOCore
 
-/// Puts responses on a channel: small ones are gathered into one buffer, so that many go out in one system call.
+/// Writes HTTP/1 responses to a channel, coalescing small ones into one buffer to save system calls.
 ///
-/// A class, for the channel may call back while it takes what is written.
+/// This is a class because the channel may call back reentrantly during a write.
 final class ResponseWriter {
-    /// Bodies up to this size are copied behind their head: cheaper than one more element of a vectored write.
+    /// Bodies up to this size are copied after their head, which is cheaper than another element in a vectored write.
     private static let maxCopiedBodySize = 16 << 10
-    /// The gathered bytes are handed to the channel at this size at the latest.
+    /// The size at which the coalescing buffer is written to the channel.
     static let coalescingLimit = 32 << 10
 
     private let isEncrypted: Bool
     private let reusableBuffer: ReusableBuffer
     private var buffer = ByteBuffer()
-    /// How many of the written bytes were flushed, or will be by a batch.
+    /// The number of written bytes that have been flushed or are queued in a ``FlushBatch``.
     private var bytesFlushed: UInt64 = 0
-    /// How many bytes were handed to the channel.
+    /// The number of bytes written to the channel.
     private(set) var bytesWritten: UInt64 = 0
-    /// Whether a file is on its way. At most one is: each holds a descriptor, however few of its bytes are asked for.
+    /// Whether a file is being sent. Only one is sent at a time, because each holds a file descriptor.
     private(set) var isSendingFile = false
 
-    /// `isEncrypted`: the channel takes only bytes, because they must be encrypted first.
+    /// `isEncrypted` means that the channel uses TLS, so it accepts only byte buffers and no file regions.
     init(isEncrypted: Bool = false, reusableBuffer: ReusableBuffer) {
         (self.isEncrypted, self.reusableBuffer) = (isEncrypted, reusableBuffer)
     }
 
     private func wrap(_ bytes: ByteBuffer) -> NIOAny { isEncrypted ? NIOAny(bytes) : NIOAny(IOData.byteBuffer(bytes)) }
 
-    /// Tells a client to send its request's body.
+    /// Appends a `100 Continue` response.
     func appendContinue() { buffer.writeStaticString("HTTP/1.1 100 Continue\r\n\r\n") }
 
-    /// Adds bytes as they are.
+    /// Appends raw bytes.
     func append(_ bytes: ByteBuffer, to context: ChannelHandlerContext) {
         if buffer.capacity == 0 { buffer = reusableBuffer.take() }
         if bytes.readableBytes <= Self.maxCopiedBodySize {
@@ -43,16 +43,17 @@ final class ResponseWriter {
         }
     }
 
-    /// Adds a few lines, which `write` puts behind the others.
+    /// Appends the few bytes that `write` puts into the coalescing buffer.
     func append(to context: ChannelHandlerContext, _ write: (inout ByteBuffer) -> Void) {
         if buffer.capacity == 0 { buffer = reusableBuffer.take() }
         write(&buffer)
         if buffer.readableBytes >= Self.coalescingLimit { self.writeBuffered(to: context) }
     }
 
-    /// Adds a response. `connection` is its last line, if it needs one.
+    /// Appends a response. `connection` is the `Connection` header line, if one is needed.
     ///
-    /// For a file, the result comes when it has been sent; ``finishFile(_:)`` must be called then.
+    /// For a file or a streamed body, returns a future that completes once it is sent. The caller must then call
+    /// ``finishFile(_:)``.
     func append(
         _ response: Response, commonHeaders: ByteBuffer, connection: StaticString?, to context: ChannelHandlerContext
     ) -> EventLoopFuture<Void>? {
@@ -81,7 +82,7 @@ final class ResponseWriter {
         return nil
     }
 
-    /// A head and its file leave in full packets: the socket is corked until the file's last byte is with the system.
+    /// Sends a file with `TCP_CORK` set until its last byte is written, so that head and body go out in full packets.
     private func sendFile(
         _ file: OpenFile, _ range: Range<Int>, to context: ChannelHandlerContext
     ) -> EventLoopFuture<Void> {
@@ -92,7 +93,7 @@ final class ResponseWriter {
         bytesWritten += UInt64(range.count)
         let promise = context.eventLoop.makePromise(of: Void.self)
         context.write(NIOAny(IOData.fileRegion(file.region(range))), promise: promise)
-        // The closure holds the file open.
+        // The closure keeps the file open until the write completes.
         return promise.futureResult.always { _ in withExtendedLifetime(file) {} }
     }
 
@@ -106,13 +107,13 @@ final class ResponseWriter {
             self.bytesWritten += UInt64(chunk.readableBytes)
             context.writeAndFlush(self.wrap(chunk), promise: sent)
         }
-        // Where a file breaks off, only the end of the connection tells the client.
+        // If the file can't be read to its end, closing the connection is the only way to tell the client.
         let sent = streamer.start()
         sent.assumeIsolated().whenFailure { _ in context.close(promise: nil) }
         return sent
     }
 
-    /// A file has been sent.
+    /// Uncorks the socket after a file has been sent.
     func finishFile(_ channel: any Channel) {
         isSendingFile = false
         Self.setCorked(false, channel)
@@ -121,11 +122,11 @@ final class ResponseWriter {
     private static func setCorked(_ isCorked: Bool, _ channel: any Channel) {
         let option = ChannelOptions.Types.SocketOption(
             level: .tcp, name: NIOBSDSocket.Option(rawValue: TCP_CORK))
-        // It fails on a connection that has just ended, where nothing depends on it.
+        // This fails only on a closed connection, where it doesn't matter.
         try? channel.syncOptions?.setOption(option, value: isCorked ? 1 : 0)
     }
 
-    /// Hands what was gathered to the channel.
+    /// Writes the coalescing buffer to the channel.
     private func writeBuffered(to context: ChannelHandlerContext) {
         guard buffer.readableBytes > 0 else { return }
         bytesWritten += UInt64(buffer.readableBytes)
@@ -133,10 +134,11 @@ final class ResponseWriter {
         reusableBuffer.recycle(&buffer)
     }
 
-    /// Sends all; with a `batch`, together with what other connections send.
+    /// Writes and flushes all output. With a `batch`, the flush is combined with those of other connections.
     func flush(_ context: ChannelHandlerContext, in batch: FlushBatch? = nil) {
         if batch != nil {
-            // The channel keeps what it gets until the round ends, and the next connection needs the spare buffer before that.
+            // Copy, because the channel holds the bytes until the batch is flushed and the next connection needs the
+            // reusable buffer sooner.
             let copy = buffer.withUnsafeReadableBytes { ByteBuffer(bytes: $0) }
             reusableBuffer.recycle(&buffer)
             buffer = copy
@@ -147,7 +149,7 @@ final class ResponseWriter {
         if let batch { batch.flush(context) } else { context.flush() }
     }
 
-    /// Sends all; the result comes when the system has taken the last byte.
+    /// Flushes the remaining output. The future completes when the kernel has accepted the last byte.
     func finish(_ context: ChannelHandlerContext) -> EventLoopFuture<Void> {
         let promise = context.eventLoop.makePromise(of: Void.self)
         bytesWritten += UInt64(buffer.readableBytes)

@@ -1,6 +1,6 @@
 internal import NIOCore
 
-/// Deadlines and the end.
+/// Timeouts and closing.
 extension HTTP2Connection {
     var bufferedByteCount: Int {
         writeBufferBytes + responseBodies.reduce(0) { $0 + $1.ownedBytes }
@@ -15,7 +15,7 @@ extension HTTP2Connection {
             + awaitingPassword.values.reduce(0) { $0 + $1.content.readableBytes }
     }
 
-    /// What the channel has and the client's system doesn't take.
+    /// The bytes in the channel's write buffer.
     private var writeBufferBytes: Int { (try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0 }
 
     var isBusy: Bool {
@@ -34,7 +34,7 @@ extension HTTP2Connection {
     func checkDeadlines(_ now: NIODeadline) {
         session.resetFloodCounter()
         session.resetLingeringStreams()
-        // No event tells that a small rest of a body has left an app's write buffer.
+        // No event signals that the last few bytes of a body have left an upstream's write buffer, so poll.
         if session.output.readableBytes > 0 || needsWindowUpdate { processIO() }
         let (deadlines, unsent) = (loop.settings.timeouts, writeBufferBytes)
         if writeProgress.checkForStall(buffered: unsent, written: bytesWritten, now: now, timeout: deadlines.write) {
@@ -49,7 +49,7 @@ extension HTTP2Connection {
             }
             return
         }
-        // What the node itself has yet to take or to answer is not the client's fault.
+        // Streams that are waiting for this server are not the client's fault.
         let streamsAwaitingServer =
             uploads.values.count { !$0.receiver.isAwaitingInput } + awaitingPassword.count + deferredRequests.count
             + proxiedStreams.count
@@ -60,7 +60,7 @@ extension HTTP2Connection {
         if session.streams.count > streamsAwaitingServer + responseBodies.count, waited > limit { timeOut() }
     }
 
-    /// A paused video must not end what else is on its connection.
+    /// Resets only the stalled streams, so that a paused video doesn't close the whole connection.
     private func resetStalledStreams(_ now: NIODeadline) {
         var stalled: [HTTP2StreamID] = []
         for index in responseBodies.indices {
@@ -91,11 +91,11 @@ extension HTTP2Connection {
         uploads = [:]
     }
 
-    /// Asks the client to take new requests elsewhere, and ends when all that have come are answered.
+    /// Starts a graceful shutdown: sends GOAWAY, and closes once all open streams are finished.
     func startDraining() {
         guard phase == .open else { return }
         phase = .draining
-        // Some may be on their way: the last that counts is named at the end.
+        // More requests may be in flight, so the real last stream ID follows in a second GOAWAY.
         session.sendGoAway(after: .max >> 1)
         processIO()
     }
@@ -106,7 +106,7 @@ extension HTTP2Connection {
         close(context)
     }
 
-    /// Ends the connection when all that was said is with the system.
+    /// Flushes the remaining output, and closes the connection once it is written.
     func close(_ context: ChannelHandlerContext) {
         guard phase != .closing else { return }
         phase = .closing

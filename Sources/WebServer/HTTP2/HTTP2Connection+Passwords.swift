@@ -1,7 +1,8 @@
 internal import NIOCore
 
-/// Requests that wait until their password has been compared.
+/// Requests that wait for password verification.
 extension HTTP2Connection {
+    /// Verifies a password asynchronously. The request's body is buffered meanwhile.
     func verifyPassword(_ query: PasswordCheck, _ request: Request) {
         awaitingPassword[request.stream] = (ByteBuffer(), false)
         let connection = NIOLoopBound(self, eventLoop: loop.eventLoop)
@@ -11,7 +12,7 @@ extension HTTP2Connection {
         }
     }
 
-    /// Unless the client has given the request up, or is gone.
+    /// Responds to a request after its password check, unless the stream or the connection has closed.
     private func resumeRequest(_ request: Request, _ checked: CompletedPasswordCheck) {
         guard let held = awaitingPassword.removeValue(forKey: request.stream), context != nil else { return }
         lastProgress = .now()

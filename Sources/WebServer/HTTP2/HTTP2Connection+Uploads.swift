@@ -1,7 +1,8 @@
 internal import NIOCore
 
-/// What clients send over HTTP/2.
+/// Request bodies and uploads.
 extension HTTP2Connection {
+    /// The header block of a `100 Continue` response.
     static let continueHeaderBlock = HPACKResponseEncoder.encode([(":status", "100")])
 
     func startUpload(
@@ -25,7 +26,7 @@ extension HTTP2Connection {
         if request.endStream { receiveBody(ByteBuffer(), true, stream) }
     }
 
-    /// What nobody wants is let go.
+    /// Passes request body data to the stream's consumer, or discards it if there is none.
     func receiveBody(_ content: ByteBuffer, _ isLast: Bool, _ stream: HTTP2StreamID) {
         if awaitingPassword[stream] != nil {
             awaitingPassword[stream]?.content.writeImmutableBuffer(content)
@@ -39,7 +40,7 @@ extension HTTP2Connection {
         deliverUploadData(stream)
     }
 
-    /// Hands over what has come.
+    /// Passes the buffered request body to the upload's receiver.
     private func deliverUploadData(_ stream: HTTP2StreamID) {
         guard let upload = uploads[stream]?.receiver, var input = uploads[stream]?.input else { return }
         uploads[stream]?.input = ByteBuffer()

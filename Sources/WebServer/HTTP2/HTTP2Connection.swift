@@ -1,22 +1,23 @@
 internal import NIOCore
 
-/// One connection that speaks HTTP/2: what its ``HTTP2Session`` says is asked for gets its answer.
+/// The channel handler of an HTTP/2 connection. It responds to the requests that its ``HTTP2Session`` decodes.
 final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
-    /// A request whose body somebody takes.
+    /// A request whose body is being received as an upload.
     struct PendingUpload {
         let receiver: UploadReceiver
-        /// What is logged of it in the end.
+        /// The access log entry to write with the response.
         let logEntry: AccessLogEntry?
-        /// What has come and is not with whoever takes it.
+        /// Body bytes not yet passed to the receiver.
         var input = ByteBuffer()
     }
 
-    /// A request, and whether all of it is here.
+    /// A request whose head has arrived. `endStream` means that it has no body.
     struct Request {
         let stream: HTTP2StreamID
+        /// The head in HTTP/1.1 syntax.
         let http1Head: ByteBuffer
         let endStream: Bool
         var arrival = NIODeadline.now()
@@ -24,7 +25,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
 
     enum Phase {
         case open
-        /// The client has been asked to go elsewhere with new requests.
+        /// GOAWAY was sent, and the open streams are finishing.
         case draining
         case closing
     }
@@ -37,31 +38,30 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
     private(set) var client = ClientInfo(address: nil)
     var phase = Phase.open
     private var isProcessing = false
-    /// Whether it is the turn of the others for a moment.
+    /// Whether processing is paused so that the event loop can serve other connections.
     private var isYielding = false
 
     var uploads: [HTTP2StreamID: PendingUpload] = [:]
-    /// What apps are answering.
     var proxiedStreams: [HTTP2StreamID: HTTP2ProxiedStream] = [:]
     var forwardedHeaderCache = ForwardedHeaderCache()
-    /// Requests whose password is being compared, with what has come of their bodies meanwhile.
+    /// The streams that wait for password verification, with the body data received meanwhile.
     var awaitingPassword: [HTTP2StreamID: (content: ByteBuffer, isLast: Bool)] = [:]
-    /// Responses whose bodies are on their way, the next one first.
+    /// The response bodies being sent, in round-robin order.
     var responseBodies: [HTTP2ResponseBody] = []
-    /// Requests that wait until a file has been sent: each takes a descriptor.
+    /// File requests that are deferred until another file is done, to limit open file descriptors.
     var deferredRequests: [Request] = []
 
-    /// When the client last asked for something, sent something or took something.
+    /// When the client last sent a request or body data, or accepted response data.
     var lastProgress = NIODeadline.now()
-    /// How much more the client has agreed to take since then.
+    /// The flow control credit received since credit last counted as progress.
     private var windowCredit = 0
     var writeProgress = WriteProgress()
-    /// How many bytes were handed to the channel.
+    /// The total number of bytes written to the channel.
     var bytesWritten: UInt64 = 0
 
-    /// So many files are sent at once, and so many more may be open whose streams the client has paused, as browsers do with videos.
+    /// How many files may be sent at once, and how many more may be open on paused streams, such as a browser's videos.
     private static let maxOpenFiles = (sent: 16, paused: 48)
-    /// So much is made before the channel gets it.
+    /// How much output is collected before it is written to the channel.
     private static let flushThreshold = 32 << 10
 
     init(_ loop: EventLoopState) {
@@ -87,12 +87,12 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
         context.fireChannelInactive()
     }
 
-    /// A broken connection is the network's daily bread, not an error of ours.
+    /// Broken connections are routine, so the error is not logged.
     func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if case .some(.inputClosed) = event as? ChannelEvent {
-            // Nothing more comes, and what is asked for may still be taken.
+            // The client has half-closed, but may still read the responses to its complete requests.
             for (stream, pending) in uploads where !pending.receiver.isInputClosed {
                 pending.receiver.cancel()
                 uploads[stream] = nil
@@ -110,12 +110,12 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
     func channelReadComplete(context: ChannelHandlerContext) { processIO() }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        // Not at once: this may come from within a write, which would then go on and on.
+        // Deferred: this can be called from inside a write, which would then never return.
         if context.channel.isWritable { context.eventLoop.assumeIsolated().execute { self.processIO() } }
         context.fireChannelWritabilityChanged()
     }
 
-    /// Does all that can be done now, and reads on if the client keeps up.
+    /// Processes input and writes output until blocked or out of time, and reads more unless there is backpressure.
     func processIO() {
         guard !isProcessing, !isYielding, let context else { return }
         isProcessing = true
@@ -148,13 +148,13 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
         if needsInput, phase != .closing, context.channel.isWritable { context.read() }
     }
 
-    /// Whether a receive window may have to be opened, or memory returned.
+    /// Whether a receive window may need reopening, or borrowed memory may need returning.
     var needsWindowUpdate: Bool {
         session.window.in < HTTP2ReceiveBudget.initialWindow || !receiveBudget.isMinimal
             || session.streams.contains(where: \.expectsBody)
     }
 
-    /// Reopens the windows as apps and uploads take the request bodies.
+    /// Reopens the receive windows as upstreams and uploads consume the request bodies.
     private func updateReceiveWindow() {
         guard needsWindowUpdate else { return }
         receiveBudget.update(&session, total: bufferedRequestBytes, pool: loop.settings.requestBodyQuota) { stream in
@@ -184,17 +184,17 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
             receiveBody(content, isLast, stream)
         case .ended(let stream): discardStream(stream)
         case .room(let count):
-            // A byte now and then is no progress.
+            // Tiny window updates don't count as progress.
             windowCredit += count
             if windowCredit >= WriteProgress.minBytes { (windowCredit, lastProgress) = (0, .now()) }
         case .leaves: startDraining()
         }
     }
 
-    /// Adds what clients may have of the bodies, a frame of each in turn.
+    /// Writes response bodies as flow control allows, one frame per stream in turn.
     private func writeResponseBodies() {
         respondToDeferredRequests()
-        // How many may have room that was not used yet.
+        // The number of bodies not yet found to be blocked by flow control.
         var unchecked = responseBodies.count
         while unchecked > 0, session.output.readableBytes < Self.flushThreshold {
             var body = responseBodies.removeFirst()
@@ -208,7 +208,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
                 session.sendData(chunk, on: body.stream, isLast: body.isComplete)
                 if body.isComplete { lastProgress = .now() } else { responseBodies.append(body) }
             } else {
-                // Only the end of the stream tells the client that something is missing.
+                // RST_STREAM is the only way to signal a truncated body.
                 reset(body.stream, .internalError)
             }
             respondToDeferredRequests()
@@ -228,7 +228,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
     }
 }
 
-// Requests.
+// Request handling.
 extension HTTP2Connection {
     func respond(_ request: Request, _ checked: CompletedPasswordCheck? = nil) {
         var parser = RequestParser(loop.settings.requestLimits)
@@ -240,7 +240,7 @@ extension HTTP2Connection {
             loop.log(rejectionOf: client, response)
             send(response, on: request.stream)
         case .request(var head):
-            // A body was promised, and none comes (RFC 9113 §8.1.1).
+            // The headers announce a body, but the stream has ended (RFC 9113 §8.1.1).
             if request.endStream, head.body != .none, head.body != .length(0) {
                 return reset(request.stream, .protocolError)
             }
@@ -284,7 +284,7 @@ extension HTTP2Connection {
         }
     }
 
-    /// Ends one request; the others go on.
+    /// Sends RST_STREAM and discards the stream's state. Other streams continue.
     func reset(_ stream: HTTP2StreamID, _ code: HTTP2ErrorCode) {
         session.reset(stream, code)
         discardStream(stream)

@@ -1,12 +1,12 @@
 internal import NIOCore
 
-/// The nine bytes in front of each frame (RFC 9113 §4.1).
+/// The nine-byte header of a frame (RFC 9113 §4.1).
 struct HTTP2FrameHeader: Equatable {
     enum FrameType: UInt8 {
         case data, headers, priority, rstStream, settings, pushPromise, ping, goAway, windowUpdate, continuation
     }
 
-    /// What a bit means depends on the frame it stands in.
+    /// The frame flags. The meaning of a bit depends on the frame type.
     enum Flag {
         static let ack: UInt8 = 0x1
         static let endStream: UInt8 = 0x1
@@ -16,16 +16,16 @@ struct HTTP2FrameHeader: Equatable {
     }
 
     static let size = 9
-    /// The longest frame that a side must take, and all that this one offers (§4.2).
+    /// The default of SETTINGS_MAX_FRAME_SIZE, which this server never exceeds or raises (§4.2).
     static let maxPayloadLength = 16 << 10
 
     let length: Int
-    /// Nil for one that this server doesn't know.
+    /// The frame type; nil if it is unknown.
     let kind: FrameType?
     let flags: UInt8
     let stream: HTTP2StreamID
 
-    /// The next frame's in these bytes, which stay as they are; nil if more are needed.
+    /// Peeks at the next frame header without consuming it; nil if more bytes are needed.
     init?(_ bytes: ByteBuffer) {
         let start = bytes.readerIndex
         guard let first = bytes.getInteger(at: start, as: UInt32.self),
@@ -39,10 +39,10 @@ struct HTTP2FrameHeader: Equatable {
     func has(_ flag: UInt8) -> Bool { flags & flag != 0 }
 }
 
-/// The number of a stream: one request and its response. 0 means the connection itself.
+/// A stream identifier. 0 means the connection itself.
 typealias HTTP2StreamID = UInt32
 
-/// Why a stream or a connection ends (RFC 9113 §7).
+/// The error code of a RST_STREAM or GOAWAY frame (RFC 9113 §7).
 enum HTTP2ErrorCode: UInt32 {
     case noError = 0
     case protocolError = 1
@@ -56,14 +56,14 @@ enum HTTP2ErrorCode: UInt32 {
     case enhanceYourCalm = 11
 }
 
-/// What a client has done wrong, and how much of the connection ends with it (§5.4).
+/// A protocol violation by the client: a connection error or a stream error (§5.4).
 enum HTTP2Error: Error {
     case connection(HTTP2ErrorCode)
     case stream(HTTP2StreamID, HTTP2ErrorCode)
 }
 
 extension ByteBuffer {
-    /// The beginning of a frame; so many bytes must follow.
+    /// Writes a frame header. A payload of `length` bytes must follow.
     mutating func writeFrameHeader(
         _ kind: HTTP2FrameHeader.FrameType, _ flags: UInt8, _ stream: HTTP2StreamID, _ length: Int
     ) {

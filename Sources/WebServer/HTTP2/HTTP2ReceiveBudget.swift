@@ -1,24 +1,24 @@
-/// The memory that one connection may use for request bodies, so that the whole node uses a bounded amount.
+/// Sizes one connection's receive windows, so that the node's memory for request bodies stays bounded.
 ///
-/// Receive window and buffered bytes together never exceed the budget: the protocol's initial window, plus what the connection has
-/// borrowed from a pool that all connections share.
+/// The receive window plus the buffered bytes never exceed the budget: the protocol's initial window, plus what the
+/// connection has borrowed from a pool that all connections share.
 ///
-/// Every stream gets a small window. It gets a large one only while its body is being taken, and only if the budget covers that, too.
-/// So the connection's window covers all streams' windows, and streams that are stalled can't starve the others.
+/// Every stream gets a small window. It gets a large one only while its body is being consumed and the budget allows
+/// it. The connection's window thus covers all stream windows, and stalled streams can't starve the others.
 struct HTTP2ReceiveBudget {
     /// Every connection starts with this window, and no setting can lower it (RFC 9113 §6.9.2).
     static let initialWindow = 65535
     static let smallWindow = 16 << 10
     static let largeWindow = 256 << 10
-    /// Large windows stop when a connection has this much.
+    /// The budget above which a connection gets no more large windows.
     private static let maxBudgetForLargeWindows = 4 << 20
     private static let borrowUnit = 64 << 10
 
-    /// Where a stream's body is.
+    /// The buffered bytes of one stream's request body.
     struct Buffered {
-        /// Here: nobody has taken it.
+        /// Bytes not yet passed to the body's consumer.
         var unconsumed = 0
-        /// In the write buffer of an app's connection.
+        /// Bytes in the upstream connection's write buffer.
         var unsent = 0
     }
 
@@ -26,11 +26,12 @@ struct HTTP2ReceiveBudget {
 
     private var size: Int { Self.initialWindow + borrowed.count * Self.borrowUnit }
 
-    /// Whether it has nothing to return to the pool.
+    /// Whether no memory is borrowed from the pool.
     var isMinimal: Bool { borrowed.isEmpty }
 
-    /// Opens the windows of the streams and of the connection as far as the budget allows, and returns what it no longer needs.
-    /// - Parameter total: the buffered bytes of all streams, also of those whose body has arrived whole.
+    /// Opens the stream and connection windows as far as the budget allows, and returns unneeded memory to the pool.
+    ///
+    /// `total` is the buffered bytes of all streams, including those whose body is complete.
     mutating func update(
         _ session: inout HTTP2Session, total: Int, pool: MemoryQuota, buffered: (HTTP2StreamID) -> Buffered
     ) {

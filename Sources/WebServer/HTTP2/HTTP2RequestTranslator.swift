@@ -1,15 +1,15 @@
 internal import NIOCore
 
-/// A request of HTTP/2 as the text that HTTP/1.1 has for it: both are read by the same parser, so they mean the same.
+/// Translates HTTP/2 request headers to an HTTP/1.1 head, so that one parser interprets both protocols.
 struct HTTP2RequestTranslator {
     private var (method, path, authority, scheme): ([UInt8]?, [UInt8]?, [UInt8]?, [UInt8]?)
     private var text = ByteBuffer()
     private var cookies: [[UInt8]] = []
     private var host: [UInt8]?
-    /// Whether fields have begun: the others must come before them.
+    /// Whether the request line is written. Pseudo-headers are not allowed after that.
     private var hasRequestLine = false
 
-    /// Nil for what is no valid request (RFC 9113 §8.2, §8.3).
+    /// Returns the HTTP/1.1 head; nil if the request is malformed (RFC 9113 §8.2, §8.3).
     static func translate(_ headers: [HPACKField]) -> ByteBuffer? {
         var translator = HTTP2RequestTranslator()
         translator.text.reserveCapacity(512)
@@ -36,9 +36,9 @@ struct HTTP2RequestTranslator {
         switch name {
         case "connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade": return false
         case "te" where !("trailers" ~= value.map(\.lowercased)): return false
-        // Clients may part them to compress them better (§8.2.3).
+        // Clients may split the cookie header for better compression (§8.2.3).
         case "cookie": cookies.append(value)
-        // It must not name another host (§8.3.1).
+        // `Host` must match `:authority` (§8.3.1).
         case "host" where host != nil: return value.map(\.lowercased) == host?.map(\.lowercased)
         case "host":
             host = value
@@ -79,13 +79,13 @@ struct HTTP2RequestTranslator {
         return text
     }
 
-    /// Whether a field may be in HTTP/2 (§8.2.1): capital letters are not allowed.
+    /// Whether a field is valid in HTTP/2, which forbids uppercase names (§8.2.1).
     static func isValidField(_ field: HPACKField) -> Bool {
         !field.name.isEmpty && field.name.allSatisfy { $0.isTokenCharacter && $0.lowercased == $0 }
             && isValidValue(field.value)
     }
 
-    /// No blank may be at either end.
+    /// A value must have no control characters and no leading or trailing whitespace.
     private static func isValidValue(_ value: [UInt8]) -> Bool {
         guard let first = value.first, let last = value.last else { return true }
         return !first.isBlank && !last.isBlank && !value.contains(where: \.isControl)

@@ -1,6 +1,6 @@
 internal import NIOCore
 
-/// What clients say of the connection itself.
+/// Inbound control frames: SETTINGS, WINDOW_UPDATE, PING and RST_STREAM.
 extension HTTP2Session {
     private static let maxWindowSize = Int(Int32.max)
 
@@ -20,7 +20,7 @@ extension HTTP2Session {
             case 2 where value > 1: throw .connection(.protocolError)
             case 4: try setInitialSendWindow(to: Int(value))
             case 5 where value < 1 << 14 || value >= 1 << 24: throw .connection(.protocolError)
-            // Nothing is sent here that depends on the others.
+            // The other settings don't affect what this server sends.
             default: break
             }
         }
@@ -28,7 +28,7 @@ extension HTTP2Session {
         return initialSendWindow > before ? .room(initialSendWindow - before) : nil
     }
 
-    /// It holds for responses that are under way, too (§6.9.2).
+    /// Applies SETTINGS_INITIAL_WINDOW_SIZE, which also adjusts the open streams (§6.9.2).
     private mutating func setInitialSendWindow(to size: Int) throws(HTTP2Error) {
         guard size <= Self.maxWindowSize else { throw .connection(.flowControlError) }
         for index in streams.indices {
@@ -51,7 +51,7 @@ extension HTTP2Session {
             guard window.out <= Self.maxWindowSize else { throw .connection(.flowControlError) }
             return .room(increment)
         }
-        // Clients go on for a while after the last byte.
+        // Window updates may still arrive after a stream has closed.
         guard let index = index(of: frame.stream) else { return nil }
         guard increment > 0 else { throw .stream(frame.stream, .protocolError) }
         streams[index].sendWindow += increment

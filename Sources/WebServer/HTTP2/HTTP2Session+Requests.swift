@@ -1,13 +1,13 @@
 internal import NIOCore
 
-/// What clients ask for.
+/// Inbound HEADERS, CONTINUATION and DATA frames.
 extension HTTP2Session {
     private typealias Flag = HTTP2FrameHeader.Flag
 
-    /// More pieces than a head of any use has.
+    /// The most frames that one header block may span. No legitimate request needs more.
     private static let maxHeaderFragments = 64
 
-    // MARK: - Heads
+    // MARK: - Headers
 
     mutating func receiveHeaders(_ frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) -> Event? {
         guard frame.stream % 2 == 1 else { throw .connection(.protocolError) }
@@ -37,7 +37,7 @@ extension HTTP2Session {
         return nil
     }
 
-    /// All are read, wanted or not: later ones refer to their fields.
+    /// Decodes a complete header block. Even ignored blocks must be decoded, to keep the HPACK table in sync.
     private mutating func decodeHeaderBlock(_ block: HeaderBlock) throws(HTTP2Error) -> Event? {
         let headers = try decoder.decode(block.bytes)
         if let index = index(of: block.stream) {
@@ -56,7 +56,7 @@ extension HTTP2Session {
         return .request(block.stream, headers, isWhole: block.endStream)
     }
 
-    /// Fields after the body say nothing that is of use here, but they end the request (§8.1).
+    /// Validates and discards trailers, which end the request (§8.1).
     private mutating func receiveTrailers(
         _ headers: [HPACKField], isLast: Bool, at index: Int
     ) throws(HTTP2Error) -> Event? {
@@ -83,7 +83,7 @@ extension HTTP2Session {
         }
         guard !streams[index].isRequestComplete else { throw .stream(frame.stream, .streamClosed) }
         streams[index].receiveWindow -= frame.length
-        // Until it has our settings, a client goes by the protocol's larger window (§6.9.3).
+        // Until it has our settings, a client uses the protocol's larger default window (§6.9.3).
         let slack = isSettingsAcknowledged ? 0 : HTTP2ReceiveBudget.initialWindow - HTTP2ReceiveBudget.smallWindow
         guard streams[index].receiveWindow >= -slack else { throw .stream(frame.stream, .flowControlError) }
         streams[index].receivedBytes += UInt64(content.readableBytes)
@@ -99,7 +99,7 @@ extension HTTP2Session {
         return .content(frame.stream, content, isLast: isLast)
     }
 
-    /// A frame's content without its padding (§6.1).
+    /// A frame's payload without its padding (§6.1).
     private func unpaddedPayload(of frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) -> ByteBuffer {
         guard frame.has(Flag.padded) else { return payload }
         var payload = payload
@@ -109,15 +109,15 @@ extension HTTP2Session {
         return payload.getSlice(at: payload.readerIndex, length: payload.readableBytes - Int(padding)) ?? ByteBuffer()
     }
 
-    /// The client has said how long the body is.
+    /// Records the request's `Content-Length`, against which DATA frames are validated.
     mutating func setContentLength(_ length: UInt64, on stream: HTTP2StreamID) {
         if let index = index(of: stream) { streams[index].contentLength = length }
     }
 
-    /// How much of their bodies the open requests may send now, as far as their own windows go.
+    /// The request body bytes that the windows of all open streams allow the client to send now.
     var expectedBytes: Int { streams.reduce(0) { $0 + $1.expectedBytes } }
 
-    /// Opens a stream's receive window to this size, once half of it is used up.
+    /// Reopens a stream's receive window to `size` once half of it is used up.
     mutating func openWindow(at index: Int, to size: Int) {
         let stream = streams[index]
         guard size > 0, stream.receiveWindow <= size / 2, stream.receiveWindow <= stream.remainingBytes else { return }
@@ -126,7 +126,8 @@ extension HTTP2Session {
         streams[index].receiveWindow = size
     }
 
-    /// Opens the connection's receive window to this size. Small steps wait while the client has enough room.
+    /// Reopens the connection's receive window to `size`. Small increments are deferred while the window is large
+    /// enough.
     mutating func openWindow(to size: Int) {
         let increment = size - window.in
         guard

@@ -1,13 +1,13 @@
 internal import NIOCore
 
-/// What the server says.
+/// Outbound frames.
 extension HTTP2Session {
     private typealias Flag = HTTP2FrameHeader.Flag
 
-    /// The head of a response. Its fields are in two parts, each encoded by ``HPACKResponseEncoder``.
+    /// Sends a response head. Its header block comes in two parts, each encoded by ``HPACKResponseEncoder``.
     mutating func sendHeaders(_ fields: (ByteBuffer, ByteBuffer), on stream: HTTP2StreamID, endStream: Bool) {
         let endStreamFlag = endStream ? Flag.endStream : 0
-        // The first of all says that none will refer to earlier ones (RFC 7541 §4.2).
+        // The first header block sets the dynamic table size to 0 (RFC 7541 §4.2).
         let sizeUpdateLength = hasSentHeaders ? 0 : 1
         hasSentHeaders = true
         let length = sizeUpdateLength + fields.0.readableBytes + fields.1.readableBytes
@@ -37,19 +37,19 @@ extension HTTP2Session {
         }
     }
 
-    /// Whether the client wants nothing of this response for now.
+    /// Whether the stream's send window is exhausted.
     func isBlocked(_ stream: HTTP2StreamID) -> Bool { index(of: stream).map { streams[$0].sendWindow <= 0 } ?? false }
 
-    /// Whether the client wants nothing of any response for now.
+    /// Whether the connection's send window is exhausted.
     var isConnectionBlocked: Bool { window.out <= 0 }
 
-    /// How much of a response's body may be sent now, in one frame.
+    /// The most body bytes that flow control allows in the stream's next DATA frame.
     func sendCapacity(on stream: HTTP2StreamID) -> Int {
         guard let index = index(of: stream) else { return 0 }
         return max(0, min(streams[index].sendWindow, window.out, HTTP2FrameHeader.maxPayloadLength))
     }
 
-    /// A part of a response's body, for which there must be room.
+    /// Sends a DATA frame, which must fit into ``sendCapacity(on:)``.
     mutating func sendData(_ content: ByteBuffer, on stream: HTTP2StreamID, isLast: Bool) {
         guard let index = index(of: stream) else { return }
         streams[index].sendWindow -= content.readableBytes
@@ -59,8 +59,10 @@ extension HTTP2Session {
         if isLast { endResponse(on: stream) }
     }
 
-    /// The request's body may still be on its way. It gets one large window, which costs no memory, and ``resetLingeringStreams()`` ends it after a while: some
-    /// clients lose the answer if they are told to stop right behind it.
+    /// Marks the response as complete.
+    ///
+    /// If the request body is still arriving, it gets one large window, which costs no memory, and
+    /// ``resetLingeringStreams()`` ends it later: some clients lose the response if RST_STREAM follows it immediately.
     private mutating func endResponse(on stream: HTTP2StreamID) {
         guard let index = index(of: stream) else { return }
         streams[index].isResponseComplete = true
@@ -68,14 +70,15 @@ extension HTTP2Session {
         openWindow(at: index, to: HTTP2ReceiveBudget.largeWindow)
     }
 
-    /// Ends the requests that still go on though they were answered before the last call. To be called about once a second.
+    /// Resets the streams whose response was complete at the previous call but whose request isn't. Call about once a
+    /// second.
     mutating func resetLingeringStreams() {
         let lingering = streams.filter { $0.isResponseComplete && $0.isLingering }.map(\.id)
         for stream in lingering { reset(stream, .noError) }
         for index in streams.indices where streams[index].isResponseComplete { streams[index].isLingering = true }
     }
 
-    /// Ends a stream before its time.
+    /// Sends RST_STREAM and removes the stream.
     mutating func reset(_ stream: HTTP2StreamID, _ code: HTTP2ErrorCode) {
         if let index = index(of: stream) { streams.remove(at: index) }
         closedStreams.record(stream, wasReset: true)
@@ -86,7 +89,7 @@ extension HTTP2Session {
 
     mutating func closeStream(at index: Int) { closedStreams.record(streams.remove(at: index).id, wasReset: false) }
 
-    /// Tells the client to have later requests answered elsewhere.
+    /// Sends GOAWAY: streams after `stream` won't be processed on this connection.
     mutating func sendGoAway(after stream: HTTP2StreamID, _ code: HTTP2ErrorCode = .noError) {
         output.writeFrameHeader(.goAway, 0, 0, 8)
         output.writeMultipleIntegers(stream, code.rawValue)

@@ -1,31 +1,30 @@
 internal import NIOCore
 
-/// One HTTP/2 connection as a value (RFC 9113): the client's bytes go in, what they mean comes out, and so do the bytes to answer
-/// with.
+/// The server-side state machine of an HTTP/2 connection (RFC 9113), without I/O. It turns the client's bytes into
+/// events, and collects outbound frames in `output`.
 ///
-/// Written for this server because of what swift-nio-http2 costs: with it, a small file took twice nginx's time.
+/// It replaces swift-nio-http2, with which serving a small file took twice as long as with nginx.
 struct HTTP2Session {
     enum Event {
-        /// `isWhole`: no body follows.
+        /// A request's headers have arrived. `isWhole` is the END_STREAM flag: no body follows.
         case request(HTTP2StreamID, [HPACKField], isWhole: Bool)
         /// A part of a request's body. ``HTTP2ReceiveBudget`` decides when the client may send more.
         case content(HTTP2StreamID, ByteBuffer, isLast: Bool)
-        /// Nothing more happens here: the client has given it up, or done something wrong.
+        /// The stream was reset, by the client or because of a stream error.
         case ended(HTTP2StreamID)
-        /// The client takes so many more bytes.
+        /// A send window has grown by this many bytes.
         case room(Int)
-        /// The client sends no more requests.
+        /// The client sent GOAWAY and opens no more streams.
         case leaves
     }
 
     struct Limits {
-        /// A request's head in bytes.
+        /// The largest request head, in bytes.
         var maxHeaderListSize = 16 << 10
-        /// Requests that are under way at once.
         var maxConcurrentStreams = 100
     }
 
-    /// A head whose end has not come.
+    /// A header block that is being assembled from HEADERS and CONTINUATION frames.
     struct HeaderBlock {
         let stream: HTTP2StreamID
         let endStream: Bool
@@ -34,36 +33,36 @@ struct HTTP2Session {
     }
 
     let limits: Limits
-    /// What is to be sent.
+    /// The frames waiting to be written to the channel.
     var output = ByteBuffer()
     var streams: [HTTP2Stream] = []
     var closedStreams = HTTP2ClosedStreams()
-    /// The latest that the client has opened.
+    /// The highest stream ID that the client has opened.
     var lastStreamID: HTTP2StreamID = 0
-    /// How much more all bodies together may have, of requests and of responses.
+    /// The connection's flow control windows: `in` for receiving, `out` for sending.
     var window = (in: 65535, out: 65535)
-    /// A new response's window.
+    /// The send window of a new stream: the client's SETTINGS_INITIAL_WINDOW_SIZE.
     var initialSendWindow = 65535
     var pendingHeaderBlock: HeaderBlock?
     var decoder: HPACKDecoder
     var hasSentHeaders = false
-    /// Whether the client has acknowledged this side's settings.
+    /// Whether the client has acknowledged this server's SETTINGS.
     var isSettingsAcknowledged = false
-    /// Whether the client has broken the rules: it gets no answers any more.
+    /// Whether a connection error has occurred. No more input is processed after that.
     private(set) var hasFailed = false
     private var prefaceState = PrefaceState.awaitingPreface
-    /// Frames that cost time and bring nothing, since the last ``resetFloodCounter()``.
+    /// The frames that cost work without serving a request, since the last ``resetFloodCounter()``.
     private var overheadFrames = 0
 
     private enum PrefaceState { case awaitingPreface, awaitingSettings, done }
 
     private static let preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
-    /// Browsers give up a hundred requests at most when somebody leaves a page.
+    /// The flood limit. A browser cancels at most a hundred requests when the user leaves a page.
     private static let maxOverheadFrames = 500
 
     init(_ limits: Limits) {
         self.limits = limits
-        // Somewhat too large a head gets an answer that says so; the limit is for what would fill the memory.
+        // A slightly oversized head gets an error response. This higher limit only protects memory.
         decoder = HPACKDecoder(maxListSize: 4 * limits.maxHeaderListSize)
         output.writeFrameHeader(.settings, 0, 0, 18)
         output.writeMultipleIntegers(UInt16(3), UInt32(limits.maxConcurrentStreams))
@@ -71,10 +70,10 @@ struct HTTP2Session {
         output.writeMultipleIntegers(UInt16(6), UInt32(limits.maxHeaderListSize))
     }
 
-    /// Reads the next thing that matters; nil if more bytes are needed, or none are wanted.
+    /// Consumes input up to the next event; nil if more bytes are needed or the connection has failed.
     mutating func nextEvent(_ input: inout ByteBuffer) -> Event? {
         while !hasFailed {
-            // A client that makes work for nothing is told to go.
+            // Flood protection, for example against rapid resets.
             guard overheadFrames <= Self.maxOverheadFrames else {
                 fail(.enhanceYourCalm)
                 break
@@ -98,7 +97,7 @@ struct HTTP2Session {
         return nil
     }
 
-    /// Whether the client has said that it speaks HTTP/2 (§3.4).
+    /// Consumes the client's connection preface (§3.4). Returns false if it is still incomplete.
     private mutating func consumePreface(_ input: inout ByteBuffer) throws(HTTP2Error) -> Bool {
         guard case .awaitingPreface = prefaceState else { return true }
         let length = min(input.readableBytes, Self.preface.utf8.count)
@@ -112,7 +111,7 @@ struct HTTP2Session {
     }
 
     private mutating func receiveFrame(_ frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) -> Event? {
-        // Nothing may come between the pieces of a head (§6.10), and nothing before the first settings (§3.4).
+        // No frame may interrupt a header block (§6.10) or precede the first SETTINGS (§3.4).
         if let pendingHeaderBlock, frame.kind != .continuation || frame.stream != pendingHeaderBlock.stream {
             throw .connection(.protocolError)
         }
@@ -144,16 +143,16 @@ struct HTTP2Session {
         return nil
     }
 
-    /// No stream can wait for itself (RFC 7540 §5.3.1). Nothing else that clients say of priorities matters here.
+    /// Rejects a stream that depends on itself (RFC 7540 §5.3.1). Priorities are otherwise ignored.
     func rejectSelfDependency(of stream: HTTP2StreamID, in priority: ByteBuffer) throws(HTTP2Error) {
         let dependency = priority.getInteger(at: priority.readerIndex, as: UInt32.self)
         if dependency.map({ $0 & HTTP2StreamID.max >> 1 }) == stream { throw .connection(.protocolError) }
     }
 
-    /// To be called for what costs this side something, and brings the client nothing.
+    /// Counts a frame that costs work without serving a request toward the flood limit.
     mutating func countOverheadFrame() { overheadFrames += 1 }
 
-    /// To be called about once a second.
+    /// Starts a new flood protection interval. Call about once a second.
     mutating func resetFloodCounter() { overheadFrames = 0 }
 
     private mutating func fail(_ code: HTTP2ErrorCode) {

@@ -1,8 +1,8 @@
 internal import NIOCore
 
-/// The pages of the server itself: small, without anything to load, and each names the node that answered.
+/// The HTML pages that the server generates. They are small, self-contained, and name the responding node.
 enum BuiltInPages {
-    /// A page that says what is wrong. `fields` adds to its head.
+    /// Builds an error page. `addHeaders` can add headers to the response.
     static func response(
         _ status: ResponseStatus, _ explanation: String, node: String,
         addHeaders: (inout ResponseHead) -> Void = { _ in }
@@ -17,7 +17,7 @@ enum BuiltInPages {
         return Response(head, .memory(content))
     }
 
-    /// What is wrong with this node, and the list of what is below `/.bramble/`.
+    /// The overview page at `/.bramble/`: the node's warnings and a list of the status endpoints.
     static func overview(node: String, warnings: [String]) -> String {
         let items = warnings.map { "<li>\(htmlEscaped($0))</li>\n" }.joined()
         return page(
@@ -36,7 +36,7 @@ enum BuiltInPages {
 
     private static func footer(_ node: String) -> String { "Answered by node \(htmlEscaped(node))" }
 
-    /// `title` and `body` are HTML.
+    /// Builds a complete page. `title` and `body` must already be HTML-escaped.
     static func page(title: String, _ body: String) -> String {
         """
         <!doctype html>

@@ -3,8 +3,9 @@ internal import NIOCore
 extension Responder {
     private static let acmeChallengePrefix = "/.well-known/acme-challenge/"
 
-    /// What an issuer of certificates gets to see, to know that a name leads here (RFC 8555 §8.3): from each node, whatever becomes of the
-    /// site. Nil for all other paths, and for tokens that this cluster has not asked for: the site may have them.
+    /// The response to an ACME HTTP-01 challenge (RFC 8555 §8.3). Every node serves it, whatever the state of the site.
+    ///
+    /// Returns nil for other paths and for unknown tokens, which the site itself may serve.
     func acmeChallengeResponse(at path: String) -> Response? {
         guard path.utf8.starts(with: Self.acmeChallengePrefix.utf8),
             let keyAuthorization = endpoints.node.acmeKeyAuthorization(

@@ -1,10 +1,11 @@
 internal import Synchronization
 
-/// What says which draft a browser has opened.
+/// The cookie that records which draft a browser has opened.
 enum DraftCookie {
     static let name = "bramble-draft"
 
-    /// A `Cookie` field's value without it: nobody but this node is to learn the draft's address. Nil if it isn't there.
+    /// The `Cookie` value without the draft cookie, whose secret key must not leave this node; nil if the cookie is
+    /// absent.
     static func removed(from value: Range<Int>, of bytes: Span<UInt8>) -> [UInt8]? {
         guard bytes.text(value).contains(name) else { return nil }
         let cookies = bytes.withUnsafeBufferPointer { Array($0[value]) }.split(separator: UInt8(ascii: ";"))
@@ -13,13 +14,13 @@ enum DraftCookie {
     }
 }
 
-/// Drafts: a browser that has opened a draft's address gets the draft instead of the site, by a cookie.
+/// Draft previews: after opening a draft's URL, a browser gets the draft instead of the site, selected by a cookie.
 extension Responder {
     static let draftPath = "/.bramble/draft"
 
-    /// The draft that this request is to be answered from; nil for the site.
+    /// The draft to serve this request from; nil for the published site.
     ///
-    /// Nearly always there is no draft, and then nobody looks at cookies.
+    /// Cookies are parsed only while a draft exists, which is rare.
     func draft(for head: RequestHead, in bytes: Span<UInt8>) -> ServedSite.Draft? {
         guard let field = head.cookie, site.hasDrafts.load(ordering: .relaxed) else { return nil }
         for cookie in bytes.text(field).split(separator: ";") {
@@ -30,7 +31,7 @@ extension Responder {
         return nil
     }
 
-    /// Opens a draft for a browser, or closes it; nil if this is another path.
+    /// Handles the URLs that set or clear the draft cookie; nil for any other path.
     func draftCookieResponse(at path: String) -> Response? {
         guard path.utf8.starts(with: Self.draftPath.utf8) else { return nil }
         let key = path.dropFirst(Self.draftPath.count)

@@ -2,9 +2,9 @@ internal import NIOCore
 internal import Releases
 internal import SiteRules
 
-/// Pages that show what is in a folder.
+/// Directory listings.
 extension Responder {
-    /// The list of the folder at `path`; nil if there is no such folder.
+    /// The listing of the directory at `path`; nil if there is no such directory.
     func directoryListing(of path: String, at host: String?, in content: SiteContent) -> Response? {
         guard path.hasSuffix("/") else {
             guard !content.index.children(of: path + "/", atMost: 1).isEmpty else { return nil }
@@ -18,7 +18,7 @@ extension Responder {
         guard !children.isEmpty else { return nil }
         let rows = children.map { child in
             let name = child.name + (child.size == nil ? "/" : "")
-            // Without the dot, a name with a colon would be an address.
+            // Without `./`, a name with a colon would be read as a URL scheme.
             let link = "./" + RulePath.canonical(decoded: name)
             return "<li><a href=\"\(BuiltInPages.htmlEscaped(link))\">\(BuiltInPages.htmlEscaped(name))</a></li>"
         }

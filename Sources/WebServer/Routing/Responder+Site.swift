@@ -2,9 +2,9 @@ internal import NIOCore
 internal import Releases
 internal import SiteRules
 
-/// What visitors get of the site.
+/// Serves the static site.
 extension Responder {
-    /// The answer of one release. `path` is nil where no file can have it.
+    /// Responds from one release. `path` is nil if it can't name a file.
     func serveRelease(
         _ head: RequestHead, in bytes: Span<UInt8>, from content: SiteContent, at path: String?, for client: ClientInfo
     ) -> Response {
@@ -18,7 +18,7 @@ extension Responder {
                     let request = RuleRequest(head, in: bytes, isSecure: client.usesHTTPS)
                     resolution = try content.resolveRule(for: request) ?? .noMatch
                 }
-                // Only another server can do something else than to show what there is.
+                // Only a proxy rule can handle methods other than GET and HEAD.
                 guard case .proxy = resolution else { return optionsOrMethodNotAllowed(head) }
                 return respond(to: head, in: bytes, for: client, with: resolution, of: content)
             }
@@ -31,13 +31,14 @@ extension Responder {
         }
     }
 
-    /// Where the release has no file: a page that was loaded a moment ago may want one of another release, then the site's rules count.
+    /// Responds when no file matches. Tries a hashed file from an adjacent release, the redirect rules, a directory
+    /// listing, the fallback page, and finally 404.
     private func serveMissingFile(
         _ head: RequestHead, in bytes: Span<UInt8>, from content: SiteContent, at path: String?, _ client: ClientInfo
     ) throws(StoreError) -> Response {
         let request = RuleRequest(head, in: bytes, isSecure: client.usesHTTPS)
         if let path, !content.isDraft, let other = try site.fileInAdjacentRelease(at: path) {
-            // This release may ask for a password where the other one did not.
+            // The current release may require a password where the other one didn't.
             let credentials = content.headers.credentials(for: path, path: nil)
             return credentials.flatMap { accessDeniedResponse($0, head, in: bytes, for: client) }
                 ?? respond(to: head, in: bytes, for: client, with: .file(other.file), of: other.content)
@@ -76,7 +77,7 @@ extension Responder {
             {
                 return rejection
             }
-            // Rules may show it elsewhere.
+            // Check the file's own path too, because a rewrite rule can serve it at another URL.
             return withAccessControl(file.identity.source.path, head, in: bytes, for: client) {
                 serveFile(file, to: head, in: bytes, from: content)
             }
@@ -101,7 +102,7 @@ extension Responder {
                 response.bodyOwner = page
                 return response
             }
-            // Who may not see the site's own page for this needs no password to hear that there is nothing.
+            // If the site's error page is protected, send the built-in one instead of asking for a password.
             let isDenied = customPage.head.status == .unauthorized && customPage.pendingPasswordCheck == nil
             return isDenied
                 ? self.builtInErrorPage(status, content.cacheControl()).withReleaseHeader(content) : customPage
@@ -111,6 +112,7 @@ extension Responder {
         }
     }
 
+    /// The response that denies access under a `_headers` password rule; nil if the client is authorized.
     func accessDeniedResponse(
         _ credentials: Credentials, _ head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo
     ) -> Response? {
@@ -163,7 +165,7 @@ extension Responder {
         return response
     }
 
-    /// A part of a file under this head, from memory or from the disk.
+    /// A response with `head` and the given byte range of a variant, from memory or from disk.
     private func serveBytes(
         _ variant: FileVariant, _ head: ResponseHead, _ part: Range<UInt64>, from content: SiteContent, isHead: Bool
     ) -> Response {
@@ -194,7 +196,7 @@ extension Responder {
         return BuiltInPages.response(status, text, node: nodeName) { $0.add("Cache-Control", cacheControl) }
     }
 
-    /// `location` is percent-encoded.
+    /// Builds a redirect. `location` must be percent-encoded.
     func redirect(to location: String, _ status: ResponseStatus, _ cacheControl: String) -> Response {
         var head = ResponseHead(status)
         head.add("Content-Length", "0")
@@ -203,8 +205,8 @@ extension Responder {
         return Response(head)
     }
 
-    /// Whether somebody wants a page to show, and not a part of one. If the client doesn't say, an address that ends like a file's
-    /// is no page.
+    /// Whether the request is for a page rather than a subresource. Without a hint from the client, a path with a file
+    /// extension isn't a page.
     private static func isNavigation(_ head: RequestHead, in bytes: Span<UInt8>) -> Bool {
         switch RequestPurpose(head, in: bytes) {
         case .navigation: true
@@ -215,7 +217,7 @@ extension Responder {
 }
 
 extension RequestHead {
-    /// The same for a page that has no parts.
+    /// A copy without `Range`, for error pages, which are always sent whole.
     fileprivate var withoutRange: RequestHead {
         var head = self
         head.range = nil
@@ -224,7 +226,7 @@ extension RequestHead {
 }
 
 extension RuleRequest {
-    /// What rules may ask about a request.
+    /// Extracts the parts of a request that site rules can match.
     init(_ head: RequestHead, in bytes: Span<UInt8>, isSecure: Bool) {
         let headers = HeaderLookup(head)
         let query = head.query.isEmpty ? nil : bytes.percentEncodedText(head.query.dropFirst())
@@ -237,7 +239,7 @@ extension RuleRequest {
 }
 
 extension SiteContent {
-    /// Says of a page about a file what the file would say of itself, if it is of a draft.
+    /// For a draft, adds the caching and release headers of its files to a 412 or 416 response.
     fileprivate func addDraftHeaders(_ head: inout ResponseHead) {
         guard isDraft else { return }
         head.add("Cache-Control", cacheControl())
@@ -246,7 +248,7 @@ extension SiteContent {
 }
 
 extension Response {
-    /// With the release that it follows from.
+    /// A copy with the `X-Release` header of `content`.
     func withReleaseHeader(_ content: SiteContent) -> Response {
         var response = self
         response.head.add(PreparedFile.releaseHeader, content.release.short)

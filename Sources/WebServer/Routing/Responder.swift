@@ -4,37 +4,37 @@ internal import Releases
 internal import SiteRules
 internal import Synchronization
 
-/// Answers requests: the whole of what the server says, without how it is sent.
+/// Routes requests and builds their responses, independent of the HTTP version and the transport.
 struct Responder: Sendable {
     private(set) var site: ServedSite
     let endpoints: StatusEndpoints
-    /// What a draft does beyond what its files say: what the site does that it's for.
+    /// While serving a draft for a virtual host, the options of that host's site.
     private(set) var draftOptions: SiteOptions?
     var httpsRedirector = HTTPSRedirector(nil)
     var privatePages = PrivatePages()
-    /// Nil if only what the site has is sent.
+    /// Nil if only precompressed variants are served.
     var compressor: OnDemandCompressor?
-    /// The largest upload in bytes.
+    /// The maximum upload size in bytes.
     var maxUploadSize = UInt64.max
-    /// Programs that answer for a part of the addresses.
+    /// The apps to which matching requests are proxied.
     var apps = AppRegistry()
     let logger: Logger
 
     private static let allowedMethods = "GET, HEAD, OPTIONS"
     var nodeName: String { endpoints.node.nodeName }
 
-    /// What becomes of a request.
+    /// How the connection should handle a request.
     enum Decision {
         case response(Response)
-        /// Its body is wanted.
+        /// Stream the request body to this consumer.
         case upload(@Sendable (UploadBody) -> Void)
-        /// Its password must be compared first. Then it is to be asked again, by a visitor who has that.
+        /// Verify the password, then call the responder again with the result in `ClientInfo.completedPasswordCheck`.
         case verifyPassword(PasswordCheck)
-        /// An app answers it.
+        /// Proxy the request to an app.
         case proxy(ProxyTarget)
     }
 
-    /// The answer to a request, whose head is at the beginning of `bytes`.
+    /// Decides how to handle the request whose head is at the start of `bytes`.
     func respond(to head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo) -> Decision {
         if let decision = routeToApp(head, in: bytes, for: client) { return decision }
         if head.method == .postOrPut, let upload = UploadRequest(head, in: bytes, from: client) {
@@ -51,7 +51,7 @@ struct Responder: Sendable {
         return .response(head.method == .head ? response.withoutBody : response)
     }
 
-    /// The response to what is no valid request. `bytes` begin with it: a refused HEAD gets no body either (RFC 9110 §9.3.2).
+    /// The error response for a rejected request at the start of `bytes`. A HEAD gets no body (RFC 9110 §9.3.2).
     func respond(to rejection: RequestRejection, in bytes: Span<UInt8>) -> Response {
         let response = respond(to: rejection)
         return bytes.count > 5 && bytes.matches(0..<5, "HEAD ") ? response.withoutBody : response
@@ -73,12 +73,12 @@ struct Responder: Sendable {
         }
     }
 
-    /// `path` is nil where no file can have it; a rule of the site may be for it all the same.
+    /// Routes by decoded path. `path` is nil if it can't name a file; a site rule may still match.
     private func route(
         _ head: RequestHead, in bytes: Span<UInt8>, at path: String?, for client: ClientInfo
     ) -> Response {
         let isRead = head.method == .get || head.method == .head
-        // All paths that aren't the site's begin so.
+        // All of the server's own paths start with `/.`.
         let mayBeReserved = path?.utf8.dropFirst().first == UInt8(ascii: ".")
         if mayBeReserved, isRead, let path, let challenge = acmeChallengeResponse(at: path) { return challenge }
         if mayBeReserved, let path, StatusEndpoints.contains(path) {
@@ -87,7 +87,7 @@ struct Responder: Sendable {
                 ?? endpoints.respond(to: path, for: client.withUnverifiedHost(head, in: bytes))
         }
         var response = serveSite(head, in: bytes, at: path, for: client)
-        // Responses with a file have the site's headers already.
+        // File responses already carry the site's headers.
         switch response.head.status {
         case .ok, .partialContent, .notModified: break
         default: addSiteHeaders(to: &response.head, head, in: bytes, at: path)
@@ -95,7 +95,7 @@ struct Responder: Sendable {
         return response
     }
 
-    /// The site of the host that a request names, if that has its own. A draft goes before it.
+    /// The virtual host site for the request's host, if there is one. An open draft takes precedence.
     private func virtualHostSite(for head: RequestHead, in bytes: Span<UInt8>) -> ServedSite? {
         guard let host = head.host, site.hasVirtualHosts.load(ordering: .relaxed), draft(for: head, in: bytes) == nil
         else {
@@ -104,7 +104,7 @@ struct Responder: Sendable {
         return site.virtualHostSite(serving: RuleRequest.host(of: bytes.text(host)))
     }
 
-    /// Applies `_headers` to a response that the server has made itself: a preflight's, a redirect, an error.
+    /// Applies `_headers` to a response that the server generated: a preflight response, a redirect or an error.
     private func addSiteHeaders(
         to response: inout ResponseHead, _ head: RequestHead, in bytes: Span<UInt8>, at path: String?
     ) {
@@ -114,7 +114,7 @@ struct Responder: Sendable {
         let rules = (draft(for: head, in: bytes)?.content ?? published).headers
         guard !rules.isEmpty else { return }
         let request = RuleRequest(head, in: bytes, isSecure: false)
-        // A path that no file can have may still match the rules of a private area.
+        // A path that can't name a file may still be in a private area, so treat it as private.
         let isPrivate =
             path.map { privatePages.area(of: $0) != nil || rules.credentials(for: $0, path: nil) != nil } ?? true
         response.addMissing(
@@ -138,11 +138,11 @@ struct Responder: Sendable {
             return responder.serveSite(head, in: bytes, at: path, for: client)
         }
         switch site.effectiveState {
-        // It may name folders of the node, keys or addresses.
+        // Only trusted clients see the reason, which may mention the node's folders, keys or addresses.
         case .unavailable(let reason):
             return unavailable(reason, for: client.withUnverifiedHost(head, in: bytes))
         case .active(let content):
-            // What no file can have belongs to the whole site alone.
+            // A path that can't name a file is covered only by an area for the whole site.
             return withAccessControl(path ?? "/", head, in: bytes, for: client) {
                 guard let draft = draft(for: head, in: bytes) else {
                     return serveRelease(head, in: bytes, from: content, at: path, for: client)

@@ -8,9 +8,10 @@ public enum BindError: Error, Equatable, CustomStringConvertible {
     case portInUse(Wire.SocketAddress)
     /// This process may not use this port.
     case notPermitted(Wire.SocketAddress)
-    /// The system has no such addresses at all, as where IPv6 is off: one that is only not here yet can be listened on.
+    /// The address is unavailable, for example because IPv6 is disabled. An address that is merely not assigned yet can
+    /// be bound.
     case addressNotAvailable(Wire.SocketAddress)
-    /// Anything else, with the system's words.
+    /// Any other failure, with the system's error message.
     case failed(Wire.SocketAddress, reason: String)
 
     init(_ error: any Error, at address: Wire.SocketAddress) {
@@ -23,7 +24,7 @@ public enum BindError: Error, Equatable, CustomStringConvertible {
         }
     }
 
-    /// What happened and what to do, for people.
+    /// A user-facing message with the cause and the remedy.
     public var description: String {
         switch self {
         case .portInUse(let address):

@@ -3,22 +3,21 @@ internal import Logging
 internal import NIOCore
 internal import Synchronization
 
-/// What happens when the system has no descriptor left for a new connection: it is told once, and connections on which nothing
-/// happens end, so that there is room for new ones and for the rest of the node.
+/// Reacts when `accept` runs out of file descriptors: logs once, and closes idle connections to free descriptors for
+/// new clients and the rest of the node.
 final class DescriptorExhaustionMonitor: Sendable {
-    /// When a connection could last not be accepted; nil if that is over.
+    /// When `accept` last failed; nil after recovery.
     private let lastFailure = Mutex<NIODeadline?>(nil)
-    /// Only after so much time without another one it is over.
+    /// How long `accept` must not fail before the exhaustion counts as over.
     private static let recoveryDelay = TimeAmount.seconds(10)
     private let logger: Logger
     private let closeIdleConnections: @Sendable () -> Void
 
-    /// `closeIdleConnections` ends idle connections.
     init(logger: Logger, closeIdleConnections: @escaping @Sendable () -> Void) {
         (self.logger, self.closeIdleConnections) = (logger, closeIdleConnections)
     }
 
-    /// A connection could not be accepted. It waits in the system's queue, and is tried again after a second.
+    /// Records a failed `accept`. The connection stays in the kernel's backlog, and is retried after a second.
     func recordAcceptFailure() {
         closeIdleConnections()
         let isAlreadyLogged = lastFailure.withLock { last in
@@ -33,7 +32,7 @@ final class DescriptorExhaustionMonitor: Sendable {
             """)
     }
 
-    /// One could.
+    /// Records a successful `accept`, and logs the recovery once ``recoveryDelay`` has passed.
     func recordAcceptSuccess() {
         let isOver = lastFailure.withLock { last in
             guard let since = last, .now() - since > Self.recoveryDelay else { return false }
@@ -45,7 +44,7 @@ final class DescriptorExhaustionMonitor: Sendable {
     }
 }
 
-/// Looks at what a listening socket brings.
+/// Reports the outcome of each `accept` on a listening channel to a ``DescriptorExhaustionMonitor``.
 final class AcceptErrorHandler: ChannelInboundHandler {
     typealias InboundIn = any Channel
 

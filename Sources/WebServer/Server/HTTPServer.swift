@@ -5,82 +5,86 @@ public import ServiceLifecycle
 internal import Synchronization
 public import Wire
 
-/// The node's HTTP/1.1 server: the site, and what is below `/.bramble/`.
+/// The node's web server for HTTP/1.1 and HTTP/2. It serves the sites, the apps and the endpoints under `/.bramble/`.
 ///
-/// It has threads of its own and shares none with the node thread. ``run()`` may be called again after it has ended
-/// or failed.
+/// It has its own threads and shares none with the node thread. ``run()`` may be called again after it has returned or
+/// thrown.
 public struct HTTPServer: Service {
-    /// Where and within which limits the server works. The defaults suit a Raspberry Pi.
+    /// The server's addresses, limits and timeouts. The defaults suit a Raspberry Pi.
     public struct Configuration: Sendable {
         /// The TCP port; 0 lets the system choose one.
         public var port: UInt16 = 80
-        /// The addresses to listen on, whether the machine has them yet or not; empty: all, IPv6 and IPv4. If none of
-        /// them is a loopback address or stands for all, the server listens on 127.0.0.1 too.
+        /// The addresses to listen on, even if they aren't assigned yet; empty means all IPv4 and IPv6 addresses.
+        ///
+        /// Unless one is a loopback or wildcard address, the server also listens on 127.0.0.1.
         public var addresses: [IPAddress] = []
-        /// How many threads serve connections; nil: one for each core, at most four.
+        /// The number of event loop threads; nil means one per core, at most four.
         public var threads: Int?
-        /// How many connections the system may hold ready to be accepted.
+        /// The `listen` backlog: how many connections the kernel queues for `accept`.
         public var backlog: Int32 = 1024
-        /// How many connections may be open. Fewer if the system does not grant the file descriptors.
+        /// The maximum number of open connections. It is lowered if there aren't enough file descriptors.
         public var maximumConnections = 2048
-        /// How many of them one visitor may have, which is an IPv4 address or a network of 2⁶⁴ IPv6 ones. The node itself and
-        /// trusted proxies may have any number.
+        /// The maximum number of connections per IPv4 address or IPv6 /56. The node itself and trusted proxies are
+        /// exempt.
         public var maximumConnectionsPerClient = 256
-        /// How many bytes of their responses clients may leave in memory, all together. Beyond that, the slowest are ended.
+        /// The maximum number of bytes buffered for all clients together. Beyond it, the slowest clients are
+        /// disconnected.
         public var maximumBufferedBytes = 64 << 20
-        /// The largest upload in bytes.
+        /// The maximum upload size in bytes.
         public var maximumUploadSize: UInt64 = 4 << 30
-        /// The longest request line in bytes.
+        /// The maximum length of the request line in bytes.
         public var maximumRequestLineLength = 8 << 10
-        /// The longest head of a request in bytes.
+        /// The maximum size of the request line and headers together, in bytes.
         public var maximumHeadSize = 16 << 10
-        /// The most fields of a request.
+        /// The maximum number of headers in a request.
         public var maximumHeaderCount = 100
         /// How long the head of a request may take to arrive.
         public var headTimeout: Duration = .seconds(10)
         /// How long a connection may stay open without a request.
         public var idleTimeout: Duration = .seconds(60)
-        /// How long a client may take less than 4 KiB of its response, or of what is left of it.
+        /// How long a client may take to read the next 4 KiB of a response, or the rest if that is less.
         public var writeTimeout: Duration = .seconds(30)
-        /// How long a client may send nothing of an upload that it has begun.
+        /// How long a client may pause during an upload.
         public var uploadTimeout: Duration = .seconds(60)
-        /// The proxies that may say who the visitor is.
+        /// The proxies whose forwarding headers are trusted to identify the client.
         public var trustedProxies: [IPNetwork] = []
         /// The proxies that may also tell apps which user has signed in.
         public var signInProxies: [IPNetwork] = []
-        /// Whether files without compressed versions are compressed when they are asked for. For few visitors only.
+        /// Whether files without precompressed variants are compressed on demand. Suitable only for low traffic.
         public var compressesOnDemand = false
-        /// What needs a name and a password.
+        /// The password-protected parts of the site.
         public var privatePages = PrivatePages()
-        /// Is told of each request, but for the node's own. It is called on event loops: it must not block. Nil costs nothing.
+        /// Receives an entry for each request except the node's own; nil disables logging. It is called on event loops
+        /// and must not block.
         public var accessLog: (@Sendable (AccessLogEntry) -> Void)?
-        /// Counts visits; nil costs nothing.
+        /// Collects visit statistics; nil disables them.
         public var visits: VisitStatistics?
-        /// The apps that answer for a part of the addresses.
+        /// The apps to which matching requests are proxied.
         public var apps = AppRegistry()
-        /// HTTPS; nil for none.
+        /// The HTTPS settings; nil disables HTTPS.
         public var https: HTTPSConfiguration?
-        /// How long responses may go on when the server stops or drains.
+        /// How long in-flight responses may continue during a shutdown or drain.
         public var shutdownTimeout: Duration = .seconds(10)
 
-        /// All defaults.
+        /// Creates the default configuration.
         public init() {}
     }
 
-    /// How the server answers over HTTPS, besides HTTP.
+    /// The settings for serving HTTPS in addition to HTTP.
     public struct HTTPSConfiguration: Sendable {
         /// The TCP port; 0 lets the system choose one.
         public var port: UInt16
-        /// What it shows to browsers. As long as there is none, connections are closed.
+        /// The server's certificates. While there is none, new connections are closed.
         public var certificates: ServerCertificateStore
-        /// Whether visitors are sent here from HTTP.
+        /// Whether HTTP requests are redirected to HTTPS.
         public var redirectsHTTP = false
-        /// Whether browsers are told to use only HTTPS for a year, even for links with `http://`.
+        /// Whether responses carry `Strict-Transport-Security`, which makes browsers use only HTTPS for a year.
         public var sendsHSTS = false
-        /// Is told whether the port can be had, each time that this changes. The server goes on without it, and tries again.
+        /// Called whenever the result of binding the port changes. After a failure, the server continues with HTTP only
+        /// and retries.
         public var onBindResult: @Sendable (Result<[Wire.SocketAddress], BindError>) -> Void
 
-        /// HTTPS on this port.
+        /// Creates the settings for HTTPS on `port`.
         public init(
             port: UInt16 = 443, certificates: ServerCertificateStore,
             onBindResult: @escaping @Sendable (Result<[Wire.SocketAddress], BindError>) -> Void = { _ in }
@@ -96,7 +100,7 @@ public struct HTTPServer: Service {
     private let shared = SharedServerState()
     private let onListening: @Sendable ([Wire.SocketAddress]) -> Void
 
-    /// A server for this site. `onListening` is told the addresses each time that ``run()`` has begun to listen.
+    /// Creates a server for `site`. `onListening` receives the bound addresses each time ``run()`` starts listening.
     public init(
         configuration: Configuration, site: ServedSite, endpoints: NodeEndpoints, logger: Logger,
         onListening: @escaping @Sendable ([Wire.SocketAddress]) -> Void = { _ in }
@@ -108,61 +112,65 @@ public struct HTTPServer: Service {
         self.onListening = onListening
     }
 
-    /// Where the server listens now, with the port that the system chose for port 0; empty while it does not.
+    /// The addresses being listened on, with the actual port if 0 was configured; empty while the server isn't running.
     public var boundAddresses: [Wire.SocketAddress] { shared.addresses.withLock { $0 } }
 
-    /// What the server has done since it began to listen, and does now.
+    /// A snapshot of the server's request and connection counters.
     public struct TrafficStatistics: Hashable, Sendable {
-        /// Requests answered, whatever the status.
+        /// The number of requests answered, with any status.
         public var requests: UInt64 = 0
-        /// Connections open now.
+        /// The number of open connections.
         public var openConnections = 0
-        /// Connections on which a request or its response was under way when they were last looked at: half a second
-        /// ago at most, 50 ms while the server drains or stops. The node's own requests to itself are not counted.
+        /// The number of connections with a request or response in flight, excluding the node's own requests.
+        ///
+        /// The value is at most half a second old, or 50 ms during a drain or shutdown.
         public var requestsInFlight = 0
-        /// Requests answered by each thread.
+        /// The number of requests answered by each event loop.
         var requestsPerLoop: [UInt64] = []
 
-        /// Nothing done yet.
+        /// Creates a snapshot with all counters at zero.
         public init() {}
 
-        /// Whether each of the server's threads has answered somebody since `earlier`.
+        /// Whether every event loop has answered at least one request since `earlier`.
         public func hasProgressedOnAllLoops(since earlier: TrafficStatistics) -> Bool {
             !requestsPerLoop.isEmpty && requestsPerLoop.count == earlier.requestsPerLoop.count
                 && zip(requestsPerLoop, earlier.requestsPerLoop).allSatisfy(>)
         }
     }
 
-    /// What the server has done since it last began to listen; nothing before that.
+    /// The counters since the server last started listening; all zero before that.
     public var traffic: TrafficStatistics { shared.traffic }
 
-    /// Tells the ``traffic`` of any moment, and keeps nothing of the server alive but its counters.
+    /// A closure that returns the current ``traffic`` without retaining the site or the configuration.
     public var trafficReader: @Sendable () -> TrafficStatistics {
         let shared = shared
         return { shared.traffic }
     }
 
-    /// Each response is the last on its connection from now on, and idle connections end: clients come anew, to whichever
-    /// node the address leads them. What is under way may go on for `shutdownTimeout`, or, where the drain is not bounded,
-    /// to its end. Never blocks; holds for a later ``run()``, too.
+    /// Starts draining: idle connections close, and all others close after their next response, so that clients
+    /// reconnect to whichever node holds the address.
+    ///
+    /// In-flight requests get `shutdownTimeout` to finish, or unlimited time if `isBounded` is false. Never blocks, and
+    /// also applies to a later ``run()``.
     public func beginDrain(isBounded: Bool = true) {
         let drain = ConnectionDrain(gracePeriod: isBounded ? configuration.shutdownTimeout : nil)
         shared.drain.withLock { $0 = drain }
         shared.server.withLock { $0 }?.beginDrain(within: drain.gracePeriod)
     }
 
-    /// Connections may stay open again.
+    /// Stops draining, so that connections are kept alive again.
     public func endDrain() {
         shared.drain.withLock { $0 = nil }
         shared.server.withLock { $0 }?.endDrain()
     }
 
-    /// How many connections have a request or a response under way (``TrafficStatistics/requestsInFlight``).
+    /// The number of connections with a request or response in flight (``TrafficStatistics/requestsInFlight``).
     public var requestsInFlight: Int { traffic.requestsInFlight }
 
-    /// Serves until the task is cancelled or a graceful shutdown begins; then lets responses under way finish.
+    /// Serves until the task is cancelled or a graceful shutdown begins. A graceful shutdown lets in-flight responses
+    /// finish.
     ///
-    /// Throws a ``BindError`` if it can't listen.
+    /// Throws a ``BindError`` if the server can't listen.
     public func run() async throws {
         let server = try await RunningServer.start(configuration, site: site, endpoints: endpoints, logger: logger)
         shared.addresses.withLock { $0 = server.addresses }
@@ -189,7 +197,7 @@ public struct HTTPServer: Service {
         await server.stop(within: configuration.shutdownTimeout)
     }
 
-    /// Throws what ``run()`` would throw if the configured port can't be had now. Leaves nothing open.
+    /// Binds and closes the configured port, to throw the error that ``run()`` would throw now.
     public static func checkBinding(_ configuration: Configuration) async throws(BindError) {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let result: Result<Void, BindError>
@@ -205,11 +213,11 @@ public struct HTTPServer: Service {
     }
 }
 
-/// Where a server listens and what it has counted, for any thread to read.
+/// The server's mutable state, accessible from any thread.
 private final class SharedServerState: Sendable {
     let addresses = Mutex<[Wire.SocketAddress]>([])
     let counters = Mutex<ServerCounters?>(nil)
-    /// While it runs.
+    /// Nil while the server isn't running.
     let server = Mutex<RunningServer?>(nil)
     let drain = Mutex<ConnectionDrain?>(nil)
 
@@ -224,8 +232,8 @@ private final class SharedServerState: Sendable {
     }
 }
 
-/// Connections are to end.
+/// A request to drain the server's connections.
 struct ConnectionDrain: Sendable {
-    /// After which time they are ended, whatever they do; nil for never.
+    /// The time after which the remaining connections are aborted; nil for no limit.
     let gracePeriod: Duration?
 }

@@ -8,16 +8,16 @@ enum Listener {
     typealias ChannelInitializer = @Sendable (any Channel) -> EventLoopFuture<Void>
     private typealias BootstrapFactory = @Sendable () -> ServerBootstrap
 
-    /// Listens on the configured addresses, on all of them or on none.
+    /// Binds all configured addresses, or none if one fails.
     ///
-    /// A listed address need not be there: a floating address is here today and elsewhere tomorrow, and the server must
-    /// listen before it comes. So that the node itself can always ask, loopback is heard too.
+    /// An address need not be assigned yet, because the server must already listen when a floating address arrives.
+    /// Loopback is always included, for the node's own health checks.
     static func bind(
         _ configuration: HTTPServer.Configuration, port: UInt16? = nil, on group: MultiThreadedEventLoopGroup,
         exhaustionMonitor: DescriptorExhaustionMonitor? = nil, initializer: @escaping ChannelInitializer
     ) async throws(BindError) -> [any Channel] {
         let wantedPort = port ?? configuration.port
-        // A new one for each socket: options that are set on one stay with it.
+        // Each socket needs a new bootstrap, because a bootstrap keeps the options set on it.
         let bootstrap: BootstrapFactory = {
             Self.makeBootstrap(group, backlog: configuration.backlog, exhaustionMonitor, initializer)
         }
@@ -26,7 +26,7 @@ enum Listener {
         }
         let addresses = includingLoopback(configuration.addresses)
         for _ in 0..<10 where wantedPort == 0 {
-            // The system chooses a port that is free at the first address. At the others, somebody may have it.
+            // The kernel picks a port that is free on the first address, but it may be in use on the others.
             do throws(BindError) { return try await bind(bootstrap, to: addresses, port: 0) } catch {
                 guard case .portInUse = error else { throw error }
             }
@@ -34,7 +34,7 @@ enum Listener {
         return try await bind(bootstrap, to: addresses, port: wantedPort)
     }
 
-    /// Listens on all of these addresses, or on none.
+    /// Binds all of `addresses`, or none if one fails.
     private static func bind(
         _ bootstrap: BootstrapFactory, to addresses: [IPAddress], port wantedPort: UInt16
     ) async throws(BindError) -> [any Channel] {
@@ -53,7 +53,7 @@ enum Listener {
         return channels
     }
 
-    /// The addresses listed, and 127.0.0.1 if nothing among them reaches the node by loopback.
+    /// The listed addresses, plus 127.0.0.1 unless one of them already covers loopback.
     private static func includingLoopback(_ listed: [IPAddress]) -> [IPAddress] {
         let hasLoopback = listed.contains { ip in
             switch ip {
@@ -64,7 +64,7 @@ enum Listener {
         return hasLoopback ? listed : listed + [.v4(0x7F00_0001)]
     }
 
-    /// All addresses of both families by one socket; those of IPv4 where the system has no IPv6.
+    /// Binds one dual-stack wildcard socket, falling back to IPv4 if the system has no IPv6.
     private static func bindWildcard(_ bootstrap: BootstrapFactory, port: UInt16) async throws(BindError) -> any Channel
     {
         do throws(BindError) {
@@ -86,7 +86,7 @@ enum Listener {
             let option = ChannelOptions.Types.SocketOption(level: .ipv6, name: .ipv6_v6only)
             bootstrap = bootstrap.serverChannelOption(option, value: onlyIPv6 ? 1 : 0)
         }
-        // Listens on an address that this machine does not have, or not yet (ip(7), ipv6(7)).
+        // Allows binding an address that isn't assigned to this machine (ip(7), ipv6(7)).
         let (level, name): (NIOBSDSocket.OptionLevel, Int32) =
             address.ip.isIPv4 ? (.ip, Int32(IP_FREEBIND)) : (.ipv6, Int32(IPV6_FREEBIND))
         let freeBind = ChannelOptions.Types.SocketOption(level: level, name: NIOBSDSocket.Option(rawValue: name))
@@ -104,7 +104,7 @@ enum Listener {
     ) -> ServerBootstrap {
         ServerBootstrap(group: group)
             .serverChannelInitializer { channel in
-                // Where the program may, it answers at addresses that another node holds, too.
+                // If the process is privileged enough, also accept connections for addresses that another node holds.
                 let transparent = ChannelOptions.Types.SocketOption(
                     level: .ip, name: .init(rawValue: Int32(IP_TRANSPARENT)))
                 try? channel.syncOptions?.setOption(transparent, value: 1)
@@ -117,7 +117,7 @@ enum Listener {
             .serverChannelOption(.backlog, value: backlog)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelOption(.maxMessagesPerRead, value: 64)
-            // Connections inherit it: set for each, it would cost a system call.
+            // Accepted sockets inherit this option, which saves a system call per connection.
             .serverChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelInitializer { channel in
                 do { try setChildOptions(channel) } catch { return channel.eventLoop.makeFailedFuture(error) }
@@ -125,10 +125,10 @@ enum Listener {
             }
     }
 
-    /// What the bootstrap could set as well, but with a promise for each option of each connection.
+    /// Sets a connection's options synchronously. `childChannelOption` would allocate a promise for each one.
     private static func setChildOptions(_ channel: any Channel) throws {
         guard let options = channel.syncOptions else { return }
-        // The connection itself decides when to read.
+        // The connection's handler decides when to read.
         try options.setOption(.autoRead, value: false)
         try options.setOption(.maxMessagesPerRead, value: 1)
         try options.setOption(.allowRemoteHalfClosure, value: true)
@@ -139,7 +139,7 @@ enum Listener {
 }
 
 extension Wire.SocketAddress {
-    /// An address of NIO's.
+    /// Converts a NIO socket address; nil for a Unix domain socket.
     init?(_ address: NIOCore.SocketAddress) {
         guard let ip = IPAddress(address), let port = address.port else { return nil }
         self.init(ip: ip, port: UInt16(truncatingIfNeeded: port))
@@ -147,7 +147,7 @@ extension Wire.SocketAddress {
 }
 
 extension IPAddress {
-    /// The address of one end of a connection; nil if it has none, as a Unix socket.
+    /// The IP address of a NIO socket address; nil for a Unix domain socket.
     init?(_ socketAddress: NIOCore.SocketAddress) {
         // struct sockaddr_in and struct sockaddr_in6 (ip(7), ipv6(7)).
         switch socketAddress {

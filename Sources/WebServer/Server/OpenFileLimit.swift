@@ -1,11 +1,11 @@
 internal import Glibc
 
-/// The system's limit on open files: each connection takes one descriptor, and a second one while a file is sent.
+/// The process's limit on open files (`RLIMIT_NOFILE`). A connection uses one descriptor, or two while sending a file.
 enum OpenFileLimit {
-    /// What the rest of the process needs.
+    /// Descriptors reserved for the rest of the process.
     private static let reservedDescriptors = 128
 
-    /// How many connections there may be, after the soft limit has been raised as far as needed and allowed.
+    /// Raises the soft limit as far as needed and allowed, and returns how many connections fit within it.
     static func raise(connections: Int) -> Int {
         var limit = rlimit()
         guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else { return connections }

@@ -4,7 +4,7 @@ internal import NIOPosix
 internal import NIOSSL
 internal import Wire
 
-/// A server that listens: its threads, its sockets, and the state of each event loop.
+/// A started server: its event loop group, its listening sockets, and the state of each event loop.
 struct RunningServer: Sendable {
     private let group: MultiThreadedEventLoopGroup
     private let listeners: [any Channel]
@@ -13,7 +13,7 @@ struct RunningServer: Sendable {
     private let logger: Logger
     let counters: ServerCounters
 
-    /// Where it listens.
+    /// The addresses on which the server listens for HTTP.
     let addresses: [Wire.SocketAddress]
 
     static func start(
@@ -83,13 +83,13 @@ struct RunningServer: Sendable {
         }
     }
 
-    /// Listens for HTTPS, and tries again as long as that can't be. Returns when it is cancelled.
+    /// Binds the HTTPS port, retrying until that succeeds or the task is cancelled.
     func bindHTTPS() async { await httpsListener?.run() }
 
-    /// Where it listens for HTTPS now.
+    /// The addresses on which the server currently listens for HTTPS.
     var httpsAddresses: [Wire.SocketAddress] { httpsListener?.addresses ?? [] }
 
-    /// Whether every event loop knows that the server stops: what begins from then on is the last on its connection.
+    /// Whether every event loop has started to stop, so that each further response closes its connection.
     var isStopping: Bool {
         get async {
             for loop in loops {
@@ -100,18 +100,18 @@ struct RunningServer: Sendable {
         }
     }
 
-    /// Every connection ends with what it is doing now, or with its next request.
+    /// Starts draining on all event loops: each connection closes after its current or next request.
     func beginDrain(within gracePeriod: Duration?) {
         let gracePeriod = gracePeriod.map { TimeAmount.nanoseconds($0.wholeNanoseconds) }
         for loop in loops { loop.eventLoop.execute { loop.value.beginDrain(within: gracePeriod) } }
     }
 
-    /// Connections may stay open again.
+    /// Stops draining, so that connections are kept alive again.
     func endDrain() {
         for loop in loops { loop.eventLoop.execute { loop.value.endDrain() } }
     }
 
-    /// Stops listening, lets responses go on for at most this long, then ends everything.
+    /// Stops listening, gives in-flight responses `gracePeriod` to finish, then closes everything.
     func stop(within gracePeriod: Duration) async {
         for listener in listeners { try? await listener.close() }
         await httpsListener?.close()
@@ -130,7 +130,7 @@ struct RunningServer: Sendable {
 }
 
 extension ServerSettings {
-    /// The configuration, within what the system grants.
+    /// Derives the settings from `configuration`, capping the connections at the open file limit.
     init(_ configuration: HTTPServer.Configuration, eventLoopCount: Int, logger: Logger) {
         requestLimits = RequestLimits(
             maxRequestLineLength: configuration.maximumRequestLineLength, maxHeadSize: configuration.maximumHeadSize,

@@ -1,7 +1,7 @@
 public import Releases
 internal import Synchronization
 
-/// Tells somebody which files should be looked at: those that could not be read, and those that nobody has checked.
+/// Reports objects that need an integrity check: those that couldn't be read, and those that haven't been verified yet.
 final class CorruptionReporter: Sendable {
     private let handler = Mutex<(@Sendable (ObjectID, _ isBroken: Bool) -> Void)?>(nil)
 
@@ -11,20 +11,22 @@ final class CorruptionReporter: Sendable {
 }
 
 extension ServedSite {
-    /// From now on, `listener` is told of each object that could not be read for a visitor, and of each large one when it is first
-    /// sent. It is called on event loops: it must not block.
+    /// Sets the handler for objects that need an integrity check.
+    ///
+    /// `handler` receives each object that couldn't be read for a client (`isBroken`), and each large object when it is
+    /// first sent. It is called on event loops and must not block.
     public func onSuspectedCorruption(_ handler: @escaping @Sendable (ObjectID, _ isBroken: Bool) -> Void) {
         corruptionReporter.setHandler(handler)
     }
 }
 
-/// Which of a release's files have been sent since it was prepared.
+/// A bit set of the files of a release that have been sent since it was prepared.
 final class SentFileSet: Sendable {
     private let bits: Mutex<[UInt64]>
 
     init(count: Int) { bits = Mutex(Array(repeating: 0, count: (count + 63) / 64)) }
 
-    /// Whether this is the first time.
+    /// Marks the file at this manifest position as sent. Returns true the first time.
     func insert(_ position: Int) -> Bool {
         bits.withLock { bits in
             guard position / 64 < bits.count else { return false }

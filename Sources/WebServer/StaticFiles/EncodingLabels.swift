@@ -1,8 +1,8 @@
-/// The names that pages give to character encodings, and what browsers take them for (Encoding Standard §4.2).
+/// Maps character encoding labels to their canonical names, as browsers do (Encoding Standard §4.2).
 enum EncodingLabels {
-    /// The encoding that a page names in its own text; nil if browsers don't know the name.
+    /// The canonical encoding for a label declared in a document; nil if browsers don't know the label.
     ///
-    /// Only a name of this table is ever given back, so nothing that a page says gets into a header.
+    /// Only names from the table are returned, so a document can't inject text into a header.
     static func encoding(named label: some Sequence<UInt8>) -> String? {
         var letters = label.map(\.lowercased).drop(while: \.isHTMLWhitespace)
         while letters.last?.isHTMLWhitespace == true { letters.removeLast() }
@@ -17,10 +17,10 @@ enum EncodingLabels {
         return encodings
     }()
 
-    /// The standard's table without what browsers refuse to decode.
+    /// The standard's table, without the encodings that browsers refuse to decode.
     ///
-    /// Who reads a name letter by letter does not read UTF-16, whatever the name says: that is UTF-8 then, by all the
-    /// standards that let a text name its encoding. For the same reason, HTML makes windows-1252 of x-user-defined.
+    /// UTF-16 labels map to UTF-8, as the standards for in-document declarations require: a label that could be read as
+    /// ASCII can't be UTF-16. HTML likewise maps x-user-defined to windows-1252.
     private static let table = [
         (
             "utf-8",
@@ -106,6 +106,6 @@ enum EncodingLabels {
 }
 
 extension UInt8 {
-    /// What HTML and the Encoding Standard call ASCII whitespace.
+    /// Whether this is ASCII whitespace as HTML and the Encoding Standard define it.
     var isHTMLWhitespace: Bool { self == 0x20 || self == 0x09 || self == 0x0A || self == 0x0C || self == 0x0D }
 }

@@ -1,17 +1,17 @@
-/// Looks for what an HTML page says about its own encoding: `<meta charset>`, or `<meta http-equiv=content-type>`.
+/// Finds the encoding that an HTML page declares in `<meta charset>` or `<meta http-equiv=content-type>`.
 ///
-/// It goes the way that the HTML standard prescribes to browsers before they parse a page ("prescan a byte stream to
-/// determine its encoding"), so it finds what they find: nothing in comments, in attributes of other tags, or twice.
+/// Implements "prescan a byte stream to determine its encoding" from the HTML standard, so it agrees with browsers: it
+/// ignores comments, attributes of other tags, and duplicate attributes.
 struct EncodingPrescan {
     private let bytes: [UInt8]
     private var position = 0
 
     private var byte: UInt8? { position < bytes.count ? bytes[position] : nil }
 
-    /// `bytes` is the beginning of a page, as far as it is to be looked at.
+    /// `bytes` is the prefix of the page to scan.
     init(_ bytes: [UInt8]) { self.bytes = bytes }
 
-    /// The encoding that the page names; nil if it names none that browsers know.
+    /// Scans for the declared encoding; nil if the page declares none that browsers know.
     mutating func findEncoding() -> String? {
         while let byte {
             if byte == UInt8(ascii: "<"), let found = scanMarkup() { return found }
@@ -20,7 +20,7 @@ struct EncodingPrescan {
         return nil
     }
 
-    /// Goes to the end of the tag or comment that begins here. Gives the encoding if it names one.
+    /// Advances to the end of the current tag or comment, and returns the encoding if it declares one.
     private mutating func scanMarkup() -> String? {
         if isAt("<!--") {
             // `<!-->` is a whole comment.
@@ -41,7 +41,7 @@ struct EncodingPrescan {
         var names: Set<String> = []
         var isContentType = false
         var encoding: String?
-        // An encoding in `content` counts only beside `http-equiv=content-type`. Nil: there is no encoding yet.
+        // An encoding in `content` counts only with `http-equiv=content-type`. Nil until an encoding is found.
         var needsContentType: Bool?
         while let (name, value) = readAttribute() {
             guard names.insert(name).inserted else { continue }
@@ -55,12 +55,12 @@ struct EncodingPrescan {
             default: break
             }
         }
-        // A tag that does not end within these bytes says nothing.
+        // Ignore a tag that is cut off by the end of the prefix.
         guard byte != nil, let needsContentType, isContentType || !needsContentType else { return nil }
         return encoding
     }
 
-    /// The next attribute of this tag, in lower case; nil at the tag's end.
+    /// Reads the next attribute of the current tag, lowercased; nil at the end of the tag.
     private mutating func readAttribute() -> (name: String, value: ArraySlice<UInt8>)? {
         skip { $0.isHTMLWhitespace || $0 == slash }
         guard let first = byte, first != UInt8(ascii: ">") else { return nil }
@@ -84,7 +84,7 @@ struct EncodingPrescan {
         return bytes[start..<position].map(\.lowercased)
     }
 
-    /// `text/html; charset=iso-8859-1`, in all the ways in which people have written it.
+    /// Leniently extracts the charset from a value such as `text/html; charset=iso-8859-1`.
     private static func encoding(inContent content: ArraySlice<UInt8>) -> String? {
         var rest = content
         while let found = rest.after("charset") {
@@ -104,12 +104,12 @@ struct EncodingPrescan {
         while let byte, isSkipped(byte) { position += 1 }
     }
 
-    /// Whether these letters, in lower case, are next, whatever the case of the page's own.
+    /// Whether the input continues with `text`, ignoring case. `text` must be lowercase.
     private func isAt(_ text: String) -> Bool {
         bytes[position...].prefix(text.utf8.count).lazy.map(\.lowercased).elementsEqual(text.utf8)
     }
 
-    /// Whether a letter is next, perhaps after a slash.
+    /// Whether the current `<` starts an opening or closing tag.
     private var isAtTag: Bool {
         let rest = bytes[(position + 1)...]
         let name = rest.first == slash ? rest.dropFirst() : rest

@@ -1,18 +1,18 @@
 internal import SiteRules
 
-/// The fields that all responses with a file have in common: what is known of it, and what the site's `_headers` says.
+/// The headers shared by all responses for one file: its metadata, plus the site's `_headers` rules.
 struct FileHeaders: Sendable {
     var contentType: String
     var cacheControl: String
-    /// Names the release that the file is from.
+    /// The short ID of the release that contains the file.
     var release: String
-    /// Whether there are compressed versions, so that caches must ask which is meant.
+    /// Whether compressed variants exist, so that responses need `Vary: Accept-Encoding`.
     var variesByEncoding = false
-    /// The coding of a file that the site has compressed itself, and declares in `_headers`.
+    /// The `Content-Encoding` that `_headers` declares for a precompressed file.
     var declaredEncoding: String?
     var changes = HeaderChanges()
 
-    /// Against guessing what a file is, and against telling other sites more than the own name.
+    /// Default security headers: no MIME sniffing, and only the origin as referrer for other sites.
     private static let defaults: [(name: StaticString, key: String, value: String)] = [
         ("X-Content-Type-Options", "x-content-type-options", "nosniff"),
         ("Referrer-Policy", "referrer-policy", "strict-origin-when-cross-origin"),
@@ -20,7 +20,7 @@ struct FileHeaders: Sendable {
 
     var isHTML: Bool { contentType.hasPrefix("text/html") }
 
-    /// Adds the fields of the content itself.
+    /// Adds the content headers and the common ones.
     func addAll(_ head: inout ResponseHead) {
         head.isHTML = isHTML
         if changes.keepsDefault("content-type") { head.add("Content-Type", contentType) }
@@ -28,7 +28,7 @@ struct FileHeaders: Sendable {
         addCommon(to: &head)
     }
 
-    /// Adds the fields that also belong to 304.
+    /// Adds the headers that a 304 response also carries.
     func addCommon(to head: inout ResponseHead) {
         if changes.keepsDefault("cache-control") { head.add("Cache-Control", cacheControl) }
         head.add(PreparedFile.releaseHeader, release)

@@ -1,32 +1,33 @@
 internal import NIOCore
 internal import Releases
 
-/// One form in which a file is sent: as it is, or compressed.
+/// One representation of a file: uncompressed, or in one content coding.
 struct FileVariant: Sendable {
-    /// Where its bytes are.
+    /// The location of the variant's bytes.
     struct Source: Sendable {
-        /// The path of the file, without a slash at its beginning; nothing for a compressed version.
+        /// The file's path without a leading slash; empty for a part of a packed object.
         let path: String
         let object: ObjectID
         let objectSize: UInt64
-        /// Which of the object's bytes it is.
+        /// The variant's byte range within the object.
         let range: Range<UInt64>
-        /// The bytes, if they are kept in memory.
+        /// The bytes, if they are cached in memory.
         var content: ByteBuffer?
 
-        /// All of a file.
+        /// A whole file.
         init(_ file: SiteFile, content: ByteBuffer?) {
             path = file.path
             (object, objectSize, range, self.content) = (file.object, file.size, 0..<file.size, content)
         }
 
-        /// Compressed bytes of a file, which are in memory alone.
+        /// A file that was compressed on demand and exists only in memory.
         init(_ source: Source, compressed content: ByteBuffer) {
             (path, object, objectSize) = (source.path, source.object, source.objectSize)
             (range, self.content) = (0..<UInt64(content.readableBytes), content)
         }
 
-        /// A part of an object, whose bytes may be in memory.
+        /// A range of a packed object, which holds a file's compressed variants. `content` is the whole object, if
+        /// cached.
         init(_ packed: Manifest.Entry, _ range: Range<UInt64>, of content: ByteBuffer?) {
             path = ""
             (object, objectSize, self.range) = (packed.object, packed.size, range)
@@ -36,9 +37,9 @@ struct FileVariant: Sendable {
 
     let coding: CompressedVariants.Coding?
     let source: Source
-    /// With its quotes.
+    /// The entity tag, including its quotes.
     let etag: [UInt8]
-    /// The head of all of it, and of 304.
+    /// The head of the 200 response.
     let head: ResponseHead
     let notModifiedHead: ResponseHead
 
@@ -59,12 +60,12 @@ struct FileVariant: Sendable {
         self.notModifiedHead = notModified.withHTTP2Cache
     }
 
-    /// The same with other fields.
+    /// A copy with different headers.
     func with(_ headers: FileHeaders) -> FileVariant {
         FileVariant(source, coding, etag: String(decoding: etag, as: UTF8.self), headers: headers)
     }
 
-    /// The head of a part of it (RFC 9110 §15.3.7).
+    /// The head of a 206 response for `range` (RFC 9110 §15.3.7).
     func partialHead(_ range: Range<UInt64>, _ headers: FileHeaders) -> ResponseHead {
         var head = ResponseHead(.partialContent)
         head.add("Content-Length", String(range.count))
@@ -73,7 +74,7 @@ struct FileVariant: Sendable {
         return head
     }
 
-    /// Its head as the page of another status: without ranges, and nothing to compare it with later.
+    /// The head for serving the file as an error page with `status`: no `Accept-Ranges` and no `ETag`.
     func errorPageHead(_ status: ResponseStatus, _ headers: FileHeaders) -> ResponseHead {
         var head = ResponseHead(status)
         head.add("Content-Length", String(size))

@@ -1,23 +1,26 @@
-/// Tells names with a hash of the file's content in them, as build tools make them: `app.3f9ac1d2.js`, `index-BXk3dJ2a.css`. Such a
-/// file never changes, so that of another release can't be a wrong answer, and pages that were loaded a moment ago ask for it.
+/// Recognizes file names with a content hash, as build tools generate them: `app.3f9ac1d2.js`, `index-BXk3dJ2a.css`.
+///
+/// Such a file never changes, so it can safely be served from an adjacent release to pages that were loaded around a
+/// switch.
 enum HashedFileName {
-    /// The shortest hash that tools put into names.
+    /// The length of the shortest hash that build tools use.
     private static let minHashLength = 8
 
-    /// Whether the last part of a path has such a name.
+    /// A loose test of whether the last component of `path` contains a hash.
     static func mayContainHash(in path: String) -> Bool {
         let name = path[(path.lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex)...]
         let segments = name.utf8.split(omittingEmptySubsequences: true) { separators.contains($0) }
-        // The last is the type of the file.
+        // The last segment is the file extension.
         return segments.dropLast().contains(where: mayBeHash)
     }
 
-    /// Whether browsers may keep what is at a path for a year, without asking again. That it is a hash must be certain: `iPhone13Pro`
-    /// and `20240315a` are none.
+    /// A strict test of whether browsers may cache `path` for a year without revalidating.
+    ///
+    /// The hash must be unmistakable: `iPhone13Pro` and `20240315a` don't qualify.
     static func isImmutable(_ path: String) -> Bool {
         let name = path[(path.lastIndex(of: "/").map(path.index(after:)) ?? path.startIndex)...]
         let segments = name.utf8.split(omittingEmptySubsequences: true) { separators.contains($0) }
-        // Programs name pages by numbers that stay when their content changes; others are UUIDs.
+        // HTML pages are often named by IDs that survive content changes, and a UUID isn't a content hash.
         guard let fileExtension = segments.last,
             !["html", "htm"].contains(where: { fileExtension.elementsEqual($0.utf8) }),
             !hasUUID(segments)
@@ -28,12 +31,13 @@ enum HashedFileName {
             || isBundlerOutput(name, in: path[..<name.startIndex], fileExtension)
     }
 
-    /// Whether a script or a style sheet is from a program that names all that it makes by a hash: then what looks like one is one.
+    /// Whether this is a script or style sheet from a bundler that hashes all its output, so that weaker evidence
+    /// suffices.
     private static func isBundlerOutput(_ name: Substring, in folder: Substring, _ fileExtension: Substring.UTF8View)
         -> Bool
     {
         guard ["js", "mjs", "css"].contains(where: { fileExtension.elementsEqual($0.utf8) }) else { return false }
-        // A hash may have hyphens in it, too.
+        // The hash itself may contain hyphens.
         let stem = name.utf8.dropLast(fileExtension.count + 1)
         guard stem.count > minHashLength, let separator = stem.dropLast(minHashLength).last,
             separators.contains(separator)
@@ -43,7 +47,7 @@ enum HashedFileName {
         let (hash, first) = (stem.suffix(minHashLength), stem.prefix { !separators.contains($0) })
         let classes = Set(hash.map(characterClass))
         if classes.isSubset(of: [0, 2]) {
-            // As esbuild and Angular write it. Without a digit, it may be a word.
+            // The style of esbuild and Angular. Without a digit, it could be a word.
             return classes.count == 2 && bundleNames.contains { first.elementsEqual($0.utf8) }
         }
         return bundlerFolders.contains(where: folder.hasSuffix) && classes.contains(2)
@@ -51,15 +55,15 @@ enum HashedFileName {
             && classTransitions(in: hash) >= (classes.contains(0) ? 4 : 6) && !(classes.contains(3) && hasWord(hash))
     }
 
-    /// Whether a capital and two small letters follow each other, as in `Top-Menu`.
+    /// Whether an uppercase letter is followed by two lowercase ones, as in `Top-Menu`.
     private static func hasWord(_ text: Substring.UTF8View) -> Bool {
         let classes = text.map { $0 == UInt8(ascii: "_") ? 3 : characterClass($0) }
         return classes.indices.contains { classes[$0...].starts(with: [2, 1, 1]) }
     }
 
-    /// Parts of a program, as its build names them.
+    /// The names that bundlers give to their output files.
     private static let bundleNames = ["chunk", "main", "polyfills", "styles", "scripts"]
-    /// Where Vite, Astro, SvelteKit and Next.js put what they make.
+    /// The output folders of Vite, Astro, SvelteKit and Next.js.
     private static let bundlerFolders = [
         "/assets/", "/_astro/", "/_app/immutable/chunks/", "/_app/immutable/entry/", "/_app/immutable/nodes/",
         "/_app/immutable/assets/", "/_next/static/chunks/", "/_next/static/css/",
@@ -70,7 +74,7 @@ enum HashedFileName {
         return lengths.indices.contains { lengths[$0...].starts(with: [8, 4, 4, 4, 12]) }
     }
 
-    /// As webpack, Hugo and Rails write it.
+    /// Whether `segment` is a hexadecimal hash in the style of webpack, Hugo and Rails.
     private static func isHexadecimalHash(_ segment: Substring.UTF8View) -> Bool {
         guard segment.count >= minHashLength,
             segment.allSatisfy({ characterClass($0) == 0 || ("a"..."f").contains(UnicodeScalar($0)) })
@@ -80,23 +84,24 @@ enum HashedFileName {
         return classTransitions(in: segment) >= (segment.count >= 16 ? 2 : 3)
     }
 
-    /// Eight letters and digits, as Vite and esbuild write them: capitals, small letters and digits in turn, or capitals and digits.
+    /// Whether `segment` is an eight-character hash in the style of Vite and esbuild: a mix of digits, uppercase and
+    /// optionally lowercase letters.
     private static func isShortHash(_ segment: Substring.UTF8View) -> Bool {
         let classes = segment.map(characterClass)
         guard segment.count == minHashLength, !classes.contains(3), classes.contains(0), classes.contains(2) else {
             return false
         }
-        // Four of a kind in a row are a word or a year.
+        // Four characters of one class in a row suggest a word or a year.
         let hasWord = (0...4).contains { start in Set(classes[start..<start + 4]).count == 1 }
         return !hasWord && classTransitions(in: segment) >= 4
     }
 
-    /// How often digits follow letters, or letters of one kind those of another.
+    /// The number of adjacent characters whose classes differ.
     private static func classTransitions(in segment: Substring.UTF8View) -> Int {
         zip(segment, segment.dropFirst()).count { characterClass($0) != characterClass($1) }
     }
 
-    /// 0 for a digit, 1 for a small letter, 2 for a capital, 3 for anything else.
+    /// 0 for a digit, 1 for a lowercase letter or underscore, 2 for an uppercase letter, 3 for anything else.
     private static func characterClass(_ byte: UInt8) -> Int {
         switch byte {
         case UInt8(ascii: "0")...UInt8(ascii: "9"): 0
@@ -108,7 +113,8 @@ enum HashedFileName {
 
     private static let separators: Set<UInt8> = [UInt8(ascii: "."), UInt8(ascii: "-")]
 
-    /// Letters alone are a word, and digits alone a date.
+    /// Whether `segment` is long enough and mixes digits with other characters. Letters alone suggest a word, digits
+    /// alone a date.
     private static func mayBeHash(_ segment: Substring.UTF8View) -> Bool {
         guard segment.count >= minHashLength else { return false }
         let digits = segment.count { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }

@@ -2,17 +2,18 @@ internal import NIOCore
 internal import Releases
 internal import Synchronization
 
-/// Compresses files when they are asked for: a site that changes all the time has no compressed versions of its own.
+/// Gzips files on demand, for a site that changes constantly and so has no precompressed variants.
 ///
-/// It works on event loops, so it is for a server with few visitors.
+/// Compression runs on the event loop, so it suits only servers with little traffic.
 final class OnDemandCompressor: Sendable {
-    /// By the file's content; nil where compression does not pay.
+    /// The compressed bytes by object; nil where compression doesn't pay off.
     private let cache = Mutex<[ObjectID: ByteBuffer?]>([:])
     private static let maxCacheEntries = 1000
     /// A smaller file fits into one packet anyway.
     private static let minFileSize = 1024
 
-    /// The version of a file that the client gets, if it is worth compressing: the answer then says that others may get another.
+    /// The gzip or identity variant for this request, with `Vary` set; nil for a range request or a file that isn't
+    /// compressed here.
     func variant(of file: PreparedFile, for head: RequestHead, in bytes: Span<UInt8>) -> FileVariant? {
         guard head.range == nil, let compressed = gzipped(file) else { return nil }
         let headers = headers(of: file)
@@ -25,14 +26,14 @@ final class OnDemandCompressor: Sendable {
             FileVariant.Source(file.identity.source, compressed: compressed), .gzip, etag: etag, headers: headers)
     }
 
-    /// The fields of a file's answers, also of those with a part of it.
+    /// The headers for all responses with `file`, including partial ones.
     func headers(of file: PreparedFile) -> FileHeaders {
         var headers = file.headers
         headers.variesByEncoding = headers.variesByEncoding || gzipped(file) != nil
         return headers
     }
 
-    /// Nil if the file is not worth compressing, or the site has compressed versions of its own.
+    /// The gzipped content; nil if the file isn't in memory, isn't worth compressing, or is precompressed.
     private func gzipped(_ file: PreparedFile) -> ByteBuffer? {
         guard file.compressed.isEmpty, file.headers.declaredEncoding == nil, let content = file.identity.source.content,
             content.readableBytes >= Self.minFileSize

@@ -2,20 +2,20 @@ internal import NIOCore
 internal import Releases
 internal import SiteRules
 
-/// A file of the site with all that its responses have in common, made when it is first asked for.
+/// A site file with its variants and precomputed response heads, built on first request.
 final class PreparedFile: Sendable {
     let headers: FileHeaders
-    /// The file as it is.
+    /// The uncompressed variant.
     let identity: FileVariant
-    /// In the order in which they are preferred.
+    /// The compressed variants, in order of preference.
     let compressed: [FileVariant]
-    /// Who may see it; nil if everybody may.
+    /// The credentials that `_headers` requires; nil for a public file.
     let credentials: Credentials?
     private let reservations: [MemoryReservation]
-    /// Whose bytes these are.
+    /// The prepared file whose bytes and reservations this one shares.
     private let base: PreparedFile?
 
-    /// Says which release a response is from.
+    /// The header that names the release a response comes from.
     static let releaseHeader: StaticString = "X-Release"
 
     init(
@@ -26,17 +26,17 @@ final class PreparedFile: Sendable {
         (self.credentials, self.reservations, base) = (credentials, reservations, nil)
     }
 
-    /// The same bytes with other fields.
+    /// Shares the bytes of `base`, with different headers.
     init(_ base: PreparedFile, with headers: FileHeaders, credentials: Credentials?) {
         identity = base.identity.with(headers)
         compressed = headers.declaredEncoding != nil ? [] : base.compressed.map { $0.with(headers) }
         (self.headers, self.credentials, reservations, self.base) = (headers, credentials, [], base)
     }
 
-    /// The version that a request gets.
+    /// Negotiates the variant for a request.
     ///
-    /// A part is one of the file as it is: many programs that ask for one say also that they accept compression, and don't expect it
-    /// here. Only who has begun with a compressed version goes on with it.
+    /// A range request gets the uncompressed file, because many clients send `Accept-Encoding` but don't expect a
+    /// compressed range. The exception is an `If-Range` that resumes a compressed variant.
     func variant(for head: RequestHead, in bytes: Span<UInt8>) -> FileVariant {
         guard !compressed.isEmpty, let field = head.acceptEncoding else { return identity }
         let accepted = AcceptEncoding(field, and: head.extraAcceptEncodings, in: bytes)

@@ -1,10 +1,10 @@
 internal import Glibc
 internal import Synchronization
 
-/// The files that were asked for lately, by request path, ready to be sent.
+/// A cache of recently requested files, keyed by request path.
 ///
-/// All event loops ask it for each request, so it holds its lock for a look into a dictionary and no longer. It forgets
-/// by halves: when one generation is full, the one before it goes, except for what was asked for again.
+/// All event loops use it for every request, so the lock covers only a dictionary lookup. Two generations approximate
+/// LRU: when the young one is full, the old one is evicted, except for files that were requested again.
 final class PreparedFileCache: Sendable {
     private typealias Files = [PathKey: PreparedFile]
 
@@ -12,7 +12,7 @@ final class PreparedFileCache: Sendable {
         var young = Files(minimumCapacity: PreparedFileCache.generationSize)
         var old: Files = [:]
 
-        /// Adds a file, and gives back what is to be freed.
+        /// Inserts a file, and returns the evicted entries for the caller to free outside the lock.
         mutating func insert(_ file: PreparedFile, at path: PathKey) -> Files {
             young[path] = file
             guard young.count >= PreparedFileCache.generationSize else { return [:] }
@@ -21,12 +21,12 @@ final class PreparedFileCache: Sendable {
         }
     }
 
-    /// How many files a generation has. Each takes about a kilobyte beside its content.
+    /// The number of files per generation. Each takes about a kilobyte in addition to its content.
     static let generationSize = 1024
 
     private let files = Mutex(Generations())
 
-    /// The file that the path was last answered with, unless that was long ago.
+    /// The cached file for `path`, which a hit promotes to the young generation.
     subscript(path: String) -> PreparedFile? {
         let path = PathKey(path)
         let (file, evicted): (PreparedFile?, Files) = files.withLock { files in
@@ -34,19 +34,19 @@ final class PreparedFileCache: Sendable {
             guard let file = files.old[path] else { return (nil, [:]) }
             return (file, files.insert(file, at: path))
         }
-        // Freed now that the lock is open.
+        // Free the evicted entries outside the lock.
         _ = consume evicted
         return file
     }
 
-    /// From now on, `path` has this file.
+    /// Caches `file` for `path`.
     func insert(_ file: PreparedFile, at path: String) {
         let evicted = files.withLock { $0.insert(file, at: PathKey(path)) }
         _ = consume evicted
     }
 }
 
-/// A path that is compared by its bytes. A String alone would take é for e + accent, and would pay for it.
+/// A path that is compared bytewise. `String` equality would apply Unicode normalization, which is wrong here and slow.
 private struct PathKey: Hashable {
     let text: String
 
@@ -66,7 +66,7 @@ private struct PathKey: Hashable {
         withBytes { hasher.combine(bytes: UnsafeRawBufferPointer($0)) }
     }
 
-    /// The bytes where they are. A string of Swift's own, and Linux has no other, always has them in one piece.
+    /// Calls `body` with the UTF-8 bytes. This doesn't copy for native strings, the only kind on Linux.
     private func withBytes<Result>(_ body: (UnsafeBufferPointer<UInt8>) -> Result) -> Result {
         text.utf8.withContiguousStorageIfAvailable(body) ?? Array(text.utf8).withUnsafeBufferPointer(body)
     }

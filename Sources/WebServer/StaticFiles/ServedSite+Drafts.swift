@@ -3,22 +3,24 @@ internal import Synchronization
 public import Wire
 
 extension ServedSite {
-    /// A release that a browser gets instead of the site, once it has opened the draft's address.
+    /// An unpublished release that a browser gets instead of the site after opening the draft's URL.
     public struct Draft: Sendable {
-        /// The end of the address, and what the browser's cookie says.
+        /// The last component of the draft's URL, also stored in the cookie.
         let key: String
-        /// Nil as long as this node does not have all of it.
+        /// Nil until this node has all of the draft's objects.
         let content: SiteContent?
-        /// Whose site it is to be; nil for the main one.
+        /// The virtual host that the draft is for; nil for the main site.
         let host: HostName?
 
-        /// The draft with this key, for the site of `host` or the main one. `site` is nil as long as this node does not have all of it.
+        /// Creates a draft for the site of `host`, or for the main site. `site` is nil until this node has all of its
+        /// objects.
         public init(key: String, site: PreparedRelease?, host: HostName? = nil) {
             (self.key, content, self.host) = (key, site?.content, host)
         }
     }
 
-    /// Does all that takes time before a draft can be shown. Few see it, so nothing of it is kept in memory.
+    /// Does the slow work needed before a draft can be served. Drafts get little traffic, so their files aren't cached
+    /// in memory.
     public func prepareDraft(_ manifest: Manifest, from store: ObjectStore) throws(StoreError) -> PreparedRelease {
         if let known = drafts.withLock({ $0 }).lazy.compactMap(\.content).first(where: { $0.release == manifest.id }) {
             return PreparedRelease(content: known)
@@ -31,7 +33,7 @@ extension ServedSite {
                 isDraft: true))
     }
 
-    /// Shows these drafts, and no others, to browsers that have opened them.
+    /// Replaces the drafts that browsers can open.
     public func setDrafts(_ drafts: [Draft]) {
         let previous = self.drafts.withLock { current in
             defer { current = drafts }

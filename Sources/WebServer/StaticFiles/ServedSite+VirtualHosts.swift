@@ -1,21 +1,22 @@
 internal import Synchronization
 public import Wire
 
-/// Hosts that have a site of their own: what is asked for at another host comes from the main site.
+/// Virtual hosts: host names with their own site. All other hosts get the main site.
 extension ServedSite {
     struct VirtualHosts {
-        /// By the host's name, also those that are not freed yet.
+        /// The sites by host name, including removed ones that haven't been freed yet.
         var sites: [String: ServedSite] = [:]
         var enabled: Set<String> = []
-        /// Other names for some of them.
+        /// Maps alias names to host names.
         var aliases: [String: String] = [:]
         var options: [String: SiteOptions] = [:]
     }
 
-    /// What is kept in memory of each: a Pi may have several, and the main site has the larger part.
+    /// The cache budget of each virtual host. It is smaller than the main site's, because a Pi may have several.
     private static var virtualHostBudget: MemoryBudget { MemoryBudget(preloadedBytes: 1 << 20, onDemandBytes: 2 << 20) }
 
-    /// These hosts have a site of their own from now on, and no others. One that is new answers 503 until its site is activated.
+    /// Sets which hosts have their own site. A new one responds with 503 until its site is activated.
+    ///
     /// Nothing is freed here, so any thread may call this.
     public func setVirtualHosts(_ names: [HostName]) {
         virtualHosts.withLock { hosts in
@@ -29,7 +30,7 @@ extension ServedSite {
         hasVirtualHosts.store(!names.isEmpty, ordering: .relaxed)
     }
 
-    /// Frees the sites of hosts that have none any more. That takes a while.
+    /// Frees the sites of removed virtual hosts. This can be slow.
     public func freeRemovedHosts() {
         let removed = virtualHosts.withLock { hosts in
             let removed = hosts.sites.filter { !hosts.enabled.contains($0.key) }
@@ -39,7 +40,7 @@ extension ServedSite {
         withExtendedLifetime(removed) {}
     }
 
-    /// What hosts' sites do beyond what their files say, and under which other names they are found. It may change at any time.
+    /// Sets the aliases and options of all virtual hosts. May be called at any time.
     public func configureHosts(_ all: [(host: HostName, names: [HostName], options: SiteOptions)]) {
         virtualHosts.withLock { hosts in
             (hosts.aliases, hosts.options) = ([:], [:])
@@ -51,24 +52,25 @@ extension ServedSite {
         }
     }
 
-    /// The other names under which the sites of these hosts are found, in the order of the alphabet.
+    /// The aliases of these hosts, sorted alphabetically.
     public func aliases(of names: [HostName]) -> [HostName] {
         let wanted = Set(names.map(\.description))
         let aliases = virtualHosts.withLock { $0.aliases }
         return aliases.filter { wanted.contains($0.value) }.keys.compactMap { HostName($0) }.sorted()
     }
 
-    /// A host's own site; nil if it has none.
+    /// The site of a virtual host; nil if the host has none.
     public func virtualHostSite(of host: HostName) -> ServedSite? {
         virtualHosts.withLock { $0.sites[host.description] }
     }
 
-    /// What the site of a host does beyond what its files say, whether anybody has published it or not.
+    /// The options of a virtual host, even if it has no published site yet.
     func options(of host: HostName) -> SiteOptions {
         virtualHosts.withLock { $0.options[host.description] } ?? SiteOptions()
     }
 
-    /// The name of the host whose site visitors get who asked for this one, in small letters and without a port; nil for this site.
+    /// The virtual host that serves `host`, directly or by alias; nil for the main site. `host` must be lowercase and
+    /// without a port.
     func canonicalHost(of host: String) -> String? {
         let name = host.hasSuffix(".") ? String(host.dropLast()) : host
         return virtualHosts.withLock { hosts in
@@ -76,7 +78,7 @@ extension ServedSite {
         }
     }
 
-    /// The site that visitors get who asked for this host, in small letters and without a port; nil for this one.
+    /// The virtual host site that serves `host`; nil for the main site. `host` must be lowercase and without a port.
     func virtualHostSite(serving host: String) -> ServedSite? {
         canonicalHost(of: host).flatMap { name in virtualHosts.withLock { $0.sites[name] } }
     }

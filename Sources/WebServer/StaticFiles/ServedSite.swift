@@ -4,20 +4,20 @@ public import Releases
 internal import SiteRules
 internal import Synchronization
 
-/// What is served now: a release, or a page that says why there is none.
+/// The site being served: the active release, or the reason why there is none.
 ///
-/// The change from one to the next is a single assignment: a request is answered wholly from one of them.
+/// Switching releases is a single assignment, so each request is served entirely from one release.
 public final class ServedSite: Sendable {
-    /// How much of a site is kept in memory.
+    /// The limits for caching a site's files in memory.
     public struct MemoryBudget: Sendable {
-        /// How many bytes of content in all.
+        /// The number of bytes for small files that are preloaded.
         public var preloadedBytes: Int
-        /// The largest file that is kept; larger ones are sent from the disk by `sendfile`.
+        /// The size of the largest cached file. Larger ones are sent from disk with `sendfile`.
         public var maxFileSize: Int
-        /// How many bytes more for files that visitors have asked for lately.
+        /// The number of additional bytes for files that are cached on request.
         public var onDemandBytes: Int
 
-        /// A budget of `total` bytes for files of at most `maxFileSize` bytes, and of `recent` bytes for others when they are asked for.
+        /// Creates a budget. All sizes are in bytes.
         public init(preloadedBytes: Int = 4 << 20, maxFileSize: Int = 256 << 10, onDemandBytes: Int = 8 << 20) {
             self.preloadedBytes = preloadedBytes
             self.maxFileSize = maxFileSize
@@ -27,15 +27,15 @@ public final class ServedSite: Sendable {
 
     private struct Storage {
         var state = SiteState.unavailable("This node is starting and hasn't read its site yet.")
-        /// Why nobody gets it, though it is there.
+        /// Why the site isn't served even though a release may be active.
         var suspensionReason: String?
-        /// The release before it, and until when browsers may still show its pages.
+        /// The previous release, and until when its hashed files are still served.
         var previous: (content: SiteContent, until: NIODeadline)?
-        /// The release that is to be next: another node may serve its pages a moment earlier.
+        /// The staged release, whose pages another node may start serving a moment earlier.
         var staged: SiteContent?
     }
 
-    /// How long a page stays open whose parts have other names in the release after it.
+    /// How long the previous release's hashed files stay available to pages that are still open.
     private static let previousReleaseRetention = TimeAmount.hours(1)
 
     private let budget: MemoryBudget
@@ -43,13 +43,13 @@ public final class ServedSite: Sendable {
     private let storage = Mutex(Storage())
     let corruptionReporter: CorruptionReporter
     let virtualHosts = Mutex(VirtualHosts())
-    /// Whether there are any, for those who should not wait for a lock.
+    /// Whether there are virtual hosts, so that requests can skip the lock.
     let hasVirtualHosts = Atomic(false)
     let drafts = Mutex<[Draft]>([])
-    /// Whether there are any, for those who should not wait for a lock.
+    /// Whether there are drafts, so that requests can skip the lock.
     let hasDrafts = Atomic(false)
 
-    /// No site yet. Until one is activated, each path answers 503.
+    /// Creates a site that responds with 503 until a release is activated.
     public convenience init(memory budget: MemoryBudget = MemoryBudget()) {
         self.init(memory: budget, corruptionReporter: CorruptionReporter())
     }
@@ -58,27 +58,28 @@ public final class ServedSite: Sendable {
         (self.budget, self.corruptionReporter) = (budget, corruptionReporter)
     }
 
-    /// What the site does beyond what its files say. May change at any time.
+    /// The site's options from the settings. They may change at any time.
     public var options: SiteOptions {
         get { lockedOptions.withLock { $0 } }
         set { lockedOptions.withLock { $0 = newValue } }
     }
 
-    /// A release that can be served at any moment.
+    /// A release that is loaded and can be activated instantly.
     public struct PreparedRelease: Sendable {
         let content: SiteContent
     }
 
-    /// Serves this release from now on.
+    /// Prepares a release and starts serving it.
     ///
-    /// All objects must be in the store, else nothing changes: a release is never served in part. Small files are read
-    /// into memory. It blocks on the disk: don't call it on an event loop. Requests under way end with what they began.
+    /// All objects must be in the store; otherwise nothing changes, so a release is never served in part. This reads
+    /// small files from disk, so don't call it on an event loop. In-flight requests finish with the previous release.
     public func activate(_ manifest: Manifest, from store: ObjectStore) throws(StoreError) {
         activate(try prepare(manifest, from: store))
     }
 
-    /// The same for a release that was whole when it was served before: what it has lost since is all that visitors miss, and it is
-    /// told as a doubt.
+    /// Activates a release that was complete when last served, even if objects have been lost since.
+    ///
+    /// Only the lost files fail, and the loss is reported as suspected corruption.
     public func activateRemainder(of manifest: Manifest, in store: ObjectStore) throws(StoreError) {
         activate(
             PreparedRelease(
@@ -87,7 +88,7 @@ public final class ServedSite: Sendable {
                     allowsMissingObjects: true)))
     }
 
-    /// Does all that takes time before a release can be served, and changes nothing.
+    /// Does the slow work needed before a release can be served, without activating it.
     public func prepare(_ manifest: Manifest, from store: ObjectStore) throws(StoreError) -> PreparedRelease {
         try SiteContent.checkComplete(manifest, in: store)
         if case .active(let content) = state, content.serves(manifest, from: store) {
@@ -97,10 +98,10 @@ public final class ServedSite: Sendable {
             content: try SiteContent(manifest, from: store, budget: budget, corruptionReporter: corruptionReporter))
     }
 
-    /// This is to be served next: files with a hash in their names are there already.
+    /// Announces the next release, so that its files with hashed names are served already.
     public func stage(_ site: PreparedRelease) { storage.withLock { $0.staged = site.content } }
 
-    /// Answers with nothing of these releases any more, but for the one that is served.
+    /// Stops serving hashed files from these releases, on all sites. The active release is unaffected.
     public func evict(_ releases: [ReleaseID]) {
         storage.withLock { contents in
             if let former = contents.previous?.content, releases.contains(former.release) { contents.previous = nil }
@@ -109,7 +110,7 @@ public final class ServedSite: Sendable {
         for site in virtualHosts.withLock({ Array($0.sites.values) }) { site.evict(releases) }
     }
 
-    /// A file of the release before this one, or of the next, whose name has a hash of its content in it.
+    /// Looks up a file with a hashed name in the staged or the previous release.
     func fileInAdjacentRelease(at path: String) throws(StoreError) -> (file: PreparedFile, content: SiteContent)? {
         guard HashedFileName.mayContainHash(in: path) else { return nil }
         let (staged, previous) = storage.withLock { ($0.staged, $0.previous) }
@@ -120,22 +121,22 @@ public final class ServedSite: Sendable {
         return nil
     }
 
-    /// Serves this from now on.
+    /// Starts serving a prepared release.
     public func activate(_ site: PreparedRelease) {
         if case .active(let content) = state, content === site.content { return }
         replace(with: .active(site.content))
     }
 
-    /// Answers 503 to each path from now on, with this reason for people.
+    /// Deactivates the site, so that every path responds with 503 and this user-facing reason.
     public func markUnavailable(reason: String) { replace(with: .unavailable(reason)) }
 
-    /// Why nothing is answered for now, although there may be a site; nil if that isn't so.
+    /// Why serving is suspended; nil if it isn't.
     public var suspensionReason: String? { storage.withLock { $0.suspensionReason } }
 
-    /// Answers 503 to each path as long as there is a reason, and with the site again when there is none.
+    /// Suspends the site, so that every path responds with 503. A nil reason resumes it.
     public func setSuspensionReason(_ reason: String?) { storage.withLock { $0.suspensionReason = reason } }
 
-    /// Event loops wait for the lock, so nothing happens under it but the exchange.
+    /// Swaps the state. Event loops wait for the lock, so nothing else happens while it is held.
     private func replace(with newState: SiteState) {
         var replaced: SiteContent? = storage.withLock { contents in
             defer { contents.state = newState }
@@ -144,35 +145,35 @@ public final class ServedSite: Sendable {
             contents.previous = (content.withoutCaches, .now() + Self.previousReleaseRetention)
             return content
         }
-        // Whoever lets go of a release last frees it, which takes a while. An event loop that is answering from it just
-        // now should not be the last. It has done in microseconds, unless the disk hangs: then there are other worries.
+        // Freeing a release is slow, so an event loop shouldn't drop the last reference. Wait for the loops to finish
+        // with the release, which takes microseconds unless the disk hangs.
         for _ in 0..<Self.maxWaitMilliseconds where replaced != nil && !isKnownUniquelyReferenced(&replaced) {
             usleep(1000)
         }
     }
 
-    /// For how many milliseconds a former release is kept for those who still use it.
+    /// How long `replace(with:)` waits for event loops to stop using the replaced release.
     private static let maxWaitMilliseconds = 5000
 
-    /// The release that is served; nil if none is.
+    /// The active release; nil if there is none.
     public var release: ReleaseID? {
         guard case .active(let content) = state else { return nil }
         return content.release
     }
 
-    /// Why no site is served; nil if one is.
+    /// Why there is no active release; nil if there is one. Ignores suspension.
     public var unavailabilityReason: String? {
         guard case .unavailable(let reason) = state else { return nil }
         return reason
     }
 
-    /// Why visitors get nothing now; nil if they get the site.
+    /// Why clients get 503, whether the site is unavailable or suspended; nil if it is being served.
     public var notServingReason: String? {
         guard case .unavailable(let reason) = effectiveState else { return nil }
         return reason
     }
 
-    /// Whether a rule of anything that is shown here leads to another web server.
+    /// Whether this site, a draft or a virtual host has a rule that proxies to another web server.
     var hasProxyRules: Bool {
         if case .active(let content) = state, content.redirects.hasProxyRules { return true }
         return drafts.withLock { $0.contains { $0.content?.redirects.hasProxyRules ?? false } }
@@ -181,7 +182,7 @@ public final class ServedSite: Sendable {
 
     private var state: SiteState { storage.withLock { $0.state } }
 
-    /// What a request is answered from.
+    /// The state that requests are served from, which is unavailable while the site is suspended.
     var effectiveState: SiteState {
         storage.withLock { contents in
             guard let reason = contents.suspensionReason, case .active = contents.state else { return contents.state }
@@ -190,7 +191,7 @@ public final class ServedSite: Sendable {
     }
 }
 
-/// A release, or why there is none.
+/// The active release, or the reason why there is none.
 enum SiteState: Sendable {
     case active(SiteContent)
     case unavailable(String)

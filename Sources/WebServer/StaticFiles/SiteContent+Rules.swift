@@ -1,12 +1,13 @@
 internal import Releases
 internal import SiteRules
 
-/// Files and the site's own rules: which of them a request meets first.
+/// Path resolution: the precedence between files and `_redirects` rules.
 extension SiteContent {
-    /// What is at a decoded path, or what a rule says that goes before files. `request` tells the rest of what is asked; sites without rules
-    /// never need it. Throws if a file can't be read.
+    /// Resolves a decoded path to a forced rule or a file. Throws if a file can't be read.
+    ///
+    /// `request` supplies the other request properties lazily, because sites without rules never need them.
     func resolve(at path: String, _ request: () -> RuleRequest) throws(StoreError) -> Resolution {
-        // Most sites have no rules, or none that asks for more than the path: then what was found lately still holds.
+        // For most sites, the result depends only on the path, so a cached file is still valid.
         let ruleRequest = redirects.dependsOnMoreThanPath || headers.dependsOnHost ? request() : nil
         if let ruleRequest, redirects.hasForcedRules, let forced = try resolveForcedRule(for: ruleRequest) {
             return forced
@@ -32,14 +33,14 @@ extension SiteContent {
         }
     }
 
-    /// What a rule says where there is no file; nil if none is for it.
+    /// Applies the redirect rules to a path without a file; nil if no rule matches.
     func resolveRule(for request: RuleRequest) throws(StoreError) -> Resolution? {
         try redirects.decision(for: request).map { (match) throws(StoreError) in try self.outcome(match, to: request) }
     }
 
     private func resolveForcedRule(for request: RuleRequest) throws(StoreError) -> Resolution? {
         let match = redirects.decision(for: request, onlyForced: true) { [index] target in
-            // A site that sends `/a` to `/a/` must not be sent back.
+            // Avoid a redirect loop between a rule and the trailing-slash redirect, such as `/a` to `/a/` and back.
             guard let path = RulePath.decoded(target), case .redirect(let next) = index.resolve(path) else {
                 return false
             }
@@ -48,7 +49,8 @@ extension SiteContent {
         return try match.map { (match) throws(StoreError) in try self.outcome(match, to: request) }
     }
 
-    /// A page that a rule calls gone is gone at each of its addresses.
+    /// Applies a forced rule with an error status for the file's own path, so that a removed page is gone at all of its
+    /// URLs.
     private func resolveForcedError(of file: SiteFile, _ request: RuleRequest) throws(StoreError) -> Resolution? {
         var fileRequest = request
         fileRequest.path = RulePath.canonical(decoded: "/" + file.path)
@@ -59,6 +61,7 @@ extension SiteContent {
         return try resolveForcedRule(for: fileRequest)
     }
 
+    /// Converts the outcome of a matching redirect rule to a ``Resolution``.
     private func outcome(_ answer: RedirectRules.Decision, to request: RuleRequest) throws(StoreError) -> Resolution {
         switch answer {
         case .redirect(let location, let status):
@@ -79,7 +82,7 @@ extension SiteContent {
         }
     }
 
-    /// The file that a visitor of this path sees, if need be after a redirect.
+    /// The file served at `path`, following one redirect if necessary.
     private func file(servedAt path: String) -> SiteFile? {
         guard !Self.ruleFiles.contains(path) else { return nil }
         switch index.resolve(path) {
@@ -93,19 +96,19 @@ extension SiteContent {
         }
     }
 
-    /// What is at this path of the release, whatever its rules say; nil if that is no file.
+    /// The file at `path`, ignoring the redirect rules; nil if there is none.
     func fileIgnoringRedirects(at path: String) throws(StoreError) -> PreparedFile? {
         guard !Self.ruleFiles.contains(path), case .file(let file) = index.resolve(path) else { return nil }
         return try prepare(file, at: path, host: nil)
     }
 
-    /// The nearest page for 404. `path` is in the spelling of ``RulePath``.
+    /// Resolves to the nearest 404 page. `path` must be in the canonical form of `RulePath`.
     func resolveNotFound(_ path: String, host: String?) throws(StoreError) -> Resolution {
         guard let page = index.notFoundPage(for: RulePath.decoded(path) ?? path) else {
             return .errorPage(nil, .notFound)
         }
         let path = "/" + page.path
-        // The same page has other fields when it is asked for itself.
+        // Use a separate cache key, because the page has other headers when it is requested directly.
         let key = "404 " + (headers.dependsOnHost ? host ?? "" : "") + path
         if let known = cachedFile(key) { return .errorPage(known, .notFound) }
         let file = try prepare(page, at: path, host: host, as: .notFound)
@@ -113,7 +116,7 @@ extension SiteContent {
         return .errorPage(file, .notFound)
     }
 
-    /// What tells the server about a site is no part of it.
+    /// The files that configure the server and are never served.
     private static let ruleFiles = Set(
         ["/_redirects", "/_headers"].flatMap { file in ["", ".gz", ".br", ".zst"].map { file + $0 } })
 }

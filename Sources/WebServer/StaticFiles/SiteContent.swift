@@ -3,23 +3,23 @@ internal import Releases
 internal import SiteRules
 internal import Wire
 
-/// A release as it is served: what is at each path, the small files, and all that was asked for lately.
+/// A release loaded for serving: its path index, its rules, and its file caches.
 final class SiteContent: Sendable {
-    /// What a path is answered with.
+    /// What a request path resolves to.
     enum Resolution {
         case file(PreparedFile)
-        /// Ready for `Location`. The request's query has to be added if that is said.
+        /// A redirect to an encoded `Location`. With `appendsQuery`, the request's query must be appended.
         case redirect(to: String, ResponseStatus, appendsQuery: Bool)
-        /// What another web server answers for this path.
+        /// Proxy the request to this path on another web server.
         case proxy(WebOrigin, path: String)
-        /// This status, with a page of the site if it has one for that.
+        /// An error status, with the site's own page for it if there is one.
         case errorPage(PreparedFile?, ResponseStatus)
-        /// There is nothing, and no rule that goes before a file.
+        /// Neither a file nor a forced rule matches.
         case noMatch
     }
 
     let release: ReleaseID
-    /// Whether it is shown to those alone who have its address.
+    /// Whether this is a draft, visible only to those who know its URL.
     let isDraft: Bool
     let index: SiteIndex
     let redirects: RedirectRules
@@ -32,11 +32,11 @@ final class SiteContent: Sendable {
     private let sentFiles: SentFileSet
     private let corruptionReporter: CorruptionReporter
 
-    /// Up to this size, a file that is not in memory is checked before it is first sent: that takes a millisecond or two. Larger ones
-    /// are checked afterwards, by others.
+    /// Uncached files up to this size are verified before they are first sent, which takes a millisecond or two. Larger
+    /// ones are reported for verification in the background.
     private static let maxInlineVerifySize: UInt64 = 64 << 10
 
-    /// Reads the small files into memory. All objects must be in the store; see ``checkComplete(_:in:)``.
+    /// Loads the rules and preloads the small files. All objects must be in the store; see ``checkComplete(_:in:)``.
     init(
         _ manifest: Manifest, from store: ObjectStore, budget: ServedSite.MemoryBudget,
         corruptionReporter: CorruptionReporter,
@@ -45,7 +45,7 @@ final class SiteContent: Sendable {
         release = manifest.id
         self.isDraft = isDraft
         index = SiteIndex(manifest)
-        // Without them, pages with a password would be open: so a gap here is none to tolerate.
+        // Missing rule files are never tolerated, because protected pages would become public.
         redirects = RedirectRules(try store.readRulesFile("_redirects", of: manifest))
         headers = HeaderRules(try store.readRulesFile("_headers", of: manifest))
         smallFiles = try SmallFileCache(
@@ -61,7 +61,7 @@ final class SiteContent: Sendable {
         sentFiles = SentFileSet(count: manifest.files.count)
     }
 
-    /// The same without anything in memory: for a release that few still ask for.
+    /// Copies the index and the rules of `content` without its cached files.
     private init(indexOf content: SiteContent) {
         (release, index, store) = (content.release, content.index, content.store)
         (sentFiles, corruptionReporter, isDraft) = (content.sentFiles, content.corruptionReporter, content.isDraft)
@@ -70,10 +70,10 @@ final class SiteContent: Sendable {
         (memoryQuota, maxCachedFileSize) = (MemoryQuota(0), 0)
     }
 
-    /// What is left of it when another release is served.
+    /// A copy without cached files, kept after another release is activated.
     var withoutCaches: SiteContent { SiteContent(indexOf: self) }
 
-    /// Throws unless the store has each file of the release: none is served in part.
+    /// Throws unless the store has every object of the release, which must never be served in part.
     static func checkComplete(_ manifest: Manifest, in store: ObjectStore) throws(StoreError) {
         if let missing = try firstMissingObject(in: manifest, of: store) { throw .objectMissing(missing) }
     }
@@ -84,13 +84,15 @@ final class SiteContent: Sendable {
         return nil
     }
 
-    /// Whether it is this release that is served, out of this store.
+    /// Whether this content was loaded from `manifest` and `store`.
     func serves(_ manifest: Manifest, from store: ObjectStore) -> Bool {
         release == manifest.id && self.store.path == store.path
     }
 
-    /// Stale pages cost more than a short question: each use is revalidated, which the entity tag makes cheap. What has a hash in its
-    /// name never changes. Of a draft, a browser keeps nothing.
+    /// The `Cache-Control` value for a file, or for a generated response if `file` is nil.
+    ///
+    /// Responses are revalidated on each use, which the entity tag makes cheap. Files with hashed names are immutable,
+    /// and drafts are never stored.
     func cacheControl(_ file: SiteFile? = nil, at path: String = "") -> String {
         if isDraft { return "no-store" }
         guard let file, HashedFileName.isImmutable(path), path.dropFirst() == file.path else { return "no-cache" }
@@ -99,13 +101,13 @@ final class SiteContent: Sendable {
 
     // MARK: - Files
 
-    /// The file that was asked for lately by this key.
+    /// The cached file for `key`.
     func cachedFile(_ key: String) -> PreparedFile? { fileCache[key] }
 
     func cache(_ file: PreparedFile, as key: String) { fileCache.insert(file, at: key) }
 
-    /// Makes all that responses with this file have in common when it is asked for at `path`. With another `status` than 200 it is shown
-    /// in place of something else.
+    /// Prepares `file` for serving at `path`, with the `_headers` rules applied. A `status` other than 200 makes it an
+    /// error page.
     func prepare(
         _ file: SiteFile, at path: String, host: String?, as status: ResponseStatus = .ok
     ) throws(StoreError) -> PreparedFile {
@@ -119,7 +121,7 @@ final class SiteContent: Sendable {
         }
         let credentials = headers.credentials(for: path, path: "/" + file.path)
         let isAtOwnPath = status == .ok && index.resolve(path) == .file(file)
-        // What is shown in place of a missing file must not stay when that is there.
+        // A file served in place of a missing one must not stay cached once that one exists.
         if isDraft || credentials != nil || !isAtOwnPath && fileHeaders.changes.allowsLongCaching {
             fileHeaders.changes.removeCachingChanges()
         }
@@ -128,8 +130,8 @@ final class SiteContent: Sendable {
         return PreparedFile(base, with: fileHeaders, credentials: credentials)
     }
 
-    /// Follows a `Content-Encoding` in `_headers` if the file really has that coding. A rule for a whole folder covers plain files,
-    /// too, and browsers couldn't read those then.
+    /// Honors a `Content-Encoding` from `_headers` only if the file really has that coding. A rule for a whole folder
+    /// also matches uncompressed files, which browsers would then fail to decode.
     private func applyDeclared(encoding token: String, of file: SiteFile, in fileHeaders: inout FileHeaders)
         throws(StoreError)
     {
@@ -146,9 +148,9 @@ final class SiteContent: Sendable {
         fileHeaders.contentType = uncompressedPath.map { MediaTypes.type(of: String($0)) } ?? file.mediaType
     }
 
-    /// The file as its own address has it, without the site's rules.
+    /// Prepares `file` as served at its own path, without the site's rules.
     private func prepareBase(of file: SiteFile) throws(StoreError) -> PreparedFile {
-        // No request has two slashes in front.
+        // This key can't collide, because a decoded request path never starts with two slashes.
         let key = "//" + file.path
         if let known = fileCache[key] { return known }
         let packed = index.compressedVariants(of: file)
@@ -201,7 +203,7 @@ final class SiteContent: Sendable {
         }
     }
 
-    /// What visitors ask for is kept in memory as long as there is room.
+    /// Reads an object into memory and reserves its size; nil if it is too large or the quota is used up.
     private func loadIntoMemory(
         _ object: ObjectID, _ size: UInt64, _ reservations: inout [MemoryReservation]
     ) throws(StoreError) -> ByteBuffer? {
@@ -212,7 +214,7 @@ final class SiteContent: Sendable {
             bytes: try withCorruptionReporting(object) { () throws(StoreError) in try store.read(object) })
     }
 
-    /// So much is read at once on an event loop.
+    /// The size of the largest blocking read on an event loop.
     private static let maxInlineReadSize: UInt64 = 256 << 10
 
     private func verifyIntegrity(_ file: SiteFile) throws(StoreError) {
@@ -222,7 +224,7 @@ final class SiteContent: Sendable {
         try withCorruptionReporting(file.object) { () throws(StoreError) in _ = try store.read(file.object) }
     }
 
-    /// Reads something of an object. If that fails, somebody should look at it.
+    /// Runs `read`, and reports `object` as broken if it throws.
     private func withCorruptionReporting<Value>(
         _ object: ObjectID, _ read: () throws(StoreError) -> Value
     ) throws(StoreError) -> Value {
@@ -246,7 +248,7 @@ final class SiteContent: Sendable {
             file.mediaType, prefixBytes: prefixBytes, isWhole: prefixBytes.count == file.size)
     }
 
-    /// The bytes of a version from the disk.
+    /// Opens the object that holds a variant's bytes.
     func open(_ source: FileVariant.Source) throws(StoreError) -> OpenFile {
         try withCorruptionReporting(source.object) { () throws(StoreError) in
             let object = try store.open(source.object)

@@ -1,13 +1,14 @@
-/// What a site does beyond what its files and rules say.
+/// The options of a site that come from the settings rather than from its files.
 public struct SiteOptions: Hashable, Sendable {
-    /// The path of the page that visitors get who open an address without a file; nil for "404 Not Found".
+    /// The page served for navigations to paths without a file; nil means 404.
     ///
-    /// It is for apps that read the address in the browser. Scripts, images and the like that are missing stay missing.
+    /// This is for single-page apps with client-side routing. Missing scripts, images and other subresources still get
+    /// 404.
     public var fallback: String?
-    /// Whether folders without a first page show what is in them.
+    /// Whether directories without an index page get a listing.
     public var hasListings: Bool
 
-    /// `fallback` is relative to the top of the site.
+    /// Creates options. `fallback` is relative to the site's root.
     public init(fallback: String? = nil, hasListings: Bool = false) {
         self.fallback = fallback
         self.hasListings = hasListings

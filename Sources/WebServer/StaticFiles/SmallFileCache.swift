@@ -1,22 +1,22 @@
 internal import NIOCore
 internal import Releases
 
-/// The contents of a site's smallest files, in memory: those give the most requests for their bytes.
+/// Preloads a site's smallest files into memory, because those serve the most requests per byte.
 ///
-/// They lie next to each other in a few blocks, for a site may have a hundred thousand of them. A client that reads
-/// slowly keeps one block, not all, when the site has long been another.
+/// The files are packed into shared blocks, since a site may have a hundred thousand of them. After a release switch, a
+/// slow client retains only one block and not the whole cache.
 struct SmallFileCache: Sendable {
     private struct Location {
         var block = UInt16.max
         var offset: UInt16 = 0
-        /// Whether these are the file's compressed versions. They are what browsers ask for.
+        /// Whether the bytes are the file's packed compressed variants, which browsers request instead of the original.
         var isPacked = false
     }
 
-    /// A file that would fit into the memory.
+    /// A file that is small enough to be cached.
     private struct Candidate {
         let size: UInt32
-        /// The beginning of the content's name: files with the same content are next to each other.
+        /// The first bytes of the object ID, so that files with the same content sort next to each other.
         let hashPrefix: UInt32
         let position: UInt32
         let isPacked: Bool
@@ -25,14 +25,14 @@ struct SmallFileCache: Sendable {
     private static let blockSize = Int(UInt16.max)
 
     private var blocks: [ByteBuffer] = []
-    /// By the file's place in the manifest.
+    /// Indexed by the file's position in the manifest.
     private var locations: [Location]
 
-    /// None.
+    /// Creates an empty cache.
     init() { locations = [] }
 
-    /// Reads files, the smallest first, until the budget is used up. One that can't be read is an error, unless there are `doubts` to
-    /// put it into.
+    /// Loads files, smallest first, until the budget is used up. An unreadable file is reported to
+    /// `corruptionReporter`, or throws if that is nil.
     init(
         of manifest: Manifest, from store: ObjectStore, budget: ServedSite.MemoryBudget,
         corruptionReporter: CorruptionReporter? = nil
@@ -90,10 +90,10 @@ struct SmallFileCache: Sendable {
         return Location(block: UInt16(block), offset: UInt16(blocks[block].readableBytes))
     }
 
-    /// The whole content of a file; nil if it is on the disk only.
+    /// The content of a file; nil if it isn't cached.
     func content(of file: SiteFile) -> ByteBuffer? { bytes(of: file, isPacked: false, file.size) }
 
-    /// The object with a file's compressed versions; nil if it is on the disk only.
+    /// The packed object with a file's compressed variants; nil if it isn't cached.
     func packedVariants(of file: SiteFile, _ packed: Manifest.Entry) -> ByteBuffer? {
         bytes(of: file, isPacked: true, packed.size)
     }

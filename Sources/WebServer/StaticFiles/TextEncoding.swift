@@ -1,20 +1,20 @@
-/// Finds out in which encoding a text is written, so that the header says what the text says.
+/// Detects the character encoding of a text file, so that `Content-Type` agrees with the file.
 ///
-/// Browsers believe the header before the page: an old page that names its own encoding would be garbled by
-/// `charset=utf-8`.
+/// Browsers trust the header over the document, so `charset=utf-8` would garble an old page that declares another
+/// encoding.
 enum TextEncoding {
-    /// So much of a text is looked at. What a text says about itself, browsers look for in its first 1,024 bytes.
+    /// The number of leading bytes examined. Like browsers, the search for a declaration covers only the first 1,024.
     static let sniffLength = 64 << 10
     private static let declarationSearchLength = 1024
     private static let utf8Suffix = "; charset=utf-8"
 
-    /// Whether the type is one of text, for which the beginning of the file must be known.
+    /// Whether `mediaType` is a text type, whose charset must be detected from the file's first bytes.
     static func isText(_ mediaType: String) -> Bool { mediaType.hasSuffix(utf8Suffix) }
 
-    /// The value for `Content-Type` of a text whose type is `mediaType` by its name.
+    /// The `Content-Type` for a text file whose extension implies `mediaType`.
     ///
-    /// The encoding is what the text declares, else UTF-8 if it is that. Otherwise none is named, and the browser guesses.
-    /// `isWhole`: there is no more than this beginning.
+    /// The charset is the declared one, or else UTF-8 if the bytes are valid UTF-8. Otherwise it is omitted and the
+    /// browser guesses. `isWhole` means that `prefixBytes` is the entire file.
     static func contentType(_ mediaType: String, prefixBytes: [UInt8], isWhole: Bool) -> String {
         guard isText(mediaType) else { return mediaType }
         let type = String(mediaType.dropLast(utf8Suffix.count))
@@ -42,13 +42,14 @@ enum TextEncoding {
         }
     }
 
-    /// UTF-16 that begins with `<?x`: the zeros tell.
+    /// Detects UTF-16 without a byte order mark from the zero bytes in a leading `<?x`.
     private static func utf16WithoutBOM(_ text: [UInt8]) -> String? {
         if text.starts(with: [0x3C, 0, 0x3F, 0, 0x78, 0]) { return "utf-16le" }
         return text.starts(with: [0, 0x3C, 0, 0x3F, 0, 0x78]) ? "utf-16be" : nil
     }
 
-    /// `<?xml version="1.0" encoding="iso-8859-1"?>` (XML §4.3.3), read as the HTML standard tells browsers to.
+    /// The encoding in `<?xml version="1.0" encoding="iso-8859-1"?>` (XML §4.3.3), parsed as the HTML standard
+    /// prescribes.
     private static func xmlDeclaredEncoding(_ text: [UInt8]) -> String? {
         guard text.starts(with: "<?xml".utf8), let end = text.firstIndex(of: UInt8(ascii: ">")),
             var rest = text[..<end].after("encoding")
@@ -62,7 +63,7 @@ enum TextEncoding {
         return EncodingLabels.encoding(named: rest[..<close])
     }
 
-    /// `@charset "iso-8859-1";` as the very first bytes (CSS Syntax §3.2).
+    /// The encoding in a leading `@charset "iso-8859-1";` rule (CSS Syntax §3.2).
     private static func cssDeclaredEncoding(_ text: [UInt8]) -> String? {
         let start = "@charset \"".utf8
         guard text.starts(with: start) else { return nil }
@@ -71,7 +72,7 @@ enum TextEncoding {
         return EncodingLabels.encoding(named: label)
     }
 
-    /// Whether these bytes are UTF-8. What is cut off in the middle of a character may be.
+    /// Whether `text` is valid UTF-8. Unless `isWhole` is set, it may end in the middle of a character.
     private static func isUTF8(_ text: [UInt8], isWhole: Bool) -> Bool {
         do throws(UTF8.ValidationError) {
             _ = try UTF8Span(validating: text.span)
@@ -83,7 +84,7 @@ enum TextEncoding {
 }
 
 extension ArraySlice<UInt8> {
-    /// What follows the first place where these letters are; nil if they are not there.
+    /// The bytes after the first occurrence of `marker`; nil if it doesn't occur.
     func after(_ marker: StaticString) -> ArraySlice<UInt8>? {
         marker.withUTF8Buffer { marker in
             indices.first { self[$0...].starts(with: marker) }.map { self[($0 + marker.count)...] }

@@ -1,30 +1,30 @@
 internal import Glibc
 public import Wire
 
-/// A request and what became of it, for a log.
+/// One request and its outcome, for the access log.
 public struct AccessLogEntry: Hashable, Sendable {
     /// Seconds since 1970.
     public var time: Int
-    /// Who asked; nil if that isn't known.
+    /// The client's IP address; nil if unknown.
     public var address: IPAddress?
-    /// The request line as it came.
+    /// The request line as received.
     public var request: String
-    /// The host that was asked for.
+    /// The requested host.
     public var host: String
-    /// The name that the visitor has given with a password; empty for none.
+    /// The user name from Basic authentication; empty if there is none.
     public var user = ""
-    /// The status of the answer.
+    /// The response's status code.
     public var status: UInt16
-    /// How many bytes of content it has.
+    /// The size of the response body in bytes.
     public var bytes: Int
-    /// The page that led here, as the browser says.
+    /// The value of the `Referer` header.
     public var referrer: String
-    /// What the browser calls itself.
+    /// The value of the `User-Agent` header.
     public var userAgent: String
-    /// Whether it came over HTTPS.
+    /// Whether the request arrived over HTTPS.
     public var isSecure: Bool
 
-    /// An entry of which this is known.
+    /// Creates an entry.
     public init(
         time: Int, address: IPAddress?, request: String, host: String = "", status: UInt16, bytes: Int,
         referrer: String = "", userAgent: String = "", isSecure: Bool = false
@@ -36,7 +36,9 @@ public struct AccessLogEntry: Hashable, Sendable {
 }
 
 extension EventLoopState {
-    /// What is known of a request before it is answered; nil if nobody wants to know. `isHTTP2`: its line has been written here.
+    /// Starts a log entry for a request; nil if logging is off or the request is the node's own.
+    ///
+    /// With `isHTTP2`, the request line was synthesized, so its version is corrected to 2.0.
     func makeAccessLogEntry(
         for head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, isHTTP2: Bool = false
     ) -> AccessLogEntry? {
@@ -56,19 +58,19 @@ extension EventLoopState {
         return entry
     }
 
-    /// Has a request logged with its answer.
+    /// Logs a request with the status and body size of its response.
     func log(_ entry: AccessLogEntry?, _ response: Response) {
         log(entry, status: response.head.status.rawValue, bytes: response.bodySize)
     }
 
-    /// Has a request logged with what became of it.
+    /// Logs a request with the given status and body size.
     func log(_ entry: AccessLogEntry?, status: UInt16, bytes: Int) {
         guard var entry, let log = settings.accessLog else { return }
         (entry.status, entry.bytes) = (status, bytes)
         log(entry)
     }
 
-    /// Has something logged that was no valid request.
+    /// Logs the error response to an invalid request.
     func log(rejectionOf client: ClientInfo, _ response: Response) {
         guard settings.accessLog != nil, !client.isThisNode else { return }
         log(

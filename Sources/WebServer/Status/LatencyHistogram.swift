@@ -1,41 +1,42 @@
 internal import NIOCore
 internal import Synchronization
 
-/// A number that one thread counts up and any thread reads. On a Pi, that is cheaper than an atomic addition.
+/// A counter that one thread increments and any thread reads. On a Pi, this is cheaper than an atomic addition.
 struct SingleWriterCounter: ~Copyable, Sendable {
     private let value = Atomic<UInt64>(0)
 
-    /// To be called by one thread only.
+    /// Must always be called from the same thread.
     func add(_ count: UInt64 = 1) {
         value.store(value.load(ordering: .relaxed) &+ count, ordering: .relaxed)
     }
 
-    /// A method: Swift 6.2, which builds the package, can't read a property of an array's element that can't be copied.
+    /// The current value. This is a method because Swift 6.2 can't read a property of a noncopyable array element.
     func read() -> UInt64 { value.load(ordering: .relaxed) }
 }
 
-/// How long visitors waited from their request to the beginning of its answer: a histogram.
+/// A histogram of the time from a request's arrival to the start of its response.
 ///
-/// How long the answer then takes is up to the visitor's line, and would say nothing of this node.
+/// Transfer time is excluded, because it depends on the client's connection and not on this node.
 final class LatencyHistogram: Sendable {
-    /// The upper bounds of the buckets: a page from memory takes some ten microseconds, one from a tired card many milliseconds.
+    /// The buckets' upper bounds. A cached page takes tens of microseconds; a read from a slow SD card, many
+    /// milliseconds.
     private static let bounds: [(nanoseconds: Int64, label: StaticString)] = [
         (100_000, "0.0001"), (300_000, "0.0003"), (1_000_000, "0.001"), (3_000_000, "0.003"), (10_000_000, "0.01"),
         (30_000_000, "0.03"), (100_000_000, "0.1"), (300_000_000, "0.3"), (1_000_000_000, "1"), (3_000_000_000, "3"),
         (10_000_000_000, "10"),
     ]
 
-    /// One for each bound, and one for what took longer.
+    /// One bucket per bound, plus the overflow bucket.
     private let buckets = InlineArray<12, SingleWriterCounter> { _ in SingleWriterCounter() }
     private let totalNanoseconds = SingleWriterCounter()
 
-    /// An answer has begun after this time. On the one event loop whose counters these are.
+    /// Records one latency. Call only on the event loop that owns this histogram.
     func record(_ time: TimeAmount) {
         totalNanoseconds.add(UInt64(max(0, time.nanoseconds)))
         buckets[Self.bounds.firstIndex { time.nanoseconds <= $0.nanoseconds } ?? Self.bounds.count].add()
     }
 
-    /// What all event loops have counted, for Prometheus.
+    /// The sum of all event loops' histograms in the Prometheus text format.
     static func prometheusText(_ loops: [LatencyHistogram]) -> String {
         let name = "bramble_http_response_latency_seconds"
         var text = "# HELP \(name) Time from a request to the beginning of its answer, without uploads.\n"

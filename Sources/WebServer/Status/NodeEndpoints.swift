@@ -1,38 +1,39 @@
 public import Wire
 
-/// What the web server asks its node for, to answer below `/.bramble/`.
+/// The callbacks through which the web server queries its node to serve `/.bramble/`.
 ///
-/// Each closure is called on an event loop: it must be cheap and must not block.
+/// Each closure is called on an event loop, so it must be cheap and must not block.
 public struct NodeEndpoints: Sendable {
     /// The node's name, for `X-Served-By` and the built-in pages.
     public var nodeName: String
-    /// Whether a visitor may see what the node tells of itself and its cluster. All others see the site, and whether the
-    /// node serves and leads.
+    /// Whether a client may see details of the node and its cluster. Other clients see only the site and the health,
+    /// leader and backup endpoints.
     public var isTrustedClient: @Sendable (ClientInfo) -> Bool
-    /// Whether the wall clock has been set; each thread asks once a second at most. Without it responses have no `Date`.
+    /// Whether the wall clock is set; otherwise responses have no `Date`. Each thread calls it at most once a second.
     public var isClockSet: @Sendable () -> Bool
-    /// Whether this node may serve, and why or why not, in a sentence for people.
+    /// Whether this node can serve, with a user-facing reason.
     public var health: @Sendable () -> (serving: Bool, reason: String)
     /// Whether this node is Active: the holder of a floating address.
     public var isLeader: @Sendable () -> Bool
     /// Whether this node stands by as Backup.
     public var isBackup: @Sendable () -> Bool
-    /// Whether another node holds this floating address: who asks there whether the node leads means that one.
+    /// Whether another node holds this floating address. A leader or backup query sent to such an address refers to the
+    /// holder.
     public var isHeldByOtherNode: @Sendable (IPAddress) -> Bool = { _ in false }
     /// The node's metrics in Prometheus' text format 0.0.4. The server appends its own, named `bramble_http_…`.
     public var metrics: @Sendable () -> String
-    /// What people should know of this node, a sentence each; empty while all is well.
+    /// The node's user-facing warnings, one sentence each; empty if all is well.
     public var warnings: @Sendable () -> [String]
     /// The status report as JSON.
     public var status: @Sendable () -> [UInt8]
-    /// The certificate of the cluster's own authority, for browsers to trust; nil if there is none.
+    /// The certificate of the cluster's own CA, for browsers to trust; nil if there is none.
     public var caCertificate: @Sendable () -> [UInt8]? = { nil }
-    /// What an issuer of certificates gets for this token; nil if none has asked for it.
+    /// The key authorization for an ACME HTTP-01 challenge token; nil if the token is unknown.
     public var acmeKeyAuthorization: @Sendable (_ token: String) -> String? = { _ in nil }
-    /// Whether the node takes what a client wants to send.
+    /// Decides whether the node accepts an upload.
     public var decideUpload: @Sendable (UploadRequest) -> UploadDecision
 
-    /// Endpoints that answer with what these closures say.
+    /// Creates endpoints backed by these closures.
     public init(
         nodeName: String,
         isTrustedClient: @escaping @Sendable (ClientInfo) -> Bool,

@@ -1,6 +1,6 @@
 internal import Synchronization
 
-/// What one event loop has counted. Written by that loop alone, read by any thread.
+/// The metrics of one event loop. Only that loop writes them; any thread may read them.
 final class EventLoopCounters: Sendable {
     private let successes = Atomic<UInt64>(0)
     private let redirections = Atomic<UInt64>(0)
@@ -12,12 +12,12 @@ final class EventLoopCounters: Sendable {
     private let refused = Atomic<UInt64>(0)
     private let timedOut = Atomic<UInt64>(0)
 
-    /// How long visitors waited until their answer began.
+    /// The time from each request to the start of its response.
     let latencies = LatencyHistogram()
-    /// What visitors were answered.
+    /// The responses to clients by status code.
     let statuses = StatusCounters()
 
-    /// A response of so many bytes. `isThisNode`: the node itself has asked.
+    /// Counts a response of `bytes` bytes. `isThisNode` marks the node's own requests.
     func countResponse(_ status: UInt16, bytes: Int, over httpProtocol: HTTPProtocolLabel, isThisNode: Bool) {
         if !isThisNode { statuses.count(status, over: httpProtocol) }
         self.bytes.add(UInt64(bytes), ordering: .relaxed)
@@ -35,7 +35,7 @@ final class EventLoopCounters: Sendable {
     func countRefused() { refused.add(1, ordering: .relaxed) }
     func countTimeout() { timedOut.add(1, ordering: .relaxed) }
 
-    /// The responses with a status of 200, 300, 400 and 500 and more.
+    /// The number of responses per status class: 2xx, 3xx, 4xx, and all others.
     var responsesByClass: [UInt64] {
         [
             successes.load(ordering: .relaxed), redirections.load(ordering: .relaxed),
@@ -49,7 +49,7 @@ final class EventLoopCounters: Sendable {
     var timeouts: UInt64 { timedOut.load(ordering: .relaxed) }
 }
 
-/// The sum over all event loops of one server.
+/// The metrics of one server, summed over its event loops.
 struct ServerCounters: Sendable {
     let loops: [EventLoopCounters]
 
@@ -58,7 +58,7 @@ struct ServerCounters: Sendable {
     var requestsInFlight: Int { loops.reduce(0) { $0 + $1.requestsInFlight } }
     var refusedConnections: UInt64 { loops.reduce(0) { $0 + $1.refusedConnections } }
 
-    /// Prometheus' text format 0.0.4.
+    /// The metrics in the Prometheus text format 0.0.4.
     var prometheusText: String {
         var text = "# HELP bramble_http_requests_total Requests answered, by status class.\n"
         text += "# TYPE bramble_http_requests_total counter\n"

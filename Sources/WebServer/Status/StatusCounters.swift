@@ -1,8 +1,8 @@
-/// The way by which a response goes out.
+/// The scheme and HTTP version of a response, as a metrics label.
 enum HTTPProtocolLabel: Int, CaseIterable, Sendable {
     /// HTTP/1.1 and HTTP/1.0.
     case http
-    /// The same, encrypted.
+    /// HTTP/1 over TLS.
     case https
     /// HTTP/2, which is always encrypted here.
     case http2
@@ -16,21 +16,21 @@ enum HTTPProtocolLabel: Int, CaseIterable, Sendable {
     }
 }
 
-/// Responses to visitors by status code and way.
+/// Counts responses to clients by status code and protocol.
 final class StatusCounters: Sendable {
     private static let firstCode = 100
     private static let codeCount = 500
-    /// A place for each code, three times.
+    /// One counter per status code for each of the three protocols.
     private let counts = InlineArray<1500, SingleWriterCounter> { _ in SingleWriterCounter() }
 
-    /// On the one event loop whose counters these are.
+    /// Counts one response. Call only on the event loop that owns these counters.
     func count(_ status: UInt16, over httpProtocol: HTTPProtocolLabel) {
         let index = Int(status) - Self.firstCode
         guard (0..<Self.codeCount).contains(index) else { return }
         counts[httpProtocol.rawValue * Self.codeCount + index].add()
     }
 
-    /// What all event loops have counted, for Prometheus. A code that was never sent has no line.
+    /// The sum of all event loops' counters in the Prometheus text format. Codes that were never sent are omitted.
     static func prometheusText(_ loops: [StatusCounters]) -> String {
         let name = "bramble_http_responses_total"
         var text = "# HELP \(name) Responses to visitors, by status code. The node's own checks aren't counted.\n"
@@ -38,7 +38,7 @@ final class StatusCounters: Sendable {
         for httpProtocol in HTTPProtocolLabel.allCases {
             for index in 0..<codeCount {
                 let count = loops.reduce(0) { $0 + $1.counts[httpProtocol.rawValue * codeCount + index].read() }
-                // With 200 always there, a rate has something to begin with.
+                // Always export 200, so that `rate()` has a starting value.
                 guard count > 0 || index + firstCode == 200 else { continue }
                 text += "\(name){code=\"\(index + firstCode)\",\(httpProtocol.labels)} \(count)\n"
             }

@@ -1,19 +1,19 @@
 internal import NIOCore
 
-/// The answers below `/.bramble/`: what load balancers, monitoring and people ask a node for.
+/// Serves the endpoints under `/.bramble/` for load balancers, monitoring and operators.
 struct StatusEndpoints: Sendable {
     static let prefix = "/.bramble/"
 
     let node: NodeEndpoints
     let counters: ServerCounters
 
-    /// Whether a decoded path is one of these, so that no file of the site is looked up for it.
+    /// Whether a decoded path is reserved for these endpoints, and so is never looked up in the site.
     static func contains(_ path: String) -> Bool {
         path.utf8.starts(with: prefix.utf8) || path.utf8.elementsEqual("/.bramble".utf8)
     }
 
-    /// The answer to a GET of `path`. Outsiders learn whether the node serves and leads, which load balancers must know,
-    /// and nothing else of the cluster.
+    /// Responds to a GET of `path`. Untrusted clients get only the health, leader and backup states, which load
+    /// balancers need.
     func respond(to path: String, for client: ClientInfo) -> Response {
         let isTrusted = node.isTrustedClient(client)
         switch path {
@@ -43,11 +43,13 @@ struct StatusEndpoints: Sendable {
         }
     }
 
+    /// Whether the client connected to a floating address that another node holds, so that the query refers to that
+    /// node.
     private func isAddressedToOtherHolder(_ client: ClientInfo) -> Bool {
         client.localAddress.map(node.isHeldByOtherNode) ?? false
     }
 
-    /// Browsers and phones offer to install a file of this type.
+    /// The CA certificate as a download, with a media type that browsers and phones offer to install.
     private func certificateDownload(_ certificate: [UInt8]) -> Response {
         var head = ResponseHead(.ok)
         head.add("Content-Length", String(certificate.count))
@@ -64,7 +66,7 @@ struct StatusEndpoints: Sendable {
         )
     }
 
-    /// The answer to a method that is not for this path.
+    /// The 405 response for `path`.
     func methodNotAllowed(at path: String) -> Response {
         let allowed = UploadRequest.isUploadPath(path) ? ["PUT", "POST"] : ["GET", "HEAD"]
         let text = "Only \(allowed.joined(separator: " and ")) are allowed here."

@@ -2,7 +2,7 @@ internal import Glibc
 
 /// The character classes of HTTP (RFC 9110 §5.6.2, RFC 5234) that requests are checked against.
 extension UInt8 {
-    /// A character of a token: of a method or a field name.
+    /// Whether this byte is allowed in a token, such as a method or a header name.
     var isTokenCharacter: Bool {
         switch self {
         case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
@@ -16,13 +16,13 @@ extension UInt8 {
 
     var isDigit: Bool { self >= UInt8(ascii: "0") && self <= UInt8(ascii: "9") }
 
-    /// A space or a tab: what may stand around a field's value.
+    /// Whether this is a space or a tab, the optional whitespace around a header value.
     var isBlank: Bool { self == UInt8(ascii: " ") || self == UInt8(ascii: "\t") }
 
-    /// A control character, which no line of a head may contain; a tab is not counted here.
+    /// Whether this is a control character other than tab. These are forbidden in the request line and headers.
     var isControl: Bool { (self < 0x20 && self != UInt8(ascii: "\t")) || self == 0x7F }
 
-    /// The letter in lower case; any other byte as it is.
+    /// The ASCII lowercase form; other bytes are unchanged.
     var lowercased: UInt8 { self >= UInt8(ascii: "A") && self <= UInt8(ascii: "Z") ? self | 0x20 : self }
 
     /// The value of a hexadecimal digit.
@@ -37,7 +37,7 @@ extension UInt8 {
 }
 
 extension Span<UInt8> {
-    /// Whether the bytes of `range` are those of `text`.
+    /// Whether the bytes in `range` equal `text`.
     func matches(_ range: Range<Int>, _ text: StaticString) -> Bool {
         guard range.count == text.utf8CodeUnitCount else { return false }
         return text.withUTF8Buffer { letters in
@@ -46,7 +46,7 @@ extension Span<UInt8> {
         }
     }
 
-    /// Whether the bytes of `range` are those of `text`, which is in lower case, whatever their own case is.
+    /// Whether the bytes in `range` equal `text`, ignoring ASCII case. `text` must be lowercase.
     func matchesIgnoringCase(_ range: Range<Int>, _ text: StaticString) -> Bool {
         guard range.count == text.utf8CodeUnitCount else { return false }
         return text.withUTF8Buffer { letters in
@@ -75,7 +75,7 @@ extension Span<UInt8> {
         }
     }
 
-    /// The bytes of `range` as a number; nil if there are none, or others than digits, or too many.
+    /// Parses `range` as a decimal number; nil if it is empty, contains a non-digit, or overflows.
     func decimal(_ range: Range<Int>) -> UInt64? {
         guard !range.isEmpty else { return nil }
         var value: UInt64 = 0
@@ -89,12 +89,12 @@ extension Span<UInt8> {
         return value
     }
 
-    /// The bytes of `range` as text; what is not UTF-8 becomes �.
+    /// Decodes `range` as UTF-8, replacing invalid sequences with U+FFFD.
     func text(_ range: Range<Int>) -> String {
         withUnsafeBufferPointer { String(decoding: $0[range], as: UTF8.self) }
     }
 
-    /// The bytes of `range` as text for a field of a response: all that is not visible ASCII is percent-encoded.
+    /// The bytes in `range` with everything except visible ASCII percent-encoded, safe for a response header.
     func percentEncodedText(_ range: Range<Int>) -> String {
         var encoded: [UInt8] = []
         encoded.reserveCapacity(range.count)

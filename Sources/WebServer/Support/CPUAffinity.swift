@@ -1,7 +1,7 @@
 internal import Glibc
 
-/// The processors that this process may run on: `taskset` and systemd can allow fewer than the machine has. NIO knows only what containers
-/// may use.
+/// Counts the CPUs in this process's affinity mask, which `taskset` or systemd can restrict. NIO considers only
+/// container limits.
 enum CPUAffinity {
     static var allowedCount: Int {
         let file = open("/proc/self/status", O_RDONLY | O_CLOEXEC)
@@ -12,7 +12,7 @@ enum CPUAffinity {
         return allowedCount(in: String(decoding: text.prefix(max(0, count)), as: UTF8.self))
     }
 
-    /// The number of bits in the line `Cpus_allowed:`, which is hexadecimal with commas (proc(5)).
+    /// Counts the set bits in the `Cpus_allowed:` line, a hexadecimal mask with commas (proc(5)).
     static func allowedCount(in status: String) -> Int {
         let line = status.split(separator: "\n").first { $0.hasPrefix("Cpus_allowed:") }
         let digits = line?.drop { $0 != "\t" }.compactMap(\.hexDigitValue) ?? []

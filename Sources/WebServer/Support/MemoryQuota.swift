@@ -1,6 +1,6 @@
 internal import Synchronization
 
-/// An amount of memory from which cached files, or request bodies, take their share.
+/// A thread-safe memory budget from which cached files or request bodies reserve bytes.
 final class MemoryQuota: Sendable {
     let capacity: Int
     private let available: Atomic<Int>
@@ -10,7 +10,7 @@ final class MemoryQuota: Sendable {
         available = Atomic(bytes)
     }
 
-    /// Takes a part of it; nil if less than `reserve` would be left.
+    /// Reserves `bytes`; nil if less than `headroom` would remain.
     func reserve(_ bytes: Int, leaving headroom: Int = 0) -> MemoryReservation? {
         guard available.subtract(bytes, ordering: .relaxed).newValue >= headroom else {
             available.add(bytes, ordering: .relaxed)
@@ -22,7 +22,7 @@ final class MemoryQuota: Sendable {
     fileprivate func release(_ bytes: Int) { available.add(bytes, ordering: .relaxed) }
 }
 
-/// A part of the allowance, which comes back at the end of its life.
+/// Bytes reserved from a ``MemoryQuota``, released on deinit.
 final class MemoryReservation: Sendable {
     private let bytes: Int
     private let quota: MemoryQuota

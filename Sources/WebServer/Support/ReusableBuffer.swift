@@ -1,14 +1,14 @@
 internal import NIOCore
 
-/// The memory for what is being written. The connections of one event loop use it in turn: it need not be asked for again and again, and an
-/// idle connection holds none.
+/// One write buffer that the connections of an event loop share, which avoids allocations and lets idle connections
+/// hold no memory.
 final class ReusableBuffer {
-    /// A larger one goes back to the system at once.
+    /// Larger buffers are freed instead of reused.
     private static let maxCapacity = 128 << 10
 
     private var buffer = ByteBuffer()
 
-    /// An empty buffer, with room in it if one was there.
+    /// Returns an empty buffer, reusing the stored allocation if there is one.
     func take() -> ByteBuffer {
         var taken = ByteBuffer()
         swap(&taken, &buffer)
@@ -16,7 +16,7 @@ final class ReusableBuffer {
         return taken
     }
 
-    /// Leaves it for the next one that writes.
+    /// Stores the allocation of `used` for the next writer, and leaves `used` empty.
     func recycle(_ used: inout ByteBuffer) {
         if used.capacity > buffer.capacity, used.capacity <= Self.maxCapacity { buffer = used }
         used = ByteBuffer()

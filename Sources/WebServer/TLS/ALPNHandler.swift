@@ -2,7 +2,8 @@ internal import NIOCore
 internal import NIOSSL
 internal import NIOTLS
 
-/// A connection over HTTPS until both sides have agreed on keys: then it becomes one that speaks HTTP/2 or HTTP/1.1.
+/// Tracks an HTTPS connection during the TLS handshake, then replaces itself with the HTTP/2 or HTTP/1.1 handler that
+/// ALPN selected.
 final class ALPNHandler: ChannelInboundHandler, RemovableChannelHandler, ServedConnection {
     typealias InboundIn = ByteBuffer
 
@@ -29,7 +30,7 @@ final class ALPNHandler: ChannelInboundHandler, RemovableChannelHandler, ServedC
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        // The last word of the handshake may find nobody any more.
+        // The connection may already be closed when the handshake completes.
         guard case .handshakeCompleted(let negotiated)? = event as? TLSUserEvent, context.channel.isActive else {
             return context.fireUserInboundEventTriggered(event)
         }
@@ -55,7 +56,7 @@ final class ALPNHandler: ChannelInboundHandler, RemovableChannelHandler, ServedC
         pipeline.removeHandler(self, promise: nil)
     }
 
-    /// Whoever speaks no TLS, or breaks off.
+    /// Closes when the client doesn't speak TLS or aborts the handshake.
     func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 
     var isBusy: Bool { false }
@@ -74,7 +75,8 @@ final class ALPNHandler: ChannelInboundHandler, RemovableChannelHandler, ServedC
 }
 
 extension Channel {
-    /// Closes the connection without waiting for the client to agree, as an orderly end of TLS would. For its event loop.
+    /// Closes the connection without waiting for the client's TLS `close_notify`. Call only on the channel's event
+    /// loop.
     func closeImmediately() {
         guard let tlsContext = try? pipeline.syncOperations.context(handlerType: NIOSSLServerHandler.self) else {
             return close(promise: nil)

@@ -1,17 +1,17 @@
 internal import FoundationEssentials
 internal import NIOSSL
 
-/// The certificates and the key in a file, in whatever form a CA, Windows or `cat` has left them.
+/// A lenient parser for files with certificates and a key: PEM, DER or PKCS #7, also concatenated or saved as UTF-16.
 struct CertificateFile {
     private(set) var certificates: [NIOSSLCertificate] = []
     private(set) var key: NIOSSLPrivateKey?
-    /// What it holds that can't be used, for people.
+    /// A user-facing description of any content that can't be used.
     private(set) var problem: String?
-    /// Whether a certificate in it can't be read. The chain would have a gap.
+    /// Whether a certificate in the file can't be parsed, which would leave the chain incomplete.
     private(set) var hasDamagedCertificate = false
 
     init(_ bytes: [UInt8]) {
-        // Without NUL and non-ASCII bytes, ASCII text is the same in UTF-16 and with byte order marks.
+        // Dropping NUL and non-ASCII bytes handles UTF-16 and byte order marks.
         let text = String(decoding: bytes.filter { $0 != 0 && $0 < 0x80 }, as: UTF8.self).replacing("\\n", with: "\n")
             .replacing("\\r", with: "\n")
         let blocks = text.split(separator: "-----BEGIN ", omittingEmptySubsequences: false).dropFirst()
@@ -20,7 +20,7 @@ struct CertificateFile {
         parse(der: bytes.first == 0x30 ? bytes : Self.decodeBase64(text[...]) ?? [])
     }
 
-    /// A PEM block, from its label on. Line ends and indentation don't matter.
+    /// Parses one PEM block, starting at its label. Line endings and indentation are ignored.
     private mutating func parsePEMBlock(_ block: Substring) {
         let label = block.prefix { $0 != "-" }
         guard let end = block.firstRange(of: "-----END ") else {
@@ -84,7 +84,7 @@ struct CertificateFile {
         }
     }
 
-    /// A SEQUENCE that begins with version 3.
+    /// Whether `der` is a SEQUENCE that starts with version 3, as PKCS #12 does.
     private static func isPKCS12(_ der: [UInt8]) -> Bool {
         guard der.count > 8, der[0] == 0x30, der[1] >= 0x80 else { return false }
         return der.dropFirst(2 + Int(der[1] & 0x7F)).starts(with: [0x02, 0x01, 0x03])

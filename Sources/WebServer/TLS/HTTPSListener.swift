@@ -3,7 +3,7 @@ internal import NIOPosix
 internal import Synchronization
 internal import Wire
 
-/// Listens for HTTPS beside HTTP. If another program has the port, the server goes on without it, and tries again.
+/// Binds the HTTPS port. If that fails, the server continues with HTTP only while this listener retries.
 final class HTTPSListener: Sendable {
     private let https: HTTPServer.HTTPSConfiguration
     private let configuration: HTTPServer.Configuration
@@ -56,24 +56,24 @@ final class HTTPSListener: Sendable {
     }
 }
 
-/// Sends visitors on to HTTPS, if that is wanted and there.
+/// Redirects HTTP requests to HTTPS, if that is enabled and HTTPS is available.
 final class HTTPSRedirector: Sendable {
-    /// Nil if nobody is to be sent there.
+    /// Nil if redirects are disabled.
     private let certificates: ServerCertificateStore?
-    /// 0 while nobody listens there.
+    /// The HTTPS port; 0 while it isn't bound.
     private let port = Atomic<UInt16>(0)
 
     init(_ certificates: ServerCertificateStore?) { self.certificates = certificates }
 
     func setPort(to port: UInt16?) { self.port.store(port ?? 0, ordering: .relaxed) }
 
-    /// The same address with HTTPS; nil if the visitor may stay.
+    /// The HTTPS URL for this request; nil if it shouldn't be redirected.
     func location(for head: RequestHead, in bytes: Span<UInt8>) -> String? {
         guard let certificates, certificates.hasSource, let host = head.host, !host.isEmpty else { return nil }
         let port = port.load(ordering: .relaxed)
         guard port != 0 else { return nil }
         let text = bytes.text(host)
-        // The last colon of an IPv6 address belongs to it.
+        // A colon inside IPv6 brackets doesn't start a port.
         let end = text.lastIndex(of: ":").flatMap { text[$0...].contains("]") ? nil : $0 } ?? text.endIndex
         let path = bytes.percentEncodedText(head.path)
         return "https://" + text[..<end] + (port == 443 ? "" : ":\(port)") + (path.isEmpty ? "/" : path)

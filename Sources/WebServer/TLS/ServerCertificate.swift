@@ -1,17 +1,17 @@
 internal import NIOCore
 internal import NIOSSL
 
-/// A certificate with its key, as files have them: what the server shows to browsers.
+/// A TLS server certificate chain and its private key, as raw file contents.
 public struct ServerCertificate: Hashable, Sendable {
-    /// The server's certificate and those that lead from it to one that browsers know, in any order.
+    /// The leaf certificate and its intermediates, in any order.
     public var chain: [UInt8]
-    /// The key of the server's certificate.
+    /// The leaf certificate's private key.
     public var key: [UInt8]
 
-    /// The texts as they are in files.
+    /// Creates a certificate from the contents of its files.
     public init(chain: [UInt8], key: [UInt8]) { (self.chain, self.key) = (chain, key) }
 
-    /// Why browsers can't be answered with it, for people; nil if they can.
+    /// A user-facing reason why the certificate can't be used; nil if it can.
     var problem: String? {
         do {
             _ = try makeSSLContext()
@@ -23,26 +23,27 @@ public struct ServerCertificate: Hashable, Sendable {
         }
     }
 
-    /// Until when the server's certificate is valid, in seconds since 1970; nil if it can't be read.
+    /// The leaf's expiry in seconds since 1970; nil if it can't be read.
     var notValidAfter: Int64? { (try? load())?.chain.first.map { Int64($0.notValidAfter) } }
 
-    /// The server's own certificate as DER; nil if it can't be used.
+    /// The leaf certificate as DER; nil if it can't be used.
     public var leaf: [UInt8]? { try? load().chain.first?.toDERBytes() }
 
-    /// What people have to do something about.
+    /// A certificate problem that needs the operator's attention.
     public enum Warning: Hashable, Sendable {
-        /// Browsers can't be answered with it, for this reason.
+        /// The certificate can't be used, for this reason.
         case unusable(String)
-        /// Browsers refuse it by now.
+        /// The certificate has expired.
         case expired
-        /// Browsers will refuse it after so many days.
+        /// The certificate expires in this many days.
         case expires(days: Int64)
     }
 
-    /// People are told so many days before it expires.
+    /// How many days before expiry the warning starts.
     private static let warningDays: Int64 = 14
 
-    /// What is wrong with it now, in seconds since 1970; nil if nothing is. Without the time, nobody can tell whether it has expired.
+    /// The certificate's problem at `now`, in seconds since 1970; nil if there is none. If `now` is nil, expiry isn't
+    /// checked.
     public func warning(at now: Int64?) -> Warning? {
         if let problem { return .unusable(problem) }
         guard let notValidAfter, let now else { return nil }
@@ -53,14 +54,15 @@ public struct ServerCertificate: Hashable, Sendable {
 
     private struct LoadError: Error { let text: String }
 
-    /// For TLS 1.2, what RFC 9325 §4.2 recommends and HTTP/2 allows (RFC 9113 §9.2.2). Every browser since 2014 knows one of them.
+    /// The TLS 1.2 cipher suites that RFC 9325 §4.2 recommends and HTTP/2 allows (RFC 9113 §9.2.2). Every browser since
+    /// 2014 supports one.
     private static let ciphers: [NIOTLSCipher] = [
         .TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, .TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256,
         .TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, .TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
         .TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256, .TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
     ]
 
-    /// What the server answers browsers with. `others` has certificates that go before this one where a browser asks for their names.
+    /// Builds a TLS context with this certificate as the default. `sniCertificates` override it for their host names.
     func makeSSLContext(overriddenBy sniCertificates: SNICertificates? = nil) throws -> NIOSSLContext {
         let (certificates, key) = try sslSources()
         var configuration = TLSConfiguration.makeServerConfiguration(certificateChain: certificates, privateKey: key)
@@ -80,7 +82,7 @@ public struct ServerCertificate: Hashable, Sendable {
         return (chain.map { .certificate($0) }, .privateKey(key))
     }
 
-    /// The key, and the certificates with the key's own first. Either file may have both.
+    /// Parses the key and the chain, leaf first. Either file may contain both.
     private func load() throws -> (chain: [NIOSSLCertificate], key: NIOSSLPrivateKey) {
         let (chainFile, keyFile) = (CertificateFile(chain), CertificateFile(key))
         var certificates: [NIOSSLCertificate] = []
@@ -100,7 +102,7 @@ public struct ServerCertificate: Hashable, Sendable {
             let reason = keyFile.problem ?? "it must have a line that ends in PRIVATE KEY-----, or be a DER file"
             throw LoadError(text: "there is no key in the file that can be read: \(reason)")
         }
-        // A file that was appended to has the old certificate and the renewed one.
+        // A file that was appended to holds both the old and the renewed certificate, so pick the latest.
         let matching = certificates.filter { Self.isMatchingPair($0, key) }
         guard let leaf = matching.max(by: { $0.notValidAfter < $1.notValidAfter }) else {
             throw LoadError(

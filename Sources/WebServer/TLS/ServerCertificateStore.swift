@@ -2,10 +2,10 @@ internal import NIOSSL
 internal import Synchronization
 public import Wire
 
-/// Finds the certificate for a connection to an address of this node.
+/// Selects the certificate for a TLS connection, by local address and by SNI host name.
 public final class ServerCertificateStore: Sendable {
-    /// Gives the certificate for whoever has asked for this address; nil if there is none yet. It is called once for each address, on an
-    /// event loop.
+    /// Returns the default certificate for a local address; nil if there is none yet. It is called on an event loop,
+    /// and a usable result is cached per address.
     public typealias Source = @Sendable (IPAddress?) -> ServerCertificate?
 
     private struct State {
@@ -17,15 +17,15 @@ public final class ServerCertificateStore: Sendable {
     private let state: Mutex<State>
     private let sniCertificates = SNICertificates()
 
-    /// The certificates of this source.
+    /// Creates a store that takes its certificates from `source`.
     public init(_ source: @escaping Source = { _ in nil }) { state = Mutex(State(source: source)) }
 
-    /// From now on, new connections get certificates of this source.
+    /// Replaces the source of certificates for new connections.
     public func setSource(_ source: @escaping Source) { state.withLock { $0 = State(source: source, hasSource: true) } }
 
-    /// From now on, browsers that ask for one of these names get this certificate, whatever the source has. The last one for other names
-    /// is forgotten, unless this one is an `addition`.
-    /// - Returns: why it can't be used, for people; nil if it can. Then all is as it was before.
+    /// Serves `certificate` to clients that request one of `names` by SNI, overriding the source. Certificates
+    /// installed earlier are removed, unless `keepingExisting` is set.
+    /// - Returns: A user-facing reason if the certificate can't be used, in which case nothing changes; otherwise nil.
     public func install(_ certificate: ServerCertificate, for names: [String], keepingExisting: Bool = false) -> String?
     {
         if let problem = certificate.problem { return problem }
@@ -33,7 +33,7 @@ public final class ServerCertificateStore: Sendable {
             ? nil : "it can't be read"
     }
 
-    /// Whether there are any.
+    /// Whether ``setSource(_:)`` has been called.
     var hasSource: Bool { state.withLock { $0.hasSource } }
 
     func sslContext(for address: IPAddress?) -> NIOSSLContext? {
@@ -48,7 +48,7 @@ public final class ServerCertificateStore: Sendable {
     }
 }
 
-/// A certificate for some names alone, chosen by what a browser says first (RFC 6066 §3).
+/// The certificates that are selected by Server Name Indication (RFC 6066 §3).
 final class SNICertificates: Sendable {
     private let overrides = Mutex<[String: NIOSSLContextConfigurationOverride]>([:])
 
@@ -63,7 +63,7 @@ final class SNICertificates: Sendable {
         return true
     }
 
-    /// What is different for this name; nothing for all others, and for an address.
+    /// The TLS configuration override for a host name; no changes for an unknown name or without SNI.
     func configurationOverride(for name: String?) -> NIOSSLContextConfigurationOverride {
         guard let name = name?.lowercased() else { return .noChanges }
         return overrides.withLock { $0[name] ?? .noChanges }

@@ -1,24 +1,24 @@
 internal import Glibc
 internal import Synchronization
 
-/// What a client sends, for a thread that may wait: the other end of a pipe into which the connection writes.
+/// The body of an upload, for a thread that may block: the read end of a pipe that the connection writes to.
 ///
-/// That its end can be read does not mean that all has come: see ``isComplete``.
+/// End of file doesn't imply that the whole body arrived; check ``isComplete``.
 public final class UploadBody: Sendable {
     typealias ResponseHandler = @Sendable (UploadResponse) -> Void
 
     private struct State {
         var isComplete = false
-        /// Nil when the client has had its answer, or is gone.
+        /// Nil once the client has been answered or has disconnected.
         var respond: ResponseHandler?
     }
 
     private let state: Mutex<State>
 
-    /// To be read from. It is closed at the end of this object's life.
+    /// The file descriptor to read the body from, closed on deinit.
     public let descriptor: Int32
 
-    /// Takes the descriptor over. `respond` may be called on any thread.
+    /// Takes ownership of the descriptor. `respond` may be called on any thread.
     init(descriptor: Int32, respond: @escaping ResponseHandler) {
         self.descriptor = descriptor
         state = Mutex(State(respond: respond))
@@ -26,24 +26,24 @@ public final class UploadBody: Sendable {
 
     deinit { Glibc.close(descriptor) }
 
-    /// Whether the client is still there.
+    /// Whether the client is still waiting for a response.
     public var isAwaitingResponse: Bool { state.withLock { $0.respond != nil } }
 
-    /// Whether all that the client wanted to send has come to this node.
+    /// Whether the whole body has arrived at this node.
     public var isComplete: Bool { state.withLock { $0.isComplete } }
 
-    /// Tells the client what became of it. Only the first answer counts.
+    /// Sends the response to the client. Only the first call has an effect.
     public func reply(_ answer: UploadResponse) {
-        // Under the lock: once the client is known to be gone, its event loop may be, too.
+        // Call under the lock, because the client's event loop may shut down once the client is marked as gone.
         state.withLock { state in
             state.respond?(answer)
             state.respond = nil
         }
     }
 
-    /// All has come.
+    /// Records that the whole body has arrived.
     func markComplete() { state.withLock { $0.isComplete = true } }
 
-    /// The client is gone.
+    /// Records that the client is gone, so that no response is sent.
     func cancel() { state.withLock { $0.respond = nil } }
 }

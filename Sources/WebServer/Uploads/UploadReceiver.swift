@@ -2,21 +2,21 @@ internal import Glibc
 internal import NIOCore
 internal import NIOPosix
 
-/// The body of an upload on its way from its connection into a pipe. One piece at a time is in between: a connection is read
-/// no faster than the other end of the pipe is.
+/// Decodes an upload's body and writes it to a pipe. Only one write is pending at a time, so the pipe's reader applies
+/// backpressure to the connection.
 ///
-/// It belongs to the connection's event loop.
+/// Confined to the connection's event loop.
 final class UploadReceiver {
     enum Progress: Equatable {
-        /// All input has been taken, and there is more to come.
+        /// All input was consumed, and more of the body is expected.
         case needsInput
-        /// Something is on its way into the pipe: `onWritable` is called when it is there.
+        /// A write to the pipe is pending; `onWritable` is called when it completes.
         case writePending
-        /// All has come, or the rest is not wanted.
+        /// The body is complete, or the rest isn't wanted.
         case finished
-        /// What came is no body.
+        /// The body is malformed or truncated.
         case malformed
-        /// More has come than is allowed.
+        /// The body exceeds the size limit.
         case tooLarge
     }
 
@@ -25,21 +25,21 @@ final class UploadReceiver {
     private var pipe: (any Channel)?
     private var isWriting = true
     private var isClosed = false
-    /// Whether a call is under way: what it writes may be there before it returns.
+    /// Whether ``consume(_:)`` is running, during which a write may complete synchronously.
     private var isConsuming = false
     private let onWritable: () -> Void
     private let endsWithStream: Bool
-    /// How many bytes may still come.
+    /// How many more bytes the size limit allows.
     private var remainingAllowance: UInt64
-    /// Whether the client has said that it sends no more.
+    /// Whether the client has ended its stream.
     var isInputClosed = false
 
-    /// Whether the client is to send more now.
+    /// Whether the receiver is waiting for the client to send more.
     private(set) var isAwaitingInput = false
-    /// Whether the end of the body was found.
+    /// Whether the end of the body has been decoded.
     private(set) var isBodyComplete = false
 
-    /// Opens a pipe; nil if the system has no descriptors left.
+    /// Opens the pipe, a Unix socket pair; nil if there are no file descriptors left.
     init?(
         _ framing: BodyFraming, atMost limit: UInt64, on eventLoop: any EventLoop,
         respond: @escaping UploadBody.ResponseHandler,
@@ -67,7 +67,7 @@ final class UploadReceiver {
         }
     }
 
-    /// Takes what is there of the body, and leaves what comes after it.
+    /// Consumes the body's bytes from `input`, leaving anything that follows the body.
     func consume(_ input: inout ByteBuffer) -> Progress {
         isConsuming = true
         defer { isConsuming = false }
@@ -82,7 +82,7 @@ final class UploadReceiver {
         if isBodyComplete { return finish() }
         var content = ByteBuffer()
         reading: while true {
-            // A copy of the reference: the bytes must not change while they are read.
+            // Borrow from a copy-on-write copy, because `input` is mutated while the span is in use.
             let bytes = input
             switch decoder.decode(bytes.readableBytesUInt8Span) {
             case .incomplete:
@@ -128,13 +128,13 @@ final class UploadReceiver {
         return .finished
     }
 
-    /// The client sends no more, although something is missing; or it is gone.
+    /// Abandons the upload because the body is invalid or the client is gone.
     func cancel() {
         body.cancel()
         close()
     }
 
-    /// Whoever reads finds the end.
+    /// Closes the pipe, so that its reader sees end of file.
     func close() {
         isClosed = true
         pipe?.close(promise: nil)

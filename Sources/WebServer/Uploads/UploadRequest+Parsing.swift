@@ -1,7 +1,7 @@
 internal import NIOCore
 
 extension UploadRequest {
-    /// What a request offers; nil if it is for none of these places.
+    /// Parses an upload's metadata from a request head; nil if the path isn't an upload endpoint.
     init?(_ head: RequestHead, in bytes: Span<UInt8>, from client: ClientInfo) {
         guard head.targetForm == .path, case .path(let path) = DecodedPath(head.path, of: bytes),
             Self.isUploadPath(path)
@@ -30,7 +30,7 @@ extension UploadRequest {
         }
     }
 
-    /// The credentials of the scheme Bearer (RFC 6750 §2.1).
+    /// Extracts the token of the Bearer scheme (RFC 6750 §2.1).
     private static func bearerToken(_ value: Range<Int>, in bytes: Span<UInt8>) -> String? {
         guard let space = bytes.firstIndex(of: UInt8(ascii: " "), in: value),
             bytes.matchesIgnoringCase(value.lowerBound..<space, "bearer")
@@ -49,13 +49,13 @@ extension UploadRequest {
 }
 
 extension ClientInfo {
-    /// Whether what the visitor sends came encrypted all the way: to this node, or to a proxy that it trusts and that says so. What any
-    /// other proxy passes on may have come there in the clear.
+    /// Whether the client used TLS, either directly or to a trusted proxy that reports `https`. A request from any
+    /// other proxy may have traveled in plain text.
     public var isConfidential: Bool { cameThroughProxy ? forwardedScheme == "https" : isSecure }
 }
 
 extension Response {
-    /// What a client is told who wanted to send something.
+    /// Converts an upload's response to an HTTP response.
     init(_ upload: UploadResponse) {
         var head = ResponseHead(ResponseStatus(rawValue: upload.outcome.rawValue) ?? .internalServerError)
         head.add("Content-Length", String(upload.body.count))
@@ -68,7 +68,7 @@ extension Response {
 }
 
 extension Responder {
-    /// The client wants to send more than the node takes.
+    /// The 413 response for an upload that exceeds the size limit.
     var uploadTooLarge: Response {
         Response(
             UploadResponse(
@@ -76,7 +76,7 @@ extension Responder {
                 "This site is too large for the node: `max_upload` in its settings says how large one may be."))
     }
 
-    /// The system has no descriptors left for what a client wants to send.
+    /// The 503 response for when file descriptors or the password queue are exhausted.
     var tooBusy: Response {
         Response(
             UploadResponse(

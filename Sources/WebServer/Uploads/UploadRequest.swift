@@ -1,31 +1,31 @@
-/// What a client wants to send, as its request's head says: the node decides before any of it is read.
+/// The metadata of an upload, from its request head. The node decides on it before any of the body is read.
 public struct UploadRequest: Hashable, Sendable {
-    /// The decoded path, which begins with ``beginning``.
+    /// The decoded path, which starts with ``basePath``.
     public var path: String
-    /// The host whose site it is to be, as the client has written it; nil for the main site.
+    /// The virtual host to publish to, as the client wrote it; nil for the main site.
     public var site: String?
     /// Whether the query has `force`.
     public var isForced = false
-    /// What came as `Authorization: Bearer …`; nil if nothing did, or more than once.
+    /// The token from `Authorization: Bearer …`; nil if the header is missing or repeated.
     public var token: String?
-    /// Who sends it.
+    /// The client that sends the upload.
     public var client: ClientInfo
     /// Whether the client asks for JSON.
     public var wantsJSON = false
-    /// Whether a file comes packed in a form, as a browser or `curl -F` sends it.
+    /// Whether the body is a multipart form, as sent by a browser or `curl -F`.
     public var isMultipart = false
-    /// How many bytes are to come; nil if that isn't said.
+    /// The size of the body in bytes; nil if it isn't declared.
     public var contentLength: UInt64?
 
-    /// Where clients may send something.
+    /// The path of the upload endpoint for the main site.
     public static let basePath = "/.bramble/api/site"
-    /// The same for the site of a host, whose name follows. Earlier versions take nothing there.
+    /// The path prefix for uploads to a virtual host, whose name follows. Older versions of Bramble reject these paths.
     static let virtualHostPrefix = "/.bramble/api/sites/"
 
-    /// An offer of which this is known.
+    /// Creates a request with default options.
     public init(path: String, client: ClientInfo) { (self.path, self.client) = (path, client) }
 
-    /// Whether a decoded path is one of those.
+    /// Whether a decoded path belongs to an upload endpoint.
     static func isUploadPath(_ path: String) -> Bool {
         path.utf8.count > virtualHostPrefix.utf8.count && path.utf8.starts(with: virtualHostPrefix.utf8)
             || path.utf8.starts(with: basePath.utf8)
@@ -33,57 +33,58 @@ public struct UploadRequest: Hashable, Sendable {
     }
 }
 
-/// What the node says to an offer.
+/// The node's decision on an ``UploadRequest``.
 public enum UploadDecision: Sendable {
-    /// Nothing of it is read.
+    /// Send this response without reading the body.
     case reject(UploadResponse)
-    /// It comes. This is called on an event loop with the body, and must not block; the body must be answered once.
+    /// Accept the upload. The closure receives the body on an event loop and must not block. The body must get exactly
+    /// one response.
     case accept(@Sendable (UploadBody) -> Void)
 }
 
-/// What a client is told.
+/// The response to an upload.
 public struct UploadResponse: Hashable, Sendable {
-    /// What became of it, as a status code.
+    /// The outcome of an upload, as an HTTP status code.
     public enum Outcome: UInt16, Sendable {
-        /// It is done.
+        /// The upload succeeded.
         case ok = 200
         /// There is no valid token.
         case unauthorized = 401
-        /// Who sends it may not.
+        /// The client isn't allowed to upload.
         case forbidden = 403
-        /// There is no such place to send something to.
+        /// The upload's target doesn't exist.
         case notFound = 404
-        /// It does not go with what the cluster has.
+        /// The upload conflicts with the cluster's current state.
         case conflict = 409
-        /// It is larger than the node takes.
+        /// The upload exceeds the size limit.
         case tooLarge = 413
-        /// What came is of no use.
+        /// The uploaded content is invalid.
         case unprocessable = 422
         /// There were too many wrong tokens.
         case tooManyRequests = 429
-        /// It failed on this node.
+        /// An internal error occurred on this node.
         case failed = 500
-        /// This node can't take it now.
+        /// This node can't accept uploads now.
         case unavailable = 503
-        /// There is no room for it.
+        /// There isn't enough disk space.
         case insufficientStorage = 507
     }
 
-    /// What became of it.
+    /// The outcome, which becomes the status code.
     public var outcome: Outcome
     /// The body of the response.
     public var body: [UInt8]
-    /// Whether the body is JSON; else it is text for people.
+    /// Whether the body is JSON rather than plain text.
     public var isJSON: Bool
-    /// After how many seconds it is worth another try; nil if that isn't known.
+    /// The value for `Retry-After` in seconds; nil omits the header.
     public var retryAfter: Int?
 
-    /// An answer.
+    /// Creates a response with a raw body.
     public init(_ outcome: Outcome, _ body: [UInt8], isJSON: Bool = false, retryAfter: Int? = nil) {
         (self.outcome, self.body, self.isJSON, self.retryAfter) = (outcome, body, isJSON, retryAfter)
     }
 
-    /// An answer in words, to which a line end is added.
+    /// Creates a plain-text response, appending a newline.
     public init(_ outcome: Outcome, _ text: String, retryAfter: Int? = nil) {
         self.init(outcome, Array((text + "\n").utf8), retryAfter: retryAfter)
     }

@@ -1,24 +1,24 @@
-/// The names that come most often among very many, in little memory: the algorithm of Misra and Gries (1982), in batches.
+/// Finds the most frequent strings in a stream with bounded memory, using a batched Misra–Gries summary (1982).
 ///
-/// As long as no more than ``room`` different names have come, each count is exact. After that a count may be too low, never too
-/// high, and by no more than the `kept + 1`th part of all that came: each time that something is taken away, it is the same from
-/// more than `kept` names. So whoever sends a million other names can't push out one with a larger share than that.
+/// Counts are exact up to ``capacity`` distinct strings. Beyond that, a count is never too high, and too low by at most
+/// 1 / (`retainedCount` + 1) of the total, because each pruning subtracts the same amount from more than
+/// `retainedCount` entries. So a flood of other strings can't evict one with a larger share than that.
 struct HeavyHitters: Sendable {
-    /// So many names are left when there were too many.
+    /// The maximum number of entries left after pruning.
     static let retainedCount = 128
-    /// So many may be here at once.
+    /// The number of entries above which pruning starts.
     static let capacity = 2 * retainedCount
 
     private(set) var counts: [String: Int] = [:]
 
-    /// Counts a name that is here already; false if it isn't.
+    /// Increments the count of a tracked name; returns false if the name isn't tracked.
     mutating func incrementIfTracked(_ name: String) -> Bool {
         guard let index = counts.index(forKey: name) else { return false }
         counts.values[index] += 1
         return true
     }
 
-    /// The name has come once more.
+    /// Counts one occurrence of `name`.
     mutating func add(_ name: String) {
         if incrementIfTracked(name) { return }
         counts[name] = 1
@@ -28,17 +28,17 @@ struct HeavyHitters: Sendable {
     }
 }
 
-/// The same for names that visitors bring in, of which each may bring in only some: so a scanner that tries thousands of paths doesn't
-/// even make the counts inexact.
+/// ``HeavyHitters`` with a limit on the new names per visitor, so that a scanner probing thousands of paths doesn't
+/// make the counts inexact.
 struct VisitorLimitedHeavyHitters: Sendable {
-    /// A person hardly opens more pages in an hour that nobody else has opened.
+    /// A person rarely opens more pages in an hour that nobody else has opened.
     static let maxNewNamesPerVisitor: UInt8 = 100
 
     private(set) var names = HeavyHitters()
-    /// How many each has brought in. Visitors share these by chance: where two do, the second may bring in a little less.
+    /// The number of new names per visitor hash bucket. Visitors that collide share one limit.
     private var newNameCounts = [UInt8](repeating: 0, count: 1024)
 
-    /// A visitor has opened it, or wanted to.
+    /// Counts `name`, unless it is new and the visitor has reached the limit.
     mutating func add(_ name: String, of visitor: UInt64) {
         if names.incrementIfTracked(name) { return }
         let bucket = Int(visitor % UInt64(newNameCounts.count))

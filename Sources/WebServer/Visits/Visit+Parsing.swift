@@ -1,15 +1,15 @@
 internal import Wire
 
 extension Visit {
-    /// So much of a name is kept (bytes).
+    /// The number of bytes of a path or referrer that are kept.
     private static let maxNameLength = 120
 
-    /// What a request and its response say of a visit; nil if nobody has opened a page, or missed something.
+    /// Derives a visit from a request and its response; nil unless it is a page view or a 404.
     init?(_ head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, _ response: ResponseHead, salt: UInt64) {
         guard head.method == .get, head.targetForm == .path else { return nil }
         switch response.status {
         case .ok where response.isHTML: break
-        // The browser has it already, and shows it again.
+        // Showing a page from the browser's cache is a view too.
         case .notModified where response.isHTML: break
         case .notFound: isNotFound = true
         default: return nil
@@ -19,7 +19,7 @@ extension Visit {
         if isNotFound {
             if StatusEndpoints.contains(path) { return nil }
         } else if path.hasSuffix(".html") {
-            // The same page also opens without it.
+            // The same page is also served without the extension.
             path.removeLast(path.hasSuffix("/index.html") ? 10 : 5)
         }
         self.visitorHash = Self.hash(of: address, salt)
@@ -27,7 +27,7 @@ extension Visit {
         if !isNotFound { referrer = Self.referrer(of: head, in: bytes) }
     }
 
-    /// As it is looked up, so that a page has one name. What follows a question mark may be private.
+    /// The normalized path, so that each page has one name. The query is omitted because it may be private.
     private static func path(_ path: Range<Int>, in bytes: Span<UInt8>) -> String {
         if case .path(let path) = DecodedPath(path, of: bytes) { return truncated(path) }
         return truncated(bytes.percentEncodedText(path))
@@ -37,7 +37,7 @@ extension Visit {
         name.utf8.count <= maxNameLength ? name : String(decoding: name.utf8.prefix(maxNameLength), as: UTF8.self) + "…"
     }
 
-    /// Whoever has one IPv6 address has 2⁶⁴ of them.
+    /// A salted hash of the client's network, because one IPv6 client has many addresses.
     private static func hash(of address: IPAddress, _ salt: UInt64) -> UInt64 {
         let (high, low): (UInt64, UInt64) =
             switch address.clientNetwork {
@@ -49,7 +49,7 @@ extension Visit {
         return second.next()
     }
 
-    /// The page of another website that led here, without its scheme and what follows a question mark.
+    /// The referring page on another website, without scheme, query and fragment.
     private static func referrer(of head: RequestHead, in bytes: Span<UInt8>) -> String? {
         guard let value = head.referrer else { return nil }
         let scheme = ["https://", "http://"].first { (prefix: StaticString) in
@@ -61,14 +61,14 @@ extension Visit {
         var end = start
         while end < value.upperBound, bytes[end] != UInt8(ascii: "?"), bytes[end] != UInt8(ascii: "#") { end += 1 }
         let slash = bytes.firstIndex(of: UInt8(ascii: "/"), in: start..<end) ?? end
-        // Before an @, there may be a password.
+        // Strip the userinfo before an `@`, which may contain a password.
         let host = ((start..<slash).last { bytes[$0] == UInt8(ascii: "@") }.map { $0 + 1 } ?? start)..<slash
         guard !host.isEmpty, !isSameHost(host, head, in: bytes) else { return nil }
         let path = slash + 1 < end ? bytes.percentEncodedText(slash..<end) : ""
         return truncated(bytes.percentEncodedText(host).lowercased() + path)
     }
 
-    /// Whether a host is the one that was asked. Where a proxy has changed that one, the browser says whether it is.
+    /// Whether `host` is the requested host. If a proxy has rewritten `Host`, `Sec-Fetch-Site` decides.
     private static func isSameHost(_ host: Range<Int>, _ head: RequestHead, in bytes: Span<UInt8>) -> Bool {
         if let requested = head.host, requested.count == host.count,
             zip(requested, host).allSatisfy({ bytes[$0].lowercased == bytes[$1].lowercased })

@@ -1,18 +1,18 @@
-/// A page that somebody has opened, or wanted to.
+/// A page view, or a request that got 404.
 struct Visit: Sendable {
     var path: String
-    /// Whether there was none.
+    /// Whether the response was 404.
     var isNotFound = false
-    /// The page of another website that led here.
+    /// The referring page on another website.
     var referrer: String?
     /// A hash of the visitor's network address.
     var visitorHash: UInt64
-    /// Whether that is the visitor's own address, and not a proxy's.
+    /// Whether the hash is of the visitor's own address rather than a proxy's.
     var isVisitorKnown = true
 }
 
-/// What visitors did in the last day, hour by hour, in memory alone: some kilobytes, and about four megabytes if many of them together
-/// send all the names that they can.
+/// The visits of the last 24 hours in hourly buckets, held only in memory. This usually takes a few kilobytes, and
+/// about four megabytes at worst.
 struct VisitHistory: Sendable {
     private struct HourBucket {
         var (pages, notFoundPaths, referrers) = (
@@ -34,17 +34,17 @@ struct VisitHistory: Sendable {
         }
     }
 
-    /// The hour that is under way, and those before it.
+    /// The number of hours kept, including the current one.
     private static let retainedHours = 24
     private var hours: [Int: HourBucket] = [:]
 
-    /// Visits of an hour, counted from any one.
+    /// Adds visits to the bucket for `hour`, which counts from an arbitrary origin, and drops expired buckets.
     mutating func add(_ visits: [Visit], hour: Int) {
         if hours[hour] == nil { hours = hours.filter { $0.key > hour - Self.retainedHours } }
         for visit in visits { hours[hour, default: HourBucket()].add(visit) }
     }
 
-    /// All that is known of the day until this hour.
+    /// Summarizes the 24 hours up to and including `hour`.
     func summary(until hour: Int) -> VisitSummary {
         let hours = hours.filter { $0.key > hour - Self.retainedHours }.values
         var (summary, visitors) = (VisitSummary(), VisitorSketch())
@@ -62,34 +62,34 @@ struct VisitHistory: Sendable {
     }
 }
 
-/// What visitors of one node did in the last day.
+/// One node's visit statistics for the last 24 hours.
 public struct VisitSummary: Hashable, Sendable {
-    /// A page, and how often. The name is a stranger's text.
+    /// A path or referrer with its count. The name is untrusted client input.
     public struct Entry: Hashable, Sendable {
-        /// The page.
+        /// The path or referrer.
         public var name: String
-        /// How often it was opened, wanted, or led here; rather less than more where very many names came.
+        /// The number of occurrences. It may be too low if there were very many distinct names.
         public var count: Int
     }
 
-    /// How many pages were opened in all.
+    /// The total number of page views.
     public var pageViews = 0
-    /// How often somebody wanted something that isn't there.
+    /// The number of requests that got 404.
     public var notFoundCount = 0
-    /// About how many visitors there were: addresses, of which a household has one.
+    /// The estimated number of unique visitors, by address, so a household counts once.
     public var visitors = 0
-    /// By this, the visitors of several nodes can be counted together. Nobody can tell from it who they were.
+    /// The HyperLogLog sketch, for merging the visitor counts of several nodes. It doesn't reveal who visited.
     public var sketch: [UInt8] = []
-    /// Whether some came through a proxy that doesn't say who they are. They aren't among ``visitors``.
+    /// Whether some visitors came through a proxy that doesn't identify them. They aren't counted in ``visitors``.
     public var hasUnidentifiedVisitors = false
-    /// The pages that were opened most often, the first one most.
+    /// The most viewed pages, in descending order.
     public var pages: [Entry] = []
-    /// What was wanted and isn't there.
+    /// The paths that got 404 most often.
     public var notFoundPaths: [Entry] = []
-    /// The pages of other websites that led here: host and path.
+    /// The most frequent referrers from other websites, as host and path.
     public var referrers: [Entry] = []
 
-    /// About how many visitors several nodes had, by their sketches; nil if one of these makes no sense.
+    /// Estimates the unique visitors of several nodes from their sketches; nil if a sketch is invalid.
     public static func estimateVisitors(from sketches: [[UInt8]]) -> Int? {
         var all = VisitorSketch()
         for bytes in sketches {
@@ -99,7 +99,7 @@ public struct VisitSummary: Hashable, Sendable {
         return all.estimate
     }
 
-    /// So many of each list are told.
+    /// The maximum number of entries per list.
     private static let maxEntries = 100
 
     fileprivate static func topEntries(_ hours: [VisitorLimitedHeavyHitters]) -> [Entry] {

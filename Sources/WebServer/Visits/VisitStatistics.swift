@@ -1,29 +1,28 @@
 internal import NIOCore
 internal import Synchronization
 
-/// What visitors did in the last day, for any thread. Nothing of it is ever written to a disk.
+/// Thread-safe visit statistics for the last 24 hours. They are never written to disk.
 public final class VisitStatistics: Sendable {
     private let history = Mutex(VisitHistory())
     private let currentSalt = Atomic(UInt64.random(in: .min ... .max))
 
-    /// An empty one.
+    /// Creates empty statistics.
     public init() {}
 
-    /// What visitors' hashes follow from, beside their addresses. Where nodes have the same, one who comes to several of them counts
-    /// once.
+    /// The salt for hashing visitor addresses. If nodes share it, a visitor who reaches several of them counts once.
     public var salt: UInt64 {
         get { currentSalt.load(ordering: .relaxed) }
         set { currentSalt.store(newValue, ordering: .relaxed) }
     }
 
-    /// The last day, of which the hour under way is the last.
+    /// A summary of the last 24 hours, including the current one.
     public var summary: VisitSummary {
-        // Summed up outside of the lock, for which event loops may be waiting.
+        // Summarize a copy outside the lock, for which event loops may be waiting.
         let snapshot = history.withLock { $0 }
         return snapshot.summary(until: Self.currentHour)
     }
 
-    /// Takes visits in. False if another thread is at it, and there is no hurry.
+    /// Adds a batch of visits. Unless `waitsForLock` is set, returns false if another thread holds the lock.
     func add(_ visits: [Visit], waitsForLock: Bool) -> Bool {
         let hour = Self.currentHour
         if waitsForLock {
@@ -36,15 +35,15 @@ public final class VisitStatistics: Sendable {
     private static var currentHour: Int { Int(NIODeadline.now().uptimeNanoseconds / 3_600_000_000_000) }
 }
 
-/// The visits of one event loop on their way into the book: some at a time, so that loops hardly ever meet there.
+/// Batches one event loop's visits for ``VisitStatistics``, to keep lock contention low.
 struct VisitBuffer {
     private let statistics: VisitStatistics?
     private var visits: [Visit] = []
 
-    /// Nil: nobody wants to know.
+    /// A nil `statistics` disables counting.
     init(for statistics: VisitStatistics?) { self.statistics = statistics }
 
-    /// Nil if nobody wants to know.
+    /// Nil if counting is disabled.
     var salt: UInt64? { statistics?.salt }
 
     mutating func add(_ visit: Visit) {

@@ -7,6 +7,7 @@ struct HPACKDecoder {
     /// The default of SETTINGS_HEADER_TABLE_SIZE, which this server doesn't change.
     private static let maxTableSize = 4096
 
+    /// The limit on a decoded header list's size.
     private let maxListSize: Int
     /// The dynamic table, the newest entry last.
     private var table: [HPACKField] = []
@@ -15,7 +16,8 @@ struct HPACKDecoder {
 
     init(maxListSize: Int) { self.maxListSize = maxListSize }
 
-    /// Decodes a complete block. After an error the connection must end: the tables differ.
+    /// Decodes a complete header block. An error is fatal to the connection, because the dynamic tables are out of
+    /// sync.
     mutating func decode(_ block: ByteBuffer) throws(HTTP2Error) -> [HPACKField] {
         var (block, fields, listSize) = (block, [HPACKField](), 0)
         fields.reserveCapacity(16)
@@ -63,7 +65,7 @@ struct HPACKDecoder {
         table.removeFirst(count)
     }
 
-    /// An integer that starts in the lowest `bits` of `first` (§5.1).
+    /// Decodes an integer that starts in the lowest `bits` of `first` (§5.1).
     private static func decodeInteger(_ first: UInt8, bits: Int, _ block: inout ByteBuffer) throws(HTTP2Error) -> Int {
         let mask = 1 << bits - 1
         var value = Int(first) & mask
@@ -76,7 +78,7 @@ struct HPACKDecoder {
         throw .connection(.compressionError)
     }
 
-    /// A string literal (§5.2).
+    /// Decodes a string literal (§5.2).
     private static func decodeString(_ block: inout ByteBuffer) throws(HTTP2Error) -> [UInt8] {
         guard let first = block.readInteger(as: UInt8.self) else { throw .connection(.compressionError) }
         let length = try decodeInteger(first, bits: 7, &block)

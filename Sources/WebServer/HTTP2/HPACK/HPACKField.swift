@@ -3,7 +3,7 @@ struct HPACKField: Hashable {
     let name: [UInt8]
     let value: [UInt8]
 
-    /// What it counts in a table or a header list (RFC 7541 §4.1).
+    /// The size that the field counts for in a table or a header list (RFC 7541 §4.1).
     var size: Int { name.count + value.count + 32 }
 
     /// The static table (Appendix A). Index 1 is the first entry.

@@ -1,20 +1,20 @@
 internal import NIOCore
 internal import Synchronization
 
-/// The fields of responses as HTTP/2 wants them: without reference to earlier ones, so that the same bytes go to every client.
+/// Encodes response headers without the dynamic table, so that the same bytes can be sent to every client.
 enum HPACKResponseEncoder {
     /// The first index of each name in the static table.
     private static let nameIndexes: [[UInt8]: Int] = Dictionary(
         HPACKField.staticTable.enumerated().map { ($1.name, $0 + 1) }, uniquingKeysWith: min)
 
-    /// Names must be in lower case.
+    /// Encodes header fields, whose names must be lowercase.
     static func encode(_ fields: [(name: String, value: String)]) -> ByteBuffer {
         var bytes = ByteBuffer()
         for (name, value) in fields { write(Array(name.utf8), value.utf8, to: &bytes) }
         return bytes
     }
 
-    /// The fields of a response with this status, whose lines are those of HTTP/1.1.
+    /// Encodes a status and HTTP/1.1 header lines.
     static func encode(_ status: UInt16, _ lines: ByteBuffer) -> ByteBuffer {
         var bytes = encode([(":status", String(status))])
         lines.withUnsafeReadableBytes { text in
@@ -48,7 +48,7 @@ enum HPACKResponseEncoder {
         }
     }
 
-    /// An integer with a prefix of so many bits (§5.1).
+    /// Writes an integer with a prefix of `bits` bits (§5.1).
     private static func write(_ value: Int, bits: Int, flags: UInt8, to bytes: inout ByteBuffer) {
         let mask = 1 << bits - 1
         bytes.writeInteger(flags | UInt8(min(value, mask)))
@@ -61,7 +61,7 @@ enum HPACKResponseEncoder {
     }
 }
 
-/// The fields of a head that is sent again and again. They are made when they are first needed.
+/// Caches the HPACK encoding of a response head that is sent repeatedly. It is computed on first use.
 final class HPACKBlockCache: Sendable {
     private final class Box: Sendable {
         let bytes: ByteBuffer
@@ -77,12 +77,12 @@ final class HPACKBlockCache: Sendable {
 }
 
 extension ResponseHead {
-    /// The same for HTTP/2.
+    /// The head as an HPACK header block.
     var headerBlock: ByteBuffer { http2Cache?.headerBlock { encodedHeaderBlock } ?? encodedHeaderBlock }
 
     private var encodedHeaderBlock: ByteBuffer {
         var lines = bytes
-        // Its first line has the status.
+        // Skip the status line.
         if let end = lines.readableBytesView.firstIndex(of: UInt8(ascii: "\n")) { lines.moveReaderIndex(to: end + 1) }
         return HPACKResponseEncoder.encode(status.rawValue, lines)
     }

@@ -40,7 +40,7 @@ enum Huffman {
         return codes
     }()
 
-    /// By the next eight bits: the symbol and its length, or length 0 if the code is longer. Covers letters and digits.
+    /// A lookup table indexed by the next eight bits. Length 0 means a longer code. Covers letters and digits.
     private static let shortCodes: [(symbol: Int, length: Int)] = (0..<256).map { bits in
         search(UInt32(bits) << 24).flatMap { $0.length <= 8 ? $0 : nil } ?? (0, 0)
     }

@@ -1,21 +1,21 @@
 internal import NIOCore
 
-/// A request that an app is answering, as the visitor's connection sees it. It is looked at often, and too large to be copied each time.
+/// The downstream state of a proxied HTTP/1 request. A class, because it is accessed often and too large to copy.
 final class HTTP1ProxiedRequest {
     let exchange: ProxyExchange
-    /// The digit after `HTTP/1.`, and whether the visitor wants to ask for more over the same connection.
+    /// The request's minor HTTP version, and whether the client asked for keep-alive.
     let minorVersion: UInt8
     let wantsKeepAlive: Bool
     var log: ProxyLogRecord
-    /// Finds the request's body in what comes.
+    /// Decodes the request body from the connection's input.
     var bodyReader: BodyDecoder
-    /// Whether the visitor has yet to be told to send it.
+    /// Whether the client is still waiting for `100 Continue`.
     var needsContinue: Bool
-    /// Whether the answer goes out in chunks.
+    /// Whether the response is sent with chunked encoding.
     var isChunked = false
-    /// Whether the connection stays open after the answer.
+    /// Whether the connection stays open after the response.
     var keepsAlive = false
-    /// Whether it is known how long the answer is.
+    /// Whether the length of the response is known.
     var hasKnownLength = true
 
     init(_ exchange: ProxyExchange, _ head: RequestHead, _ log: ProxyLogRecord) {
@@ -25,16 +25,16 @@ final class HTTP1ProxiedRequest {
     }
 }
 
-/// What is noted of a request once an app has answered it.
+/// The data for a proxied request's access log entry and counters.
 struct ProxyLogRecord {
     let entry: AccessLogEntry?
     let arrival: NIODeadline
     var status: UInt16 = 0
-    /// How many bytes of content the answer has so far.
+    /// The size of the response body so far.
     var bodyBytes = 0
 }
 
-// Requests that an app answers.
+// Proxying for HTTP/1 clients.
 extension ConnectionHandler: Downstream {
     func startProxying(
         _ proxyTarget: ProxyTarget, _ head: RequestHead, in bytes: ByteBuffer, of client: ClientInfo,
@@ -53,7 +53,7 @@ extension ConnectionHandler: Downstream {
         exchange.start()
     }
 
-    /// The visitor is gone, or nobody waits for the app any more.
+    /// Cancels the proxied request, if any, because the client is gone or no longer needs the response.
     func cancelProxiedRequest() {
         guard let ended = proxiedRequest else { return }
         if ended.log.status > 0 { _ = completeProxiedRequest() }
@@ -61,7 +61,7 @@ extension ConnectionHandler: Downstream {
         ended.exchange.cancel()
     }
 
-    /// How long a visitor that sends no more is taken to read on, when nothing comes: it may have left.
+    /// How long a response of unknown length may be idle after the client has half-closed: the client may be gone.
     private static let halfClosedTimeout = TimeAmount.seconds(5)
 
     func checkDeadlines(
@@ -79,14 +79,14 @@ extension ConnectionHandler: Downstream {
         }
     }
 
-    /// The request's body is no good. Once the answer has begun, only the end of the connection can say so.
+    /// Rejects an invalid or late request body. If the response has started, the connection is closed instead.
     private func rejectRequestBody(_ rejection: RequestRejection, _ context: ChannelHandlerContext) {
         let hasResponseStarted = proxiedRequest?.exchange.hasResponseStarted ?? false
         cancelProxiedRequest()
         if hasResponseStarted { close(context) } else { reject(rejection, context) }
     }
 
-    /// Hands on what has come of the request's body, or of another protocol, and reads on when the app has taken it.
+    /// Forwards the buffered request body or upgraded bytes, and reads more only while the upstream is writable.
     func forwardRequestBody(_ context: ChannelHandlerContext) {
         guard isOpen, let exchange = proxiedRequest?.exchange, exchange.isUpstreamWritable else { return }
         if exchange.isUpgraded {
@@ -96,7 +96,7 @@ extension ConnectionHandler: Downstream {
             return isInputClosed ? close(context) : context.read()
         }
         if exchange.isRequestComplete {
-            // The system tells of a visitor that leaves only to those who read. What it sends may wait here.
+            // Only a pending read detects a client disconnect. Pipelined input stays buffered.
             if input.readableBytes == 0, !isInputClosed { context.read() }
             return
         }
@@ -106,7 +106,7 @@ extension ConnectionHandler: Downstream {
         }
         proxiedRequest?.needsContinue = false
         while proxiedRequest?.exchange === exchange, !exchange.isRequestComplete {
-            // A copy of the reference: the bytes must not change while they are read.
+            // A copy-on-write copy, so that `input` can change while the span is borrowed.
             let bytes = input
             switch proxiedRequest?.bodyReader.decode(bytes.readableBytesUInt8Span) {
             case .content(let range):
@@ -158,7 +158,7 @@ extension ConnectionHandler: Downstream {
     }
 
     private func shouldKeepAlive(after proxied: HTTP1ProxiedRequest) -> Bool {
-        // What is left of the request would be taken for the next one.
+        // The unread rest of a request body would be parsed as the next request.
         proxied.wantsKeepAlive && proxied.exchange.isRequestComplete && !loop.isClosing
     }
 
@@ -190,18 +190,21 @@ extension ConnectionHandler: Downstream {
         continueOrClose(after: ended, context)
     }
 
+    /// Closes the connection after a proxied response, or continues with the next request.
     private func continueOrClose(after ended: HTTP1ProxiedRequest, _ context: ChannelHandlerContext) {
         guard ended.keepsAlive else {
             return closeAfterWriting(context, lingers: !ended.exchange.isRequestComplete || input.readableBytes > 0)
         }
-        // A next request that is here already may end the connection, and a large answer would seem to fill it.
+        // Don't batch the flush if a pipelined request could close the connection, or a large response would make it
+        // unwritable.
         let canBatchFlush = input.readableBytes == 0 && ended.log.bodyBytes < ResponseWriter.coalescingLimit
         output.flush(context, in: canBatchFlush ? loop.upstreamPool.flushBatch : nil)
         guard isProcessingInput else { return processInput(context) }
-        // It has looked at the input already.
+        // The running call up the stack has already processed the input, so schedule another pass.
         context.eventLoop.assumeIsolated().execute { if self.isOpen { self.processInput(context) } }
     }
 
+    /// Logs and counts the current proxied request, and removes and returns it.
     private func completeProxiedRequest() -> HTTP1ProxiedRequest? {
         guard let ended = proxiedRequest else { return nil }
         proxiedRequest = nil
@@ -212,7 +215,7 @@ extension ConnectionHandler: Downstream {
         return ended
     }
 
-    /// Only the end of the connection tells the visitor that something is missing.
+    /// Closes the connection, the only way to signal a truncated response in HTTP/1.
     func abortResponse(_ exchange: ProxyExchange) {
         guard let context, completeProxiedRequest() != nil else { return }
         closeAfterWriting(context, lingers: false)

@@ -1,37 +1,37 @@
 internal import NIOCore
 
-/// Where an app's answer goes: a visitor's connection, or one stream of it.
+/// The client side of a ``ProxyExchange``: an HTTP/1 connection, or an HTTP/2 connection with a stream per exchange.
 protocol Downstream: AnyObject {
-    /// The answer of this request begins.
+    /// Writes the response head.
     func writeResponseHead(_ head: UpstreamResponseHead, of exchange: ProxyExchange)
-    /// A part of its body.
+    /// Writes a part of the response body.
     func writeResponseBody(_ content: ByteBuffer, of exchange: ProxyExchange)
-    /// What was taken can go out: nothing more is here yet.
+    /// Flushes what was written, because no more upstream data is available yet.
     func flushResponse(_ exchange: ProxyExchange)
-    /// All of it has come.
+    /// Ends the response normally.
     func finishResponse(_ exchange: ProxyExchange)
-    /// It breaks off.
+    /// Aborts a response that has already started.
     func abortResponse(_ exchange: ProxyExchange)
-    /// There is none, for this reason.
+    /// Sends an error page, because the exchange failed before a response started.
     func sendErrorResponse(_ exchange: ProxyExchange, _ failure: ProxyFailure)
-    /// The app can take more of the request's body.
+    /// Resumes reading the request body, because the upstream is writable.
     func resumeReading(_ exchange: ProxyExchange)
-    /// Whether the visitor can take more of the answer.
+    /// Whether the client can accept more of the response. False applies backpressure to the upstream.
     func canWriteResponse(of exchange: ProxyExchange) -> Bool
 }
 
-/// Why a visitor gets no answer from an app.
+/// Why a proxied request failed.
 public enum ProxyFailure: Hashable, Sendable {
-    /// No copy is well.
+    /// No upstream is healthy.
     case noHealthyUpstream
-    /// The copy that had the request broke off, and nobody knows how far it got.
+    /// The upstream connection broke, and it is unknown how much of the request was processed.
     case connectionBroken
-    /// It took too long.
+    /// The upstream exceeded the response timeout or the idle timeout.
     case timedOut
-    /// This node has too much to do.
+    /// This node lacks the resources for another upstream connection.
     case nodeOverloaded
-    /// All copies have too much to do.
+    /// All upstreams are at their limit, and the queue is full or the request waited too long.
     case upstreamsOverloaded
-    /// It would go round in a circle.
+    /// The request is in a forwarding loop.
     case loopDetected
 }

@@ -1,24 +1,24 @@
 internal import NIOCore
 
-/// A stream whose request an app is answering.
+/// The downstream state of a proxied HTTP/2 stream.
 struct HTTP2ProxiedStream {
     let exchange: ProxyExchange
     var log: ProxyLogRecord
-    /// What has come of the request's body and the app has not taken.
+    /// Request body bytes not yet forwarded upstream.
     var requestBody = ByteBuffer()
     var isRequestComplete: Bool
-    /// What has come of the answer's body and is not on its way.
+    /// Response body bytes not yet sent downstream.
     var responseBody = ByteBuffer()
     var isResponseComplete = false
-    /// When the visitor last took some of it, and when it last sent some of its own.
+    /// When response data was last sent to the client, and when request data was last received from it.
     var lastWriteTime = NIODeadline.now()
     var lastReadTime = NIODeadline.now()
 
-    /// So much of an answer waits here at most, and one read more.
+    /// The backpressure threshold for `responseBody`, which can exceed it by one read.
     static let highWatermark = 64 << 10
 }
 
-// Requests that an app answers.
+// Proxying for HTTP/2 clients.
 extension HTTP2Connection: Downstream {
     func startProxying(
         _ proxyTarget: ProxyTarget, _ head: RequestHead, in text: ByteBuffer, of client: ClientInfo, _ request: Request,
@@ -44,7 +44,7 @@ extension HTTP2Connection: Downstream {
         for stream in Array(proxiedStreams.keys) { cancelProxiedStream(stream) }
     }
 
-    /// Nobody waits for the answer any more.
+    /// Cancels the stream's exchange, if any, because the response is no longer needed.
     func cancelProxiedStream(_ stream: HTTP2StreamID) {
         guard let ended = proxiedStreams.removeValue(forKey: stream) else { return }
         if ended.log.status > 0 { recordResponse(ended.log) }
@@ -80,7 +80,7 @@ extension HTTP2Connection: Downstream {
         if let exchange = proxiedStreams[stream]?.exchange { forwardRequestBody(exchange) }
     }
 
-    /// Hands on what has come of the request's body.
+    /// Forwards the buffered request body if the upstream is writable.
     private func forwardRequestBody(_ exchange: ProxyExchange) {
         guard let proxied = proxiedStreams[exchange.streamID], exchange.needsRequestBody else { return }
         if proxied.requestBody.readableBytes > 0 {
@@ -111,7 +111,7 @@ extension HTTP2Connection: Downstream {
 
     func writeResponseBody(_ content: ByteBuffer, of exchange: ProxyExchange) {
         proxiedStreams[exchange.streamID]?.log.bodyBytes += content.readableBytes
-        // Else it grows by all that was ever sent.
+        // Otherwise the buffer grows by every byte ever sent.
         proxiedStreams[exchange.streamID]?.responseBody.discardReadBytes()
         proxiedStreams[exchange.streamID]?.responseBody.writeImmutableBuffer(content)
     }
@@ -137,7 +137,8 @@ extension HTTP2Connection: Downstream {
         processIO()
     }
 
-    /// Adds what clients may have of apps' answers, a frame of each in turn.
+    /// Writes proxied response bodies as flow control allows, one frame per stream in turn, until the output reaches
+    /// `limit`.
     func writeProxiedBodies(upTo limit: Int) {
         var didWrite = true
         while didWrite, session.output.readableBytes < limit {
@@ -146,7 +147,7 @@ extension HTTP2Connection: Downstream {
         }
     }
 
-    /// False if nothing could be added.
+    /// Writes one DATA frame of a proxied response. Returns false if nothing could be written.
     private func writeProxiedFrame(_ stream: HTTP2StreamID) -> Bool {
         guard var proxied = proxiedStreams[stream] else { return false }
         let wasFull = proxied.responseBody.readableBytes >= HTTP2ProxiedStream.highWatermark

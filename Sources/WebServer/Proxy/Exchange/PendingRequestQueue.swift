@@ -1,12 +1,12 @@
 internal import NIOCore
 internal import Synchronization
 
-/// Requests that wait until a copy of their app has room for them: first come, first served.
+/// A thread-safe FIFO queue of an app's requests that are waiting for an upstream with capacity.
 final class PendingRequestQueue: Sendable {
-    /// A place in the line.
+    /// A queued request.
     final class Ticket: Sendable {
         let arrival: NIODeadline
-        /// Has the request try again, on its own event loop.
+        /// Makes the request select an upstream again, on its own event loop.
         fileprivate let wake: @Sendable () -> Void
 
         init(arrival: NIODeadline, wake: @escaping @Sendable () -> Void) { (self.arrival, self.wake) = (arrival, wake) }
@@ -15,13 +15,13 @@ final class PendingRequestQueue: Sendable {
     private static let maxLength = 4096
 
     private let tickets = Mutex(CircularBuffer<Ticket>())
-    /// How many there are, for those who should not wait for the lock.
+    /// The number of tickets, readable without the lock.
     private let length = Atomic<Int>(0)
 
     var isEmpty: Bool { length.load(ordering: .acquiring) == 0 }
     var count: Int { length.load(ordering: .relaxed) }
 
-    /// Whoever was there before goes before those that came later. False if too many wait already.
+    /// Inserts a ticket in order of request arrival. Returns false if the queue is full.
     func enqueue(_ ticket: Ticket) -> Bool {
         defer { atomicMemoryFence(ordering: .sequentiallyConsistent) }
         return tickets.withLock { tickets in
@@ -33,7 +33,6 @@ final class PendingRequestQueue: Sendable {
         }
     }
 
-    /// Waits no more.
     func remove(_ ticket: Ticket) {
         tickets.withLock { tickets in
             tickets.removeAll { $0 === ticket }
@@ -41,7 +40,7 @@ final class PendingRequestQueue: Sendable {
         }
     }
 
-    /// A copy has room for one more.
+    /// Dequeues and wakes the oldest request.
     func wakeNext() {
         guard !isEmpty else { return }
         let next = tickets.withLock { tickets in
@@ -52,7 +51,7 @@ final class PendingRequestQueue: Sendable {
         next?.wake()
     }
 
-    /// How it stands with the copies has changed: each request looks again.
+    /// Dequeues and wakes all requests, so that each selects an upstream again.
     func wakeAll() {
         guard !isEmpty else { return }
         let all = tickets.withLock { tickets in

@@ -1,22 +1,23 @@
 internal import Balancing
 internal import NIOCore
 
-// Copies that don't answer.
+// Retries and timeouts for unresponsive upstreams.
 extension ProxyExchange {
-    /// A request that brings apps down must not get to all of them.
+    /// The retry limit for a request that was already sent: one that crashes apps must not reach every upstream.
     private static let maxRetries = 1
-    /// How long the beginning of an answer waits for its rest. By then, it is known if the copy's node has died.
+    /// How long a partly buffered response waits for more. By then, a dead upstream node has been detected.
     private static let bufferingTimeout = TimeAmount.seconds(3)
 
-    /// Whether the request can be given to another copy without harm.
+    /// Whether the request can safely be retried on another upstream.
     var isRetryable: Bool {
         !hasResponseStarted && !hasSentBody && request.isIdempotent && failedAttempts < Self.maxRetries
             && upstream != nil
     }
 
+    /// Takes one retry from the app's budget. Returns false if the request isn't retryable or the budget is empty.
     func acquireRetry() -> Bool { isRetryable && app.acquireRetry() }
 
-    /// Asks another copy if the computer of this one has vanished. If that can't be done, the visitor must know that nothing comes.
+    /// Retries on another upstream if this one hangs or its host is down. Fails the request if its node is lost.
     func checkUpstreamLiveness(_ now: NIODeadline) {
         guard let connection, let upstream else { return pool.stopMonitoring(self) }
         if retryIfUpstreamHung() { return }
@@ -30,7 +31,7 @@ extension ProxyExchange {
         abandonAndRetry(upstream, .timedOut, isHostUnreachable: true)
     }
 
-    /// A copy that has been found not to answer won't answer this request either. Another one may.
+    /// Retries elsewhere if the upstream is known to be unresponsive. Returns whether it did.
     private func retryIfUpstreamHung() -> Bool {
         guard isRetryable, let upstream, connection != nil,
             registry.shouldFailOver(upstream, of: app.route.name, excluding: triedUpstreams),
@@ -47,10 +48,10 @@ extension ProxyExchange {
         retryNextUpstream(problem, isHostUnreachable: isHostUnreachable)
     }
 
-    /// Whether the app has said nothing for so long.
+    /// Whether the exchange has had no activity for longer than `time`.
     func isInactive(for time: TimeAmount, at now: NIODeadline) -> Bool { now - lastActivity > time }
 
-    /// Ends it if the app is too slow.
+    /// Enforces the queue, buffering, response and idle timeouts.
     func checkDeadlines(_ now: NIODeadline) {
         if ticket != nil {
             if let queuedSince, now - queuedSince > TimeAmount(app.route.queueTimeout) { fail(.upstreamsOverloaded) }
@@ -61,7 +62,7 @@ extension ProxyExchange {
         }
         let limit = TimeAmount(hasResponseStarted ? app.route.idleTimeout : app.route.responseTimeout)
         guard !retryIfUpstreamHung(), connection != nil, now - lastActivity > limit else { return }
-        // While the visitor still sends, or doesn't take what there is, it is not the app's fault.
+        // The upstream is not at fault while the client is still sending or applies backpressure.
         guard isRequestComplete || hasResponseStarted || !isUpstreamWritable,
             downstream?.canWriteResponse(of: self) ?? false
         else { return }

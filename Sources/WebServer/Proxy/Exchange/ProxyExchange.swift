@@ -2,38 +2,39 @@ internal import Balancing
 internal import NIOCore
 internal import Wire
 
-/// One request on its way to an app and back. If a copy can't be reached, another one gets it.
+/// One proxied request and its response. It selects an upstream, and retries on another if that one fails.
 final class ProxyExchange: UpstreamConnectionDelegate {
     private(set) var app: ProxiedApp
     let request: UpstreamRequest
-    /// For the one who asks on behalf of several.
+    /// The downstream HTTP/2 stream; 0 for HTTP/1.
     let streamID: UInt32
     let registry: AppRegistry
     let pool: UpstreamConnectionPool
     private(set) var downstream: (any Downstream)?
     var connection: UpstreamConnection?
-    /// The copy that has the request.
+    /// The upstream that is handling the request.
     private(set) var upstream: Upstream?
+    /// The entry in the app's request queue, while the request is queued.
     private(set) var ticket: PendingRequestQueue.Ticket?
     private(set) var queuedSince: NIODeadline?
-    /// The copy that has failed at it, as long as no other one has it.
+    /// The upstream whose attempt just failed, until the next one is selected.
     private var failedUpstream: Upstream?
     private(set) var triedUpstreams: [ObjectIdentifier] = []
-    /// How often a copy has broken off before its answer.
+    /// How many attempts failed after the request was sent and before a response started.
     var failedAttempts = 0
-    /// Whether the app may have seen a part of the request's body.
+    /// Whether the upstream may have received part of the request body.
     private(set) var hasSentBody = false
     private(set) var isRequestComplete: Bool
     private(set) var hasResponseStarted = false
-    /// Whether both sides speak another protocol now.
+    /// Whether the connection has switched protocols after a 101 response.
     private(set) var isUpgraded = false
-    /// When the app last said something, or was asked.
+    /// When data was last sent to or received from the upstream.
     private(set) var lastActivity: NIODeadline
     private let arrivalTime: NIODeadline
 
-    /// How long a computer that is there may take to accept a connection, or to acknowledge what it was sent. Then another one is asked.
+    /// How long a remote host may take to accept a connection or acknowledge data before another upstream is tried.
     static let failoverTimeout = TimeAmount.milliseconds(200)
-    /// How long a server outside the cluster gets nothing when it has failed.
+    /// How long an external server is avoided after a failure.
     private static let externalCooldown = TimeAmount.seconds(10)
 
     init(
@@ -45,9 +46,9 @@ final class ProxyExchange: UpstreamConnectionDelegate {
         isRequestComplete = request.body == .none
     }
 
-    /// Gives the request to the copy that is next.
+    /// Selects an upstream and sends the request, or queues the request if all upstreams are busy.
     func start() {
-        // Whoever came first goes first.
+        // Don't overtake requests that are already queued.
         if ticket == nil, app.balancer.maxInFlight < .max, !app.state.queue.isEmpty { return enqueue() }
         switch app.selectUpstream(for: request.affinityKey, excluding: triedUpstreams) {
         case .upstream(let upstream): send(to: upstream)
@@ -77,7 +78,7 @@ final class ProxyExchange: UpstreamConnectionDelegate {
 
     private func connect(to upstream: Upstream, isReconnect: Bool = false) {
         let timeout = TimeAmount(app.route.connectTimeout)
-        // Whoever isn't there says nothing at all.
+        // A dead host sends no reset, so use a short timeout if there is another upstream to try.
         let usesShortTimeout = upstream.address.isRemote && app.hasAlternative(to: upstream, excluding: triedUpstreams)
         pool.openConnection(to: upstream, within: usesShortTimeout ? min(timeout, Self.failoverTimeout) : timeout) {
             result in
@@ -88,10 +89,10 @@ final class ProxyExchange: UpstreamConnectionDelegate {
             switch result {
             case .success(let connection): self.startRequest(over: connection)
             case .failure(.resourcesExhausted): self.fail(.nodeOverloaded)
-            // A computer that is only slow gets its next chance with the next request.
+            // The host may just be slow, so it isn't marked down and can get the next request.
             case .failure(.upstream(.timedOut)) where usesShortTimeout: self.retryNextUpstream(nil)
             case .failure(.upstream(let problem)):
-                // It was no stale connection: the copy has died with this request.
+                // The earlier connection was not merely stale: the upstream died while handling this request.
                 if isReconnect { self.failedAttempts += 1 }
                 self.retryNextUpstream(problem)
             }
@@ -103,11 +104,11 @@ final class ProxyExchange: UpstreamConnectionDelegate {
         lastActivity = .now()
         connection.startRequest(request, for: self, in: pool.flushBatch)
         if upstream?.address.isRemote ?? false { pool.startMonitoring(self) }
-        // After an attempt that failed, nobody says it again.
+        // On a retry, the downstream won't signal the end of the request again.
         if isRequestComplete { connection.endRequest() } else { downstream?.resumeReading(self) }
     }
 
-    /// `problem`: what is wrong with the copy, if something is.
+    /// Releases the current upstream and selects another. A non-nil `problem` marks the current one as down.
     func retryNextUpstream(_ problem: UpstreamProblem?, isHostUnreachable: Bool = false) {
         guard let upstream else { return }
         if let problem {
@@ -131,7 +132,7 @@ final class ProxyExchange: UpstreamConnectionDelegate {
     }
 
     func fail(_ failure: ProxyFailure) {
-        // What a copy has failed at is counted there.
+        // A failure at an upstream is counted on that upstream's meter instead.
         if upstream == nil, failedUpstream == nil { app.state.meter.add(.rejected) }
         releaseUpstream(isFailure: true)
         leaveQueue()
@@ -141,7 +142,7 @@ final class ProxyExchange: UpstreamConnectionDelegate {
         if hasResponseStarted { downstream?.abortResponse(self) } else { downstream?.sendErrorResponse(self, failure) }
     }
 
-    /// The visitor is gone.
+    /// Cancels the exchange because the downstream is gone.
     func cancel() {
         downstream = nil
         if !isUpgraded { upstream?.meter.add(.abandoned) }
@@ -152,7 +153,7 @@ final class ProxyExchange: UpstreamConnectionDelegate {
     }
 }
 
-// Waiting for a copy that has room.
+// Queueing while no upstream has capacity.
 extension ProxyExchange {
     private func enqueue() {
         let boundSelf = NIOLoopBound(self, eventLoop: pool.eventLoop)
@@ -165,14 +166,14 @@ extension ProxyExchange {
             app.state.meter.beginRequest(.queued)
         }
         guard app.state.queue.enqueue(ticket) else { return fail(.upstreamsOverloaded) }
-        // A copy may have become free just before this one had its place in the line.
+        // An upstream may have become free just before this request joined the queue.
         app = registry.table.app(named: app.route.name) ?? app
         if case .upstream = app.selectUpstream(for: request.affinityKey, excluding: triedUpstreams) {
             app.wakeQueuedRequests()
         }
     }
 
-    /// Whichever copy is free next will do, also one that was tried: what was wrong with it is known to all by then.
+    /// Queues for any upstream, including those already tried: the load balancer knows of their failures by then.
     private func enqueueForAnyUpstream() {
         triedUpstreams = []
         enqueue()
@@ -193,13 +194,13 @@ extension ProxyExchange {
     }
 }
 
-// The request's body.
+// The request body.
 extension ProxyExchange {
-    /// Whether the app can take more of it now.
+    /// Whether the upstream can accept more of the request body now.
     var isUpstreamWritable: Bool { connection?.isWritable ?? false }
-    /// How much of it waits in the write buffer.
+    /// The request body bytes in the upstream connection's write buffer.
     var unsentBytes: Int { hasSentBody ? connection?.unsentBytes ?? 0 : 0 }
-    /// Whether the visitor is to send more of it now.
+    /// Whether the request body is incomplete and the upstream is ready for more.
     var needsRequestBody: Bool { !isRequestComplete && isUpstreamWritable }
 
     func sendBody(_ content: ByteBuffer) {
@@ -218,11 +219,11 @@ extension ProxyExchange {
     }
 }
 
-// The answer.
+// The response.
 extension ProxyExchange {
     var isDownstreamWritable: Bool { downstream?.canWriteResponse(of: self) ?? false }
 
-    /// The visitor can take more again.
+    /// Resumes reading from the upstream after downstream backpressure has eased.
     func resumeReading() { connection?.resumeReading() }
 
     func didReceiveHead(_ head: UpstreamResponseHead) {
@@ -253,7 +254,7 @@ extension ProxyExchange {
 
     func didFail(_ problem: UpstreamProblem, wasReused: Bool) {
         connection = nil
-        // An app may end a connection that waits at any time. Whether it is well shows with a new one.
+        // An upstream may close an idle connection at any time. Only a new connection shows whether it is healthy.
         let isStale = wasReused && isRetryable
         guard isStale || acquireRetry() else { return fail(.connectionBroken) }
         guard isStale, let upstream else {

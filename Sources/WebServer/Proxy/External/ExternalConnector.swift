@@ -7,9 +7,9 @@ internal import NIOTLS
 internal import Synchronization
 internal import Wire
 
-/// Connections to web servers outside the cluster.
+/// Opens TCP or TLS connections to web servers outside the cluster.
 enum ExternalConnector {
-    /// What the system trusts. To read it takes a while, so it is kept.
+    /// The client TLS context, cached because loading the system's trust store is slow.
     private static let cachedTLSContext = Mutex<NIOSSLContext?>(nil)
 
     private static func tlsContext() throws -> NIOSSLContext {
@@ -36,7 +36,7 @@ enum ExternalConnector {
             .whenComplete { result in
                 switch result {
                 case .success(let channel) where host.isSecure:
-                    // Not here: other visitors wait for this thread.
+                    // Loading the trust store blocks, so it must not run on the event loop.
                     ExternalHostResolver.threadPool.runIfActive(eventLoop: eventLoop) { try tlsContext() }
                         .assumeIsolated()
                         .whenComplete { startTLS(channel, host.origin.host, using: $0, within: timeout, promise) }
@@ -49,7 +49,7 @@ enum ExternalConnector {
         return promise.futureResult
     }
 
-    /// Makes a connection secure. `opened` is told when both sides have agreed on keys.
+    /// Starts the TLS handshake, and completes `promise` when it finishes.
     private static func startTLS(
         _ channel: any Channel, _ hostname: String, using contextResult: Result<NIOSSLContext, any Error>,
         within timeout: TimeAmount,
@@ -66,7 +66,7 @@ enum ExternalConnector {
     }
 }
 
-/// Waits until both sides have agreed on keys.
+/// Completes a promise when the TLS handshake succeeds, fails or times out.
 private final class TLSHandshakeHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
 
@@ -119,7 +119,7 @@ private final class TLSHandshakeHandler: ChannelInboundHandler, RemovableChannel
 }
 
 extension UpstreamProblem {
-    /// Why a web server outside could not be reached.
+    /// Classifies an error from connecting to an external server.
     fileprivate init(external error: any Error) {
         let errors = (error as? NIOConnectionError)?.connectionErrors.map(\.error) ?? [error]
         let didTimeOut = errors.contains { if case .connectTimeout? = $0 as? ChannelError { true } else { false } }

@@ -1,14 +1,15 @@
 internal import Wire
 
-/// A web server that is no node of the cluster, and answers for one.
+/// A web server outside the cluster that serves as an upstream.
 struct ExternalHost: Hashable, Sendable {
     let origin: WebOrigin
-    /// Whether the node's owner has named it. Else a site has, and it must not lead to what only programs on the node may ask.
+    /// Whether the host comes from the owner's settings. A host from a site's rule must not reach loopback, link-local
+    /// or metadata addresses (SSRF).
     let isOwnerConfigured: Bool
 
     var isSecure: Bool { origin.isSecure }
 
-    /// Whether requests may be sent to an address that its name stands for.
+    /// Whether the proxy may connect to a resolved address. Unspecified and multicast addresses are never allowed.
     func allows(_ address: IPAddress) -> Bool {
         switch address.unmapped {
         case .v4(0), .v6(0, 0): false

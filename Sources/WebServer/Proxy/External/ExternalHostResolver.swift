@@ -3,14 +3,14 @@ internal import NIOCore
 internal import NIOPosix
 internal import Wire
 
-/// Asks the system for the addresses of a host, and leaves out those to which it must not lead.
+/// Resolves an external host with `getaddrinfo`, and filters out the addresses that it must not reach.
 final class ExternalHostResolver: Resolver, Sendable {
     private let host: ExternalHost
     private let eventLoop: any EventLoop
 
     init(_ host: ExternalHost, on eventLoop: any EventLoop) { (self.host, self.eventLoop) = (host, eventLoop) }
 
-    /// Its own threads: the system may take long, and others wait for theirs.
+    /// A dedicated thread pool, so that slow lookups don't delay other blocking work.
     static let threadPool: NIOThreadPool = {
         let pool = NIOThreadPool(numberOfThreads: 2)
         pool.start()
@@ -25,7 +25,7 @@ final class ExternalHostResolver: Resolver, Sendable {
     }
     func cancelQueries() {}
 
-    /// The system may take its time, so a thread that may wait asks it.
+    /// Runs the blocking lookup on the thread pool.
     private func resolve(host name: String, _ family: CInt) -> EventLoopFuture<[NIOCore.SocketAddress]> {
         let host = host
         return Self.threadPool.runIfActive(eventLoop: eventLoop) {
@@ -52,7 +52,7 @@ final class ExternalHostResolver: Resolver, Sendable {
 
     private static func address(_ entry: addrinfo) -> IPAddress? {
         let bytes = UnsafeRawBufferPointer(start: entry.ai_addr, count: Int(entry.ai_addrlen))
-        // Behind the family and the port, and in IPv6 a label.
+        // The address follows the family and the port, and in IPv6 also the flow label.
         return switch entry.ai_family {
         case AF_INET where bytes.count >= 8: IPAddress(bytes: Array(bytes[4..<8]))
         case AF_INET6 where bytes.count >= 24: IPAddress(bytes: Array(bytes[8..<24]))

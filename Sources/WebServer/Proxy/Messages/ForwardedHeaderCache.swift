@@ -1,12 +1,14 @@
 internal import NIOCore
 internal import Wire
 
-/// The lines that tell an app who its visitor is. All but a few connections ask for one host, so they are made once.
+/// Builds the `Forwarded`, `X-Forwarded-*` and `X-Real-IP` headers of one connection.
+///
+/// Most connections use a single host, so the lines are cached, unless a trusted proxy supplies them per request.
 struct ForwardedHeaderCache {
     private var cachedHost: [UInt8] = []
     private var cachedLines = ByteBuffer()
 
-    /// The lines for a request of this connection. `port`: at which the visitor came.
+    /// The header lines for a request. `port` is the local port that the client connected to.
     mutating func headerLines(
         for head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, at port: @autoclosure () -> Int?
     ) -> ByteBuffer {
@@ -27,7 +29,7 @@ struct ForwardedHeaderCache {
         return true
     }
 
-    /// What a trusted proxy says of the visitor stays, with the proxy itself added to it.
+    /// Builds the header lines. Values from a trusted proxy are kept, with that proxy's address appended.
     private static func makeLines(
         _ head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, host: String, port: Int?, isTrusted: Bool
     ) -> ByteBuffer {
@@ -37,7 +39,7 @@ struct ForwardedHeaderCache {
         let address = client.address?.description ?? "unknown"
         let scheme = (isTrusted ? client.forwardedScheme : nil) ?? (client.isSecure ? "https" : "http")
         let defaultPort = scheme == "https" ? "443" : "80"
-        // A proxy that tells it in one way may pass the other on as a visitor has sent it.
+        // A proxy that sets one of these headers may pass the other through from the client unchecked.
         let chain = trustedValue("x-forwarded-for")
         let origin = isTrusted ? client.forwardedAddress?.description : nil
         let publicHost = (isTrusted ? client.forwardedHost : nil) ?? host
@@ -63,7 +65,7 @@ struct ForwardedHeaderCache {
         return text
     }
 
-    /// Gives each element of `Forwarded` the visitor's host and scheme, unless it has its own. Rack reads the last element, and
+    /// Adds the client's host and scheme to each `Forwarded` element that lacks them. Rack reads the last element, and
     /// Spring the first.
     private static func addingHostAndScheme(_ elements: String, host: String, scheme: String) -> String {
         elements.split(separator: ",").map { element in
@@ -74,7 +76,7 @@ struct ForwardedHeaderCache {
         }.joined(separator: ",")
     }
 
-    /// A host without what would end a quoted string.
+    /// Removes the characters that would break a quoted string.
     private static func sanitized(_ host: String) -> String {
         String(decoding: host.utf8.filter { $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }, as: UTF8.self)
     }

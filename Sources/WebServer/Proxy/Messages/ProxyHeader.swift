@@ -1,14 +1,15 @@
 internal import Wire
 
-/// A request header that apps expect a proxy to set, so that a visitor must not be able to send it.
+/// Classifies the request headers that apps expect a proxy to set, and that clients must not be able to spoof.
 enum ProxyHeader {
-    /// ``ForwardedHeaderCache`` writes it anew.
+    /// Dropped, because ``ForwardedHeaderCache`` writes its own.
     case rewritten
-    /// It reaches the app from a peer with at least this trust.
+    /// Forwarded only from a peer with at least this trust level.
     case allowed(from: ProxyTrust)
-    /// It repeats the visitor's address. Tunnels pass it on unchecked, so it only reaches the app if it's right.
+    /// Repeats the client's address. Tunnel services pass it on unchecked, so it is forwarded only if it is correct.
     case clientAddress
-    /// One of the others, with `_` for `-`. CGI-style servers read both alike, and proxies don't filter this form.
+    /// A proxy header spelled with `_` for `-`. Dropped: CGI-style servers treat both alike, and proxies don't filter
+    /// this form.
     case underscoreVariant
 
     private static let rewrittenNames: Set<String> = [
@@ -22,7 +23,7 @@ enum ProxyHeader {
         "x-remote-name", "x-remote-group", "x-auth-request-", "x-authentik-", "x-webauth-", "x-pomerium-claim-",
         "x-vouch-user", "x-vouch-idp-", "cf-access-authenticated-user-", "tailscale-user-",
     ]
-    /// An `X-Forwarded-` header with one of these in its name is about a user.
+    /// An `X-Forwarded-` header whose name contains one of these carries a user's identity.
     private static let identityWords: [String] = [
         "user", "mail", "group", "role", "token", "cert", "auth", "login", "claim", "identity", "principal", "account",
         "-name", "-uid", "-upn", "-sub", "forwarded-id",
@@ -50,7 +51,7 @@ enum ProxyHeader {
         if name != written { self = .underscoreVariant }
     }
 
-    /// Sorts out what browsers send without making a string.
+    /// A fast path that rules out common browser headers without allocating a string.
     private static func isCandidate(_ name: Range<Int>, in bytes: Span<UInt8>) -> Bool {
         guard name.count >= 9 else { return false }
         return switch bytes[name.lowerBound].lowercased {
@@ -61,7 +62,7 @@ enum ProxyHeader {
         }
     }
 
-    /// `origin`: the visitor's address, as a trusted proxy has told it.
+    /// Whether the header is forwarded upstream. `origin` is the client's address as reported by a trusted proxy.
     func shouldForward(value: String, from trust: ProxyTrust, origin: IPAddress?) -> Bool {
         switch self {
         case .allowed(let needed): needed <= trust

@@ -1,7 +1,7 @@
 internal import NIOCore
 internal import Wire
 
-/// The lines of a head, one by one. They are known to be valid.
+/// Iterates over the header lines of a request head that has already been validated.
 struct HeaderLineIterator {
     struct Field {
         let line: Range<Int>
@@ -28,17 +28,17 @@ struct HeaderLineIterator {
         return Field(line: start..<index, name: start..<colon, value: bytes.trimmed(min(colon + 1, index)..<index))
     }
 
-    /// Where the request line begins: an empty line may stand before it (RFC 9112 §2.2).
+    /// The offset of the request line, which an empty line may precede (RFC 9112 §2.2).
     static func requestLineOffset(of bytes: Span<UInt8>) -> Int {
         !bytes.isEmpty && bytes[0] == UInt8(ascii: "\r") ? 2 : 0
     }
 }
 
-/// What a request's fields are for: the app, or only this end of the connection (RFC 9110 §7.6.1).
+/// Decides which request headers are forwarded upstream and which are hop-by-hop (RFC 9110 §7.6.1).
 struct RequestHeaderFilter {
-    /// The names that `Connection` lists, in small letters, but for those that never reach an app.
+    /// The lowercase header names that `Connection` lists, without `upgrade`, `keep-alive` and `close`.
     private var hopByHopNames: [String] = []
-    /// The protocol to which the visitor wants to change.
+    /// The protocol that the client wants to upgrade to.
     private(set) var upgrade: String?
 
     init(_ head: RequestHead, in bytes: Span<UInt8>) {
@@ -59,11 +59,11 @@ struct RequestHeaderFilter {
         }
         guard wantsUpgrade, let upgradeValue else { return }
         let name = bytes.text(upgradeValue)
-        // HTTP/2 would go past this server's rules, in a connection of its own.
+        // An upgrade to HTTP/2 would tunnel further requests past this server's rules.
         if !name.lowercased().contains("h2") { upgrade = name }
     }
 
-    /// All values of the field with this name, which is in small letters; nil if there is none.
+    /// The comma-joined values of all headers with this lowercase name; nil if there are none.
     static func joinedValues(_ name: StaticString, _ head: RequestHead, in bytes: Span<UInt8>) -> String? {
         var (found, lines) = ([String](), HeaderLineIterator(head, in: bytes))
         while let field = lines.next(in: bytes) {
@@ -74,7 +74,7 @@ struct RequestHeaderFilter {
         return found.isEmpty ? nil : found.joined(separator: ", ")
     }
 
-    /// Whether a field is for the app as it came: neither between the visitor and this server alone, nor written anew.
+    /// Whether a header is forwarded unchanged: it is not hop-by-hop, rewritten by the proxy, or untrusted.
     func shouldForward(
         _ field: HeaderLineIterator.Field, in bytes: Span<UInt8>, from trust: ProxyTrust, origin: IPAddress?
     ) -> Bool {
@@ -103,21 +103,21 @@ struct RequestHeaderFilter {
 }
 
 extension ByteBuffer {
-    /// Appends a part of these bytes.
+    /// Appends a range of `bytes`.
     mutating func write(_ range: Range<Int>, of bytes: Span<UInt8>) {
         _ = bytes.withUnsafeBufferPointer {
             writeBytes(UnsafeRawBufferPointer(rebasing: UnsafeRawBufferPointer($0)[range]))
         }
     }
 
-    /// Appends the line that says how long a body is.
+    /// Appends a `Content-Length` header line.
     mutating func writeContentLength(_ length: UInt64) {
         writeStaticString("Content-Length: ")
         writeDecimal(length)
         writeStaticString("\r\n")
     }
 
-    /// Appends a number, for which no text is made: there is one in each answer.
+    /// Appends a decimal number without allocating a string, since this runs for every response.
     private mutating func writeDecimal(_ number: UInt64) {
         writeWithUnsafeMutableBytes(minimumWritableBytes: 20) { bytes in
             var (count, power) = (1, number)

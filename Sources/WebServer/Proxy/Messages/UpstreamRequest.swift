@@ -2,36 +2,34 @@ internal import Balancing
 internal import NIOCore
 internal import Wire
 
-/// A request as an app gets it.
+/// A client's request, rewritten for the upstream.
 ///
-/// Each line that belongs to the visitor's connection alone is left out, and what the app is told of the visitor comes from this server:
-/// nobody can forge it.
+/// Hop-by-hop headers are removed. This server writes the headers that describe the client, so they can't be forged.
 struct UpstreamRequest {
-    /// All up to the empty line, with it.
+    /// The serialized head, including the empty line that ends it.
     let head: ByteBuffer
-    /// The path and the query in it, and the value of `Host`.
+    /// The ranges in `head` of the request target (path and query) and of the `Host` value.
     private let targetRange: Range<Int>
     private let hostRange: Range<Int>
-    /// The visitor's password, if it was for this node: nobody else is to learn it.
+    /// The range of the `Authorization` line if it may hold a password for this node. External servers don't get it.
     private let authorizationRange: Range<Int>
     let body: BodyFraming
-    /// Whether only the answer's head is wanted.
     let isHeadRequest: Bool
-    /// Whether it does no harm if the app gets it twice (RFC 9110 §9.2.2).
+    /// Whether the method is idempotent, so that the request is safe to retry (RFC 9110 §9.2.2).
     let isIdempotent: Bool
-    /// The protocol to which the visitor wants to change, such as `websocket`.
+    /// The protocol that the client wants to upgrade to, such as `websocket`.
     let upgrade: String?
-    /// Stands for the visitor where one copy is to answer all that this one asks.
+    /// A hash of the client's address for sticky load balancing; 0 with other policies.
     let affinityKey: UInt64
-    /// Through how many clusters it has come already that pass requests on to others.
+    /// How many Bramble clusters have already forwarded the request, according to `CDN-Loop`.
     let hopCount: Int
-    /// Whether the visitor needed a password of this node for it.
+    /// Whether this node required a password for the request.
     let isPasswordProtected: Bool
 
-    /// A request that has come through more may be on its way in a circle.
+    /// At this hop count, the request is assumed to be in a forwarding loop.
     static let maxHopCount = 3
 
-    /// `introduction` tells who the visitor is.
+    /// Rewrites a client's request. `forwardedHeaders` holds the header lines that describe the client.
     init(
         _ head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, forwardedHeaders: ByteBuffer,
         for proxyTarget: ProxyTarget
@@ -69,13 +67,13 @@ struct UpstreamRequest {
             }
         }
         text.writeStaticString("\r\n")
-        // Tokens of other kinds are never for this node.
+        // Only Basic credentials can be meant for this node.
         let basicCredentials =
             proxyTarget.hidesPassword
             ? RequestHeaderFilter.joinedValues("authorization", head, in: bytes).flatMap {
                 $0.lowercased().hasPrefix("basic") ? $0 : nil
             } : nil
-        // Other people's servers don't learn who has signed in here.
+        // Identity headers are not forwarded to external servers.
         let trust = app.isExternal ? min(client.proxyTrust, .trusted) : client.proxyTrust
         hopCount = Self.writeFields(
             head, in: bytes, filter, from: trust, origin: client.forwardedAddress,
@@ -99,14 +97,14 @@ struct UpstreamRequest {
         self.head = text
     }
 
-    /// A request with this head, and without a body.
+    /// Creates a bodiless request from a serialized head.
     init(serialized head: ByteBuffer) {
         (self.head, targetRange, hostRange, authorizationRange) = (head, 0..<0, 0..<0, 0..<0)
         (body, isHeadRequest, isIdempotent, upgrade, affinityKey, hopCount) = (.none, false, true, nil, 0, 0)
         isPasswordProtected = false
     }
 
-    /// The head for a web server outside the cluster. It is asked by its own name, and not told a password that was for this node.
+    /// The head for an external server: with that server's path and `Host`, and without a password meant for this node.
     func head(for external: ExternalHost) -> ByteBuffer {
         var text = ByteBuffer()
         text.reserveCapacity(head.readableBytes + 64)
@@ -121,7 +119,7 @@ struct UpstreamRequest {
         return text
     }
 
-    /// Writes what comes from the visitor, but for the field `left`. Returns how often the request has been passed on by a cluster.
+    /// Copies the client's forwardable headers, except `excludedName`. Returns the hop count from `CDN-Loop`.
     private static func writeFields(
         _ head: RequestHead, in bytes: Span<UInt8>, _ filter: RequestHeaderFilter, from trust: ProxyTrust,
         origin: IPAddress?,
@@ -143,7 +141,7 @@ struct UpstreamRequest {
                 if !otherCookies.isEmpty { text.writeBytes("Cookie: ".utf8 + otherCookies + "\r\n".utf8) }
                 continue
             }
-            // Lines that follow each other are copied at once.
+            // Consecutive lines are copied in one write.
             if pendingLines.upperBound != field.line.lowerBound {
                 text.write(pendingLines, of: bytes)
                 pendingLines = field.line.lowerBound..<field.line.lowerBound
@@ -154,7 +152,7 @@ struct UpstreamRequest {
         return hops
     }
 
-    /// Where in the text it is that `part` writes.
+    /// Runs `part` and returns the range of the buffer that it wrote.
     private static func rangeWritten(to text: inout ByteBuffer, _ part: (inout ByteBuffer) -> Void) -> Range<Int> {
         let start = text.writerIndex
         part(&text)
@@ -166,6 +164,7 @@ struct UpstreamRequest {
         return false
     }
 
+    /// The FNV-1a hash of an address.
     private static func addressHash(_ address: IPAddress?) -> UInt64 {
         (address?.bytes ?? []).reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
     }

@@ -1,41 +1,40 @@
 internal import NIOCore
 internal import SiteRules
 
-/// The head of an app's answer, without what is only for this server's connection to it.
+/// The head of an upstream's response, without its hop-by-hop headers.
 struct UpstreamResponseHead {
-    /// Any of three digits.
+    /// The status code: any three-digit number.
     let status: UInt16
-    /// The status line and the fields for the visitor, each with its CR LF.
+    /// The status line and the header lines to send downstream, each ending in CR LF.
     var lines = ByteBuffer()
-    /// How long the status line is.
     private let statusLineLength: Int
     var body = BodyFraming.untilEndOfStream
-    /// Whether the connection can be used again.
+    /// Whether the upstream connection can be reused.
     var keepAlive = true
-    /// How long the app keeps it open without a request, in seconds, if it says so.
+    /// The idle timeout that the upstream announced in `Keep-Alive`, in seconds.
     var keepAliveTimeout: Int?
-    /// The protocol to which it has changed.
+    /// The protocol named in the `Upgrade` header.
     var upgrade: String?
 
-    /// `line` is the status line's part after the version. `length`: of the whole head.
+    /// `line` is the part of the status line after the version. `length` is the size of the whole head.
     fileprivate init(_ status: UInt16, _ line: Range<Int>, of bytes: Span<UInt8>, length: Int) {
         self.status = status
         lines.reserveCapacity(length + 64)
         lines.writeStaticString("HTTP/1.1")
         lines.write(line, of: bytes)
-        // The blank before the reason must be there even if that is not (RFC 9112 §4).
+        // The space before the reason phrase is required even if the phrase is empty (RFC 9112 §4).
         lines.writeStaticString(line.count == 4 ? " \r\n" : "\r\n")
         statusLineLength = lines.readableBytes
     }
 
-    /// The fields alone.
+    /// The header lines without the status line.
     var headerLines: ByteBuffer {
         var fields = lines
         fields.moveReaderIndex(forwardBy: statusLineLength)
         return fields
     }
 
-    /// The same for an answer that nobody but the visitor's own browser may keep: it needed a password.
+    /// This head with caching restricted to the client's own browser, for password-protected responses.
     var withPrivateCaching: UpstreamResponseHead {
         var head = self
         head.removeFields(where: HeaderField.controlsCaching)
@@ -43,7 +42,7 @@ struct UpstreamResponseHead {
         return head
     }
 
-    /// Leaves out what `Connection` says is only for this server (RFC 9110 §7.6.1). The names are in small letters.
+    /// Removes the hop-by-hop headers that `Connection` lists (RFC 9110 §7.6.1). `names` must be lowercase.
     fileprivate mutating func removeHopByHopFields(_ names: [String]) {
         removeFields { names.contains($0.lowercased()) }
     }
@@ -57,31 +56,31 @@ struct UpstreamResponseHead {
         for line in kept { lines.writeBytes(line + "\r\n".utf8) }
     }
 
-    /// Whether it is the last one to a request.
+    /// Whether this is the final response to the request, rather than an interim 1xx response.
     var isFinal: Bool { status >= 200 || status == 101 }
 }
 
-/// Reads the heads of answers. What leads to two readings of the same bytes is refused, whatever apps may send.
+/// Parses the heads of upstream responses. Ambiguous input is always rejected.
 struct UpstreamResponseParser {
     enum Outcome {
         case incomplete
-        /// The head, and how many bytes it is long.
+        /// The parsed head and its length in bytes.
         case head(UpstreamResponseHead, Int)
         case invalid
     }
 
-    /// No app needs more.
     private static let maxHeadLength = 64 << 10
 
+    /// The offset at which the search for the end of the head resumes.
     private var scanOffset = 0
-    /// Whether visitors learn what the app takes the time to be: from a server that doesn't know it.
+    /// Whether the upstream's `Date` header is forwarded, as it is while this server doesn't know the time.
     private let keepsDate: Bool
-    /// The lines that were read and go to the visitor as they are, one after the other.
+    /// A run of consecutive header lines that are forwarded unchanged and have not been copied yet.
     private var pendingLines = 0..<0
 
     init(keepsDate: Bool = false) { self.keepsDate = keepsDate }
 
-    /// `bytes` begin at the head's first byte: those of the call before, and what has come since. `isHeadRequest`: no body follows.
+    /// Parses a head from all bytes received so far, starting at the head's first byte. A response to HEAD has no body.
     mutating func parse(_ bytes: Span<UInt8>, isHeadRequest: Bool) -> Outcome {
         guard let end = findHeadEnd(of: bytes) else { return bytes.count > Self.maxHeadLength ? .invalid : .incomplete }
         (scanOffset, pendingLines) = (0, 0..<0)
@@ -102,13 +101,13 @@ struct UpstreamResponseParser {
         return .head(head, end)
     }
 
-    /// The place after the empty line. Lines may end without CR: they are written anew.
+    /// Returns the offset after the empty line. A bare LF is accepted, because such lines are rewritten.
     private mutating func findHeadEnd(of bytes: Span<UInt8>) -> Int? {
         let newline = UInt8(ascii: "\n")
         while let index = bytes.firstIndex(of: newline, in: scanOffset..<bytes.count) {
             scanOffset = index
             if index + 1 < bytes.count, bytes[index + 1] == newline { return index + 2 }
-            // What is missing may decide it.
+            // The deciding bytes haven't arrived yet.
             guard index + 2 < bytes.count else { return nil }
             if bytes[index + 1] == UInt8(ascii: "\r"), bytes[index + 2] == newline { return index + 3 }
             scanOffset = index + 1
@@ -117,7 +116,7 @@ struct UpstreamResponseParser {
         return nil
     }
 
-    /// The next line without its end.
+    /// Returns the next line without its line ending, and moves `start` past it.
     private static func nextLine(_ start: inout Int, in bytes: Span<UInt8>) -> Range<Int>? {
         guard let end = bytes.firstIndex(of: UInt8(ascii: "\n"), in: start..<bytes.count) else { return nil }
         defer { start = end + 1 }
@@ -134,7 +133,7 @@ struct UpstreamResponseParser {
         return UpstreamResponseHead(UInt16(status), 8..<line.upperBound, of: bytes, length: length)
     }
 
-    /// `next`: where the next line begins.
+    /// Parses one header line, and returns false if it is invalid. `next` is the offset of the following line.
     private mutating func parseField(
         _ line: Range<Int>, before next: Int, in bytes: Span<UInt8>, into head: inout UpstreamResponseHead,
         _ framing: inout Framing
@@ -161,7 +160,7 @@ struct UpstreamResponseParser {
             return framing.parseContentLength(value, in: bytes)
         case 16 where bytes.matchesIgnoringCase(name, "proxy-connection"): return true
         case 17 where bytes.matchesIgnoringCase(name, "transfer-encoding"):
-            // Nothing else was offered to it.
+            // No other transfer coding was offered to the upstream.
             guard !framing.isChunked, bytes.matchesIgnoringCase(value, "chunked") else { return false }
             framing.isChunked = true
             return true
@@ -184,20 +183,20 @@ struct UpstreamResponseParser {
         return true
     }
 
-    /// `timeout=5, max=100`
+    /// Extracts the timeout from a value such as `timeout=5, max=100`.
     private static func parseKeepAliveTimeout(_ value: String) -> Int? {
         value.split(separator: ",").lazy.map { $0.filter { $0 != " " }.lowercased() }
             .first { $0.hasPrefix("timeout=") }.flatMap { Int($0.dropFirst(8)) }
     }
 }
 
-/// Where an answer's body ends (RFC 9112 §6.3).
+/// The headers that determine where a response body ends (RFC 9112 §6.3).
 private struct Framing {
     var length: UInt64?
     var isChunked = false
     var wantsClose = false
     var wantsKeepAlive = false
-    /// What else `Connection` lists: names of fields, in small letters.
+    /// The lowercase header names that `Connection` lists as hop-by-hop.
     var hopByHopNames: [String] = []
 
     mutating func parseConnection(_ value: Range<Int>, in bytes: Span<UInt8>) {
@@ -213,19 +212,20 @@ private struct Framing {
         }
     }
 
-    /// False for what is no number, or another one than before.
+    /// Returns false if the value is not a number or contradicts an earlier `Content-Length`.
     mutating func parseContentLength(_ value: Range<Int>, in bytes: Span<UInt8>) -> Bool {
         guard let number = bytes.decimal(value), length == nil || length == number else { return false }
         length = number
         return true
     }
 
+    /// Sets the body framing of `head`. Returns false if the framing headers conflict.
     func apply(_ head: inout UpstreamResponseHead, isHeadRequest: Bool) -> Bool {
-        // One of them is wrong, and who knows which.
+        // Chunked encoding together with `Content-Length` is ambiguous.
         guard !isChunked || length == nil else { return false }
         if isHeadRequest || head.status < 200 || head.status == 204 || head.status == 304 {
             head.body = .none
-            // What HEAD and 304 say of the length is for the visitor.
+            // Responses to HEAD and 304 responses have no body, but their `Content-Length` is forwarded.
             if let length, isHeadRequest || head.status == 304 { head.lines.writeContentLength(length) }
         } else if isChunked {
             head.body = .chunked

@@ -1,45 +1,45 @@
 public import Balancing
 public import Wire
 
-/// What status pages and statistics learn of the apps.
+/// Snapshots for status pages and statistics.
 extension AppRegistry {
-    /// What is known of an app.
+    /// The status of an app as this node's proxy sees it.
     public struct ProxyStatus: Sendable {
-        /// Which app.
+        /// The app's proxy settings.
         public let route: AppRoute
-        /// Its copies, in the order of their nodes.
+        /// The app's upstreams, ordered by node ID.
         public let upstreams: [UpstreamStatus]
-        /// The servers that answer if no copy can.
+        /// The external servers used when no upstream in the cluster is available.
         public let backups: [BackupStatus]
-        /// How many requests wait until a copy has room for them.
+        /// The number of requests queued until an upstream has capacity.
         public let queueLength: Int
-        /// What was counted of requests that no copy had, since the start.
+        /// The metrics of queued and rejected requests since startup.
         public let queueMetrics: UpstreamMetrics
     }
 
-    /// What is known of a copy.
+    /// The status of an upstream in the cluster.
     public struct UpstreamStatus: Sendable {
-        /// How it is.
+        /// The upstream's health as the load balancer sees it.
         public let state: LoadBalancer.UpstreamState
-        /// How many requests of this node's visitors it is answering.
+        /// The number of this node's requests that the upstream is handling.
         public let inFlight: Int
-        /// What it has done for them since the start.
+        /// The metrics of this node's requests to the upstream since startup.
         public let metrics: UpstreamMetrics
     }
 
-    /// What is known of a server outside the cluster.
+    /// The status of an external backup server.
     public struct BackupStatus: Sendable {
-        /// Its address.
+        /// The server's address.
         public let origin: WebOrigin
-        /// Why it gets no requests for a moment; nil if it does.
+        /// Why the server is in its failure cooldown; nil if it isn't.
         public let problem: UpstreamProblem?
-        /// How many requests of this node's visitors it is answering.
+        /// The number of this node's requests that the server is handling.
         public let inFlight: Int
-        /// What it has done for them since the start.
+        /// The metrics of this node's requests to the server since startup.
         public let metrics: UpstreamMetrics
     }
 
-    /// How it stands with each app, in the order of the alphabet.
+    /// The status of each app, sorted by name.
     public var statuses: [ProxyStatus] {
         table.apps.sorted { $0.route.name < $1.route.name }.map { app in
             let upstreams = zip(app.balancer.upstreams, app.upstreams).map { state, upstream in
@@ -56,7 +56,7 @@ extension AppRegistry {
         }
     }
 
-    /// Reads all meters. Peaks are those since the last call.
+    /// Reads all meters and resets their peaks.
     public func takeReadings() -> [AppStatistics.Reading] {
         table.apps.flatMap { app in
             let name = app.route.name

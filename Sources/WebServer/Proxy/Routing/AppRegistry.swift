@@ -4,41 +4,41 @@ internal import NIOCore
 internal import Synchronization
 public import Wire
 
-/// The apps behind the web server, and how it stands with their copies. It may change at any time, and belongs to no thread.
+/// The apps behind the reverse proxy and the health of their upstreams. Safe to use from any thread.
 public final class AppRegistry: Sendable {
     private struct Contents {
         var routes: [AppRoute] = []
         var balancers: [String: LoadBalancer] = [:]
         var addresses: [NodeID: Wire.SocketAddress] = [:]
-        /// Nodes that had copies and can't be reached any more, and since when.
+        /// The unreachable nodes that had reported upstreams, and when each was lost.
         var lostNodes: [NodeID: Instant] = [:]
-        /// What stays of an app and of its copies when something changes.
+        /// The per-app state that is carried over when the routing table is rebuilt.
         var states: [String: SharedAppState] = [:]
-        /// Those whose program on this node is about to be another one.
+        /// The apps whose instance on this node is being replaced by another release.
         var updatingApps: Set<String> = []
         var upstreams: [String: [Upstream]] = [:]
     }
 
     private let localNode: NodeID
     private let contents = Mutex(Contents())
-    /// What event loops read. It is made anew with each change, and held by nobody for long.
+    /// The routing table that event loops read. Every change rebuilds it, and its lock is only held briefly.
     private let currentTable = Mutex(AppRoutingTable())
     private let lockedExchange = Mutex<Exchange?>(nil)
-    /// The web servers to which rules of sites lead.
+    /// The external servers that site rules proxy to.
     private let externalApps = Mutex<[WebOrigin: ProxiedApp]>([:])
-    /// Is told when a copy on this node has failed, so that it is looked at again soon.
+    /// Called with the app's name when its local upstream has failed, to trigger an early health check.
     private let onLocalUpstreamFailure: @Sendable (String) -> Void
-    /// Is told of each request that got no answer, or only a part of one. It is called on event loops.
+    /// Called on an event loop for each request whose response is missing or truncated.
     private let onRequestFailure: @Sendable (AppRoute, ProxyFailure) -> Void
 
-    /// An app that has answered no check for this long hangs.
+    /// An upstream whose health checks have timed out for this long counts as hung.
     private static let hangTimeout = Duration.seconds(10)
-    /// How long a node may be out of reach, as in a poor wireless network, until what it was sending is given up.
+    /// How long a node may be unreachable, as on poor Wi-Fi, before its in-flight responses are abandoned.
     private static let lostNodeGracePeriod = Duration.seconds(3)
-    /// So many are remembered.
+    /// The capacity of `externalApps`, which is cleared when full.
     private static let maxExternalApps = 256
 
-    /// No apps yet. `own` is this node.
+    /// Creates an empty registry for the node `localNode`.
     public init(
         localNode: NodeID = NodeID(high: 0, low: 0),
         onLocalUpstreamFailure: @escaping @Sendable (String) -> Void = { _ in },
@@ -49,16 +49,16 @@ public final class AppRegistry: Sendable {
         )
     }
 
-    /// By which copies on other nodes are reached; without it, they aren't.
+    /// Provides the tunnels to upstreams on other nodes. While it is nil, those are unreachable.
     public var exchange: Exchange? {
         get { lockedExchange.withLock { $0 } }
         set { lockedExchange.withLock { $0 = newValue } }
     }
 
-    /// The port of an app on this node; nil if there is none with that name.
+    /// The port of an app on this node; nil if no app has that name.
     public func port(of app: String) -> UInt16? { table.app(named: app)?.route.port }
 
-    /// There are these apps from now on, and no others. What is known of their copies stays.
+    /// Replaces the set of apps. Apps that remain keep the health of their upstreams.
     public func setRoutes(_ routes: [AppRoute]) {
         update { contents in
             contents.routes = routes
@@ -72,7 +72,7 @@ public final class AppRegistry: Sendable {
         }
     }
 
-    /// Somebody has looked at this node's copy of an app, from `began` until now.
+    /// Records a health check of a local upstream that ran from `start` until `now`.
     public func recordHealthCheck(_ report: UpstreamReport, since start: Instant, at now: Instant) {
         update { $0.balancers[report.app]?.record(report, of: localNode, at: now) }
         guard let meter = localMeter(of: report.app) else { return }
@@ -85,7 +85,7 @@ public final class AppRegistry: Sendable {
         table.app(named: app)?.upstreams.first { $0.node == localNode }?.meter
     }
 
-    /// Another node has these copies, and no others. Its exchange listens at `address`.
+    /// Replaces the upstreams of another node with those in `reports`. Its `Exchange` listens at `address`.
     public func recordReports(
         _ reports: [UpstreamReport], of node: NodeID, at address: Wire.SocketAddress, _ now: Instant
     ) {
@@ -98,7 +98,7 @@ public final class AppRegistry: Sendable {
         }
     }
 
-    /// Another node can't be reached any more.
+    /// Marks another node and its upstreams as unreachable.
     public func markUnreachable(_ node: NodeID) {
         update { contents in
             if contents.addresses.removeValue(forKey: node) != nil { contents.lostNodes[node] = Instant(.now()) }
@@ -106,25 +106,26 @@ public final class AppRegistry: Sendable {
         }
     }
 
-    /// This node's copy of an app gets another program, or has got it. Requests that nobody else can answer wait meanwhile.
+    /// Sets whether the local instance of an app is being replaced. Meanwhile, requests with no other upstream are
+    /// queued.
     public func setUpdating(_ app: String, _ isUpdating: Bool) {
         update { contents in
             if isUpdating { contents.updatingApps.insert(app) } else { contents.updatingApps.remove(app) }
         }
     }
 
-    /// How many requests this node's copy of an app is answering for this node's visitors.
+    /// The number of requests from this node's clients that the local upstream of an app is handling.
     public func inFlightCount(of app: String) -> Int { localMeter(of: app)?.inFlight ?? 0 }
 
-    /// How many connections other nodes have to this node's copy of an app, or to any.
+    /// The number of tunnels from other nodes to the local upstream of an app, or of all apps if `app` is nil.
     public func inboundTunnelCount(of app: String? = nil) -> Int { exchange?.tunnelCount(to: app) ?? 0 }
 
     // MARK: For event loops
 
-    /// The apps as of now.
+    /// The current routing table.
     var table: AppRoutingTable { currentTable.withLock { $0 } }
 
-    /// A web server outside the cluster, as if it were the backup of an app that runs nowhere.
+    /// Represents an external server as an app with no upstreams in the cluster and that server as its only backup.
     func externalApp(_ origin: WebOrigin) -> ProxiedApp {
         externalApps.withLock { externalApps in
             if let known = externalApps[origin] { return known }
@@ -132,7 +133,7 @@ public final class AppRegistry: Sendable {
             let upstream = Upstream(
                 node: nil, address: .external(ExternalHost(origin: origin, isOwnerConfigured: false)))
             var route = AppRoute(name: "\(origin)", port: 0)
-            // It may be far away.
+            // An external server may be far away.
             route.connectTimeout = .seconds(5)
             let app = ProxiedApp(
                 route, LoadBalancer(localNode: localNode, policy: .nearest), [], backups: [upstream],
@@ -142,11 +143,11 @@ public final class AppRegistry: Sendable {
         }
     }
 
-    /// Whether a copy that had been chosen doesn't answer any more, and another one does.
+    /// Whether a selected upstream has become unresponsive and a healthy alternative exists.
     func shouldFailOver(_ upstream: Upstream, of name: String, excluding tried: [ObjectIdentifier]) -> Bool {
         guard let node = upstream.node, let app = table.app(named: name) else { return false }
-        // One that is shutting down may finish what it has begun, and so may one that does one thing
-        // at a time: its check has to wait, too.
+        // A failed health check is not enough. An app that is shutting down may still finish its requests, and a
+        // single-threaded app delays its health check while it works.
         if let known = app.balancer[node] {
             let isHung = known.problem == .timedOut && known.since.advanced(by: Self.hangTimeout) <= Instant(.now())
             guard known.isHostUnreachable || isHung else { return false }
@@ -154,7 +155,7 @@ public final class AppRegistry: Sendable {
         return app.hasAlternative(to: upstream, excluding: tried)
     }
 
-    /// Whether the node of a copy has been away for so long that what it had begun won't go on.
+    /// Whether the upstream's node has been unreachable for so long that its in-flight responses won't complete.
     func isNodeLost(_ upstream: Upstream) -> Bool {
         guard let node = upstream.node, let since = table.lostNodes[node] else { return false }
         return since.advanced(by: Self.lostNodeGracePeriod) <= Instant(.now())
@@ -162,7 +163,7 @@ public final class AppRegistry: Sendable {
 
     func reportFailure(_ failure: ProxyFailure, of app: AppRoute) { onRequestFailure(app, failure) }
 
-    /// A copy could not be reached, or broke off.
+    /// Marks an upstream as down after a failed connect or a broken connection (a passive health check).
     func markFailed(_ upstream: Upstream, of app: String, _ problem: UpstreamProblem, isHostUnreachable: Bool = false) {
         guard let node = upstream.node else { return }
         update {
@@ -171,13 +172,14 @@ public final class AppRegistry: Sendable {
         if node == localNode { onLocalUpstreamFailure(app) }
     }
 
-    // MARK: The table
+    // MARK: Routing table
 
+    /// Applies a change, rebuilds the routing table, and wakes all queued requests.
     private func update(_ body: (inout Contents) -> Void) {
         let table = contents.withLock { contents in
             body(&contents)
             let table = makeTable(&contents)
-            // In here, so that no older one comes later.
+            // Publish under the outer lock, so that an older table can't overwrite a newer one.
             currentTable.withLock { $0 = table }
             return table
         }
@@ -191,7 +193,7 @@ public final class AppRegistry: Sendable {
             let balancer = contents.balancers[route.name] ?? LoadBalancer(localNode: localNode, policy: route.policy)
             let previous = previousUpstreams[route.name] ?? []
             let upstreams = balancer.upstreams.map { entry in
-                // A copy elsewhere and the address of its node are noted together.
+                // A remote upstream is always recorded together with its node's address.
                 let address = contents.addresses[entry.node] ?? Wire.SocketAddress(ip: .v4(0), port: 0)
                 let isLocal = entry.node == localNode
                 return findOrMakeUpstream(
@@ -209,7 +211,7 @@ public final class AppRegistry: Sendable {
         return AppRoutingTable(apps, lostNodes: contents.lostNodes)
     }
 
-    /// The same copy as before if its place is the same. What was counted stays with its node.
+    /// Returns the existing upstream if its address is unchanged, or else a new one that keeps the node's meter.
     private func findOrMakeUpstream(_ address: UpstreamAddress, of node: NodeID?, _ previous: [Upstream]) -> Upstream {
         if let same = previous.first(where: { $0.node == node && $0.address == address }) { return same }
         let meter = node == nil ? nil : previous.first { $0.node == node }?.meter

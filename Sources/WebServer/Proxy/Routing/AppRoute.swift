@@ -1,40 +1,40 @@
 public import Balancing
 public import Wire
 
-/// An app: a program of the user's that answers for a part of the addresses, or for whole hosts.
+/// The proxy settings of an app: which paths or hosts it serves, and how requests are forwarded to it.
 public struct AppRoute: Hashable, Sendable {
-    /// Its name in the settings.
+    /// The app's name in the settings.
     public var name: String
-    /// Where its part of the site begins, without a slash at the end; nil if it answers for hosts.
+    /// The path prefix that the app serves on all hosts, without a trailing slash; nil if it is routed by host only.
     public var path: String?
-    /// The hosts that are its own, in small letters.
+    /// The lowercase host names that the app serves entirely.
     public var hosts: Set<String>
-    /// Paths of single hosts that are its own.
+    /// The path prefixes that the app serves on specific hosts.
     public var routes: [HostPath] = []
-    /// The port at which it listens on each node.
+    /// The port on which the app listens on each node.
     public var port: UInt16
-    /// Whether it gets paths without ``path``, or without the path of the route that matched.
+    /// Whether ``path``, or the prefix of the matching route, is removed from forwarded paths.
     public var stripsPrefix = false
-    /// How requests are spread over its copies.
+    /// How requests are distributed over the app's upstreams.
     public var policy = LoadBalancingPolicy.nearest
-    /// How many requests of one node a copy gets at once.
+    /// The most concurrent requests that one node sends to one upstream.
     public var maxInFlight = Int.max
-    /// Who answers if no copy can, in this order.
+    /// The external servers to use, in order, when no upstream in the cluster is available.
     public var backups: [WebOrigin] = []
-    /// How long a connection to it may take.
+    /// How long connecting to an upstream may take.
     public var connectTimeout = Duration.seconds(1)
-    /// How long a request may wait until a copy has room for it.
+    /// How long a request may be queued until an upstream has capacity.
     public var queueTimeout = Duration.seconds(10)
-    /// How long it may take until its answer begins.
+    /// How long an upstream may take to start its response.
     public var responseTimeout = Duration.seconds(60)
-    /// How long nothing may come, once the answer has begun.
+    /// How long a response that has started may go without data.
     public var idleTimeout = Duration.seconds(3600)
 
-    /// An app that answers for a path, or for these hosts.
+    /// Creates the route of an app that serves a path prefix or the given hosts.
     public init(name: String, path: String? = nil, hosts: Set<String> = [], port: UInt16) {
         (self.name, self.path, self.hosts, self.port) = (name, path, hosts, port)
     }
 
-    /// Whether it stands for a web server outside the cluster, to which a rule of a site leads.
+    /// Whether the route represents an external server that a site's rule proxies to.
     public var isExternal: Bool { port == 0 }
 }

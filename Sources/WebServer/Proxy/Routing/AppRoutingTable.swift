@@ -3,19 +3,19 @@ internal import NIOCore
 internal import Synchronization
 internal import Wire
 
-/// What stays of an app while its copies come and go.
+/// The mutable state of an app that outlives changes to its upstreams and to the routing table.
 final class SharedAppState: Sendable {
     let queue = PendingRequestQueue()
-    /// Counts the requests that no copy has: those in the line, and those that are turned away.
+    /// Counts the requests that have no upstream: queued and rejected ones.
     let meter = UpstreamMeter()
-    /// Another number for each request.
+    /// Incremented per request to rotate through the upstreams.
     let roundRobinCounter = Atomic<Int>(0)
     let retryBudget = Mutex(RetryBudget(at: Instant(.now())))
 }
 
-/// An app with its copies, as of one moment.
+/// An immutable snapshot of an app and its upstreams.
 final class ProxiedApp: Sendable {
-    /// What becomes of a request.
+    /// The result of selecting an upstream for a request.
     enum Selection {
         case upstream(Upstream)
         case allBusy
@@ -24,12 +24,12 @@ final class ProxiedApp: Sendable {
 
     let route: AppRoute
     let balancer: LoadBalancer
-    /// The same copies, in the same order.
+    /// The upstreams, in the same order as in `balancer`.
     let upstreams: [Upstream]
-    /// Who answers if no copy can.
+    /// The external servers to use when no upstream in the cluster is available.
     let backups: [Upstream]
     let state: SharedAppState
-    /// Whether this node's copy is about to be another program.
+    /// Whether this node's instance of the app is being replaced by another release.
     let isUpdating: Bool
 
     init(
@@ -41,14 +41,14 @@ final class ProxiedApp: Sendable {
         (self.backups, self.state) = (backups, state)
     }
 
-    /// The copy that gets a request next. `tried` have just failed at it.
+    /// Selects the upstream for a request, skipping those in `tried`, which have already failed it.
     func selectUpstream(for affinityKey: UInt64, excluding tried: [ObjectIdentifier]) -> Selection {
         let rotation =
             balancer.policy == .nearest && tried.isEmpty
             ? 0 : state.roundRobinCounter.add(1, ordering: .relaxed).newValue
         var excludedNodes =
             tried.isEmpty ? [] : upstreams.filter { tried.contains(ObjectIdentifier($0)) }.compactMap(\.node)
-        // Its last requests are to end, and nobody is to ask while it starts.
+        // The local instance must finish its requests, and gets no new ones while it restarts.
         if isUpdating { excludedNodes.append(balancer.localNode) }
         switch balancer.selectUpstream(
             for: affinityKey, rotation: rotation, excluding: excludedNodes, inFlight: { upstreams[$0].meter.inFlight })
@@ -56,13 +56,13 @@ final class ProxiedApp: Sendable {
         case .upstream(let index): return .upstream(upstreams[index])
         case .allBusy: return .allBusy
         case .unavailable:
-            // No limit counts for them: their own proxies have lines.
+            // Backups have no concurrency limit: their own proxies queue requests.
             let untried = tried.isEmpty ? backups : backups.filter { !tried.contains(ObjectIdentifier($0)) }
             return (untried.first { !$0.meter.isCoolingDown } ?? untried.first).map { .upstream($0) } ?? .unavailable
         }
     }
 
-    /// Whether another copy could answer in place of this one.
+    /// Whether the cluster has a healthy, untried upstream other than this one.
     func hasAlternative(to upstream: Upstream, excluding tried: [ObjectIdentifier]) -> Bool {
         upstreams.indices.contains { index in
             upstreams[index] !== upstream && balancer.upstreams[index].problem == nil
@@ -70,34 +70,34 @@ final class ProxiedApp: Sendable {
         }
     }
 
-    /// Whether a request may be sent once more, to another copy.
+    /// Takes one retry from the budget. Returns false if the budget is empty.
     func acquireRetry() -> Bool {
         let requests = upstreams.reduce(0) { $0 &+ $1.meter[.requests] }
         return state.retryBudget.withLock { $0.acquire(totalRequests: requests, at: Instant(.now())) }
     }
 
-    /// A copy has room for one more of those that wait.
+    /// Wakes queued requests because an upstream has capacity again.
     func wakeQueuedRequests() {
-        // Whoever joins the line looks at the copies after that. One of the two sees what the other has done.
+        // Pairs with the fence in `enqueue`: either we see the new entry, or its request sees the free capacity.
         if balancer.maxInFlight < .max || isUpdating { atomicMemoryFence(ordering: .sequentiallyConsistent) }
-        // Each of these waits for a certain copy.
+        // Sticky requests each wait for one specific upstream, so all must check.
         if balancer.policy == .sticky { state.queue.wakeAll() } else { state.queue.wakeNext() }
     }
 }
 
-/// All apps as of one moment. Whoever has it looks things up without waiting for anybody.
+/// An immutable snapshot of all apps and their routes. Lookups need no lock.
 final class AppRoutingTable: Sendable {
-    /// A path that leads to an app.
+    /// A path prefix that routes to an app.
     struct Mount: Sendable {
         let app: ProxiedApp
         let prefix: PathPrefix
     }
 
-    /// The one with the narrowest path first.
+    /// The apps, longest path first.
     let apps: [ProxiedApp]
-    /// Nodes that can't be reached any more, and since when.
+    /// The unreachable nodes, and when each was lost.
     let lostNodes: [NodeID: Instant]
-    /// The mounts of single hosts, and those of all hosts. The longest prefix is first in each list.
+    /// The mounts for specific hosts and those for all hosts. Each list has the longest prefix first.
     private let byHost: [String: [Mount]]
     private let anyHost: [Mount]
 
@@ -112,7 +112,7 @@ final class AppRoutingTable: Sendable {
             }
         }
         for app in apps {
-            // At a host of its own, an app's path is stripped as it is elsewhere.
+            // An app's path prefix is also stripped on the app's own hosts.
             let mounts = (["/"] + [app.route.path].compactMap { $0 }).map { Mount(app: app, prefix: PathPrefix($0)) }
             for host in app.route.hosts { byHost[host, default: []] += mounts }
         }
@@ -121,18 +121,18 @@ final class AppRoutingTable: Sendable {
     }
 
     var isEmpty: Bool { apps.isEmpty }
-    /// Whether the host matters for any app.
+    /// Whether any app is routed by host.
     var hasHostRoutes: Bool { !byHost.isEmpty }
 
     func app(named name: String) -> ProxiedApp? { apps.first { $0.route.name == name } }
 
-    /// Whether a copy on another node is out of service.
+    /// Whether the upstream is on another node and draining.
     func isDraining(_ upstream: Upstream) -> Bool {
         guard case .peer(_, let name) = upstream.address, let node = upstream.node else { return false }
         return app(named: name)?.balancer[node]?.isDraining ?? false
     }
 
-    /// The most specific match for a decoded path: a host's own mounts go before those of all hosts, then the longest path wins.
+    /// The most specific match for a decoded path: host-specific mounts come first, then the longest prefix wins.
     func mount(host: String?, path: Range<Int>, of bytes: Span<UInt8>) -> Mount? {
         if let hostMounts = host.flatMap({ byHost[$0] }) {
             for mount in hostMounts where mount.prefix.contains(path, of: bytes) { return mount }
@@ -143,6 +143,6 @@ final class AppRoutingTable: Sendable {
 }
 
 extension Instant {
-    /// The same clock.
+    /// Converts a NIO deadline. Both types use the monotonic clock.
     init(_ deadline: NIODeadline) { self.init(nanoseconds: Int64(deadline.uptimeNanoseconds)) }
 }

@@ -1,10 +1,10 @@
 internal import SiteRules
 
-/// The path at which an app begins.
+/// The path prefix at which an app is mounted.
 struct PathPrefix: Sendable {
-    /// Decoded, without a slash at the end. Empty for `/`.
+    /// The decoded prefix without a trailing slash. Empty for `/`.
     private let bytes: [UInt8]
-    /// As a URL has it.
+    /// The percent-encoded prefix.
     let encoded: String
 
     init(_ path: String) {
@@ -12,13 +12,13 @@ struct PathPrefix: Sendable {
         encoded = path == "/" ? "" : RulePath.canonical(decoded: path)
     }
 
-    /// The longer prefix is the more specific one.
+    /// The length in bytes. A longer prefix is more specific.
     var length: Int { bytes.count }
 
-    /// How many names it has.
+    /// The number of path segments.
     var depth: Int { bytes.count { $0 == UInt8(ascii: "/") } }
 
-    /// Whether a decoded path is this one, or below it.
+    /// Whether a decoded path equals the prefix or lies below it.
     func contains(_ range: Range<Int>, of path: Span<UInt8>) -> Bool {
         guard range.count >= bytes.count else { return false }
         for offset in bytes.indices where path[range.lowerBound + offset] != bytes[offset] { return false }

@@ -3,22 +3,22 @@ internal import NIOCore
 internal import SiteRules
 internal import Wire
 
-/// A request that an app is to answer.
+/// The routing result for a request that is to be proxied: the app, and how to rewrite the request.
 struct ProxyTarget {
     let app: ProxiedApp
-    /// What to ask it for, in place of what the visitor has asked for.
+    /// The request target to send instead of the client's.
     var rewrittenTarget: String?
-    /// What to strip from the path.
+    /// The prefix to remove from the path.
     var strippedPrefix: PathPrefix?
-    /// Whether the visitor needed a password of this node for it.
+    /// Whether this node required a password for the request.
     var isPasswordProtected = false
-    /// Whether the visitor's password may be one for this node. Nobody outside the cluster learns it.
+    /// Whether the request may carry a password for this node, which must not reach external servers.
     var hidesPassword = false
 }
 
-/// What apps answer instead of the site.
+/// Routing of requests to apps and external servers.
 extension Responder {
-    /// What becomes of a request that is for an app; nil if it is for the site, or for the node itself.
+    /// Routes a request to an app, after redirects and password checks; nil if it is for the site or the node itself.
     func routeToApp(_ head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo) -> Decision? {
         let table = apps.table
         guard !table.isEmpty, head.targetForm == .path else { return nil }
@@ -29,7 +29,7 @@ extension Responder {
             mount = table.mount(host: host, path: head.path, of: bytes)
         } else {
             guard let path = Self.routingPath(head.path, of: bytes) else { return nil }
-            // All paths that are the node's own begin so.
+            // All of the node's own endpoints start with a dot.
             if path.utf8.dropFirst().first == UInt8(ascii: "."),
                 StatusEndpoints.contains(path) || acmeChallengeResponse(at: path) != nil
             {
@@ -46,7 +46,7 @@ extension Responder {
         }
         var proxyTarget = ProxyTarget(app: app)
         if app.route.stripsPrefix, mount.prefix.length > 0 {
-            // At `/app`, a page's relative links would lead out of the app. Programs get their answer without a detour.
+            // At `/app` without a slash, a page's relative links would leave the app. API clients aren't redirected.
             if head.method == .get, mount.prefix.remainder(of: head.path, in: bytes).isEmpty,
                 RequestPurpose(head, in: bytes) == .navigation
             {
@@ -63,7 +63,7 @@ extension Responder {
         var interpretations = isPlain ? [path] : [Self.routingPath(head.path, of: bytes) ?? path, path]
         let target = proxyTarget.strippedPrefix?.remainder(of: head.path, in: bytes) ?? head.path
         if target.count > 1, "/\\".utf8.contains(bytes[target.lowerBound + 1]) {
-            // URL parsers take what follows `//` or `/\` for a host.
+            // URL parsers treat what follows `//` or `/\` as a host.
             let segments = path.split(separator: "/").enumerated().filter {
                 $0.offset != proxyTarget.strippedPrefix?.depth ?? 0
             }
@@ -80,7 +80,7 @@ extension Responder {
         return .proxy(proxyTarget)
     }
 
-    /// Has another web server answer, as a rule of the site says.
+    /// Routes a request to an external server for a site's proxy rule, after checking passwords.
     func routeToExternalServer(
         _ target: String, from origin: WebOrigin, _ head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo,
         of content: SiteContent
@@ -90,7 +90,7 @@ extension Responder {
         else {
             return respond(to: .badRequest(.ambiguousPath))
         }
-        // Browsers send the password for one page to its neighbours, too.
+        // Browsers also send one page's password with requests for sibling paths.
         var proxyTarget = ProxyTarget(
             app: apps.externalApp(origin), rewrittenTarget: target,
             hidesPassword: privatePages.hasAreas || content.headers.hasPasswords)
@@ -109,7 +109,7 @@ extension Responder {
         return response
     }
 
-    /// Whether a path says just what it is: nothing in it is encoded, and no step leads elsewhere.
+    /// Whether a path needs no decoding or normalization: it has no escapes, dot segments or doubled slashes.
     private static func isPlainPath(_ path: Range<Int>, in bytes: Span<UInt8>) -> Bool {
         var previous: UInt8 = 0
         for index in path {
@@ -135,8 +135,11 @@ extension Responder {
         }
     }
 
-    /// The path as an app may read it, at its most careless: an encoded slash or a backslash parts names, and what follows a semicolon is no part of one.
-    /// Nil if it has steps such as `..`, or isn't UTF-8: apps don't agree on where such a path leads, so nobody could say who may go there.
+    /// The path for access checks, as the most lenient app would read it: encoded slashes and backslashes separate
+    /// segments, and a semicolon ends one.
+    ///
+    /// Nil if the path has dot segments or isn't UTF-8: apps resolve such paths differently, so access can't be
+    /// checked.
     private static func accessControlPath(_ range: Range<Int>, of bytes: Span<UInt8>) -> String? {
         let text = decodingSlashes(range, of: bytes).replacing("%5C", with: "/").replacing("%5c", with: "/")
         let segments = text.replacing("\\", with: "/").split(separator: "/").map { name in
@@ -152,9 +155,9 @@ extension Responder {
         bytes.text(range).replacing("%2F", with: "/").replacing("%2f", with: "/")
     }
 
-    /// What a visitor is told who gets no answer from an app.
+    /// The error page for a failed proxied request.
     func respond(to failure: ProxyFailure, of app: AppRoute) -> Response {
-        // Visitors need not know to which server a rule leads.
+        // Don't reveal to clients which server a rule proxies to.
         let name = app.isExternal ? "The server that answers here" : "The app \(app.name)"
         let (status, text): (ResponseStatus, String) =
             switch failure {

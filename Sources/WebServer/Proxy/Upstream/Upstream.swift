@@ -1,16 +1,16 @@
 internal import Balancing
 internal import Wire
 
-/// Where a copy of an app is found.
+/// Where the proxy connects to reach an upstream.
 enum UpstreamAddress: Hashable, Sendable {
-    /// On this node.
+    /// A port on this node.
     case local(port: UInt16)
-    /// On another one, whose exchange listens at this address.
+    /// Another node, reached through a tunnel to its `Exchange` at this address.
     case peer(Wire.SocketAddress, app: String)
-    /// At a web server that is no node of this cluster.
+    /// A web server outside the cluster.
     case external(ExternalHost)
 
-    /// Whether what is written to it is encrypted on its way: then only bytes can be.
+    /// Whether connections to this address use TLS.
     var isEncrypted: Bool {
         switch self {
         case .local: false
@@ -19,13 +19,13 @@ enum UpstreamAddress: Hashable, Sendable {
         }
     }
 
-    /// Whether the other end can vanish without a word, as a computer does that loses its power.
+    /// Whether the upstream is on another host, which can go down without closing connections, as in a power cut.
     var isRemote: Bool { if case .local = self { false } else { true } }
 }
 
-/// One copy of an app, as requests get there. It is the same object for as long as its place is the same.
+/// A server that the proxy forwards requests to. The object keeps its identity while its address is unchanged.
 final class Upstream: Sendable {
-    /// Its node; nil if it is no node of this cluster.
+    /// The node that runs the upstream; nil for an external server.
     let node: NodeID?
     let address: UpstreamAddress
     let meter: UpstreamMeter

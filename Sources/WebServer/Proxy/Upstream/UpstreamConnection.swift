@@ -2,7 +2,7 @@ internal import Balancing
 internal import Exchange
 internal import NIOCore
 
-/// A connection to one copy of an app: for one request at a time, whoever asks.
+/// An HTTP/1.1 connection to an upstream. It carries one request at a time and can be reused for any client.
 final class UpstreamConnection: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = IOData
@@ -10,17 +10,16 @@ final class UpstreamConnection: ChannelInboundHandler {
     private enum Phase {
         case idle
         case awaitingHead
-        /// The head is here, and waits for so many bytes of its body: a visitor who has a part of an answer can't get another one.
+        /// The head is held back until this many body bytes have arrived: a partly forwarded response can't be retried.
         case buffering(UInt64)
         case streamingBody(BodyDecoder)
-        /// Another protocol: bytes go both ways until one side ends.
+        /// After a protocol upgrade: bytes flow both ways until one side closes.
         case upgraded
         case closed
     }
 
-    /// Which copy it leads to.
     let upstream: Upstream
-    /// Whether what is written is encrypted on its way: then only bytes can be.
+    /// Whether the channel uses TLS, whose handler takes `ByteBuffer` instead of `IOData`.
     private let isEncrypted: Bool
     private var context: ChannelHandlerContext?
     private var phase = Phase.idle
@@ -32,33 +31,33 @@ final class UpstreamConnection: ChannelInboundHandler {
     private var isRequestComplete = false
     private var isReading = false
     private var isProcessingInput = false
-    /// Whether it has ended otherwise than it should.
+    /// Whether the channel has reported an error, so its close is not a clean end of the body.
     private var hasFailed = false
     private var requestCount = 0
-    /// Since when it has been waiting for a request.
+    /// When the connection last became idle.
     private(set) var idleSince = NIODeadline.now()
-    /// How long it may wait: the app may end it at any moment after that.
+    /// How long the connection may stay idle. After that, the upstream may close it at any moment.
     private(set) var idleTimeout = UpstreamConnection.defaultIdleTimeout
 
-    /// Node.js keeps a connection for five seconds.
+    /// Just below the five seconds after which Node.js closes an idle connection.
     private static let defaultIdleTimeout = TimeAmount.seconds(4)
-    /// A longer answer goes to the visitor piece by piece.
+    /// The largest body that is buffered to allow a retry. Larger ones are streamed.
     private static let maxBufferedBodySize: UInt64 = 64 << 10
     private static let crlf = ByteBuffer(string: "\r\n")
 
-    /// `keepsDate`: answers keep the time that the app has written into them.
+    /// With `keepsDate`, responses keep the upstream's `Date` header.
     init(to upstream: Upstream, keepsDate: Bool = false) {
         (self.upstream, isEncrypted) = (upstream, upstream.address.isEncrypted)
         parser = UpstreamResponseParser(keepsDate: keepsDate)
     }
 
-    /// Whether the next request can use it.
+    /// Whether the connection is open and free for the next request.
     var isIdle: Bool { if case .idle = phase { context != nil } else { false } }
 
-    /// Whether the other end's system has yet to say that it has got what was sent.
+    /// Whether the upstream's TCP stack has yet to acknowledge some of the sent bytes.
     var hasUnacknowledgedBytes: Bool { context.map { SocketQueues.hasUnacknowledgedOutput($0.channel) } ?? false }
 
-    /// Whether the app can take more of the request's body.
+    /// Whether the upstream can accept more of the request body.
     var isWritable: Bool { context?.channel.isWritable ?? false }
     /// The bytes in the channel's write buffer.
     var unsentBytes: Int { (try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0 }
@@ -66,9 +65,9 @@ final class UpstreamConnection: ChannelInboundHandler {
     func handlerAdded(context: ChannelHandlerContext) { self.context = context }
     func handlerRemoved(context: ChannelHandlerContext) { self.context = nil }
 
-    // MARK: The request
+    // MARK: Request
 
-    /// Sends the head of a request, whose answer goes to `listener`.
+    /// Sends the request head. The response goes to `delegate`.
     func startRequest(
         _ request: UpstreamRequest, for delegate: any UpstreamConnectionDelegate, in batch: FlushBatch? = nil
     ) {
@@ -76,14 +75,14 @@ final class UpstreamConnection: ChannelInboundHandler {
         (phase, isRequestComplete) = (.awaitingHead, request.body == .none)
         requestCount += 1
         if case .external(let host) = upstream.address { write(request.head(for: host)) } else { write(request.head) }
-        // The beginning of its body may be here already.
+        // With a body, the flush waits: its first bytes may already be available.
         if isRequestComplete, let context {
             if let batch { batch.flush(context) } else { context.flush() }
         }
         read()
     }
 
-    /// A part of the request's body.
+    /// Writes a part of the request body, as a chunk unless the body's length is known.
     func sendBody(_ content: ByteBuffer) {
         guard content.readableBytes > 0 else { return }
         guard case .length? = request?.body else {
@@ -94,10 +93,10 @@ final class UpstreamConnection: ChannelInboundHandler {
         write(content)
     }
 
-    /// Bytes of another protocol.
+    /// Writes bytes of an upgraded protocol, without framing.
     func sendRaw(_ bytes: ByteBuffer) { write(bytes) }
 
-    /// The request's body is whole.
+    /// Ends the request body and flushes.
     func endRequest() {
         guard !isRequestComplete else { return }
         isRequestComplete = true
@@ -112,15 +111,15 @@ final class UpstreamConnection: ChannelInboundHandler {
         context.write(isEncrypted ? NIOAny(bytes) : NIOAny(IOData.byteBuffer(bytes)), promise: nil)
     }
 
-    /// Nobody wants the answer any more.
+    /// Closes the connection without notifying the delegate.
     func close() {
         (phase, delegate) = (.closed, nil)
         context?.close(promise: nil)
     }
 
-    // MARK: The answer
+    // MARK: Response
 
-    /// The listener can take more again.
+    /// Resumes reading the response after downstream backpressure has eased.
     func resumeReading() {
         guard !isReading else { return }
         processInput()
@@ -128,7 +127,7 @@ final class UpstreamConnection: ChannelInboundHandler {
         if delegate?.isDownstreamWritable ?? true { read() }
     }
 
-    /// Passes on what is held back of an answer, if anything is.
+    /// Stops buffering the response and forwards what has arrived, if anything is held back.
     func stopBuffering() {
         guard case .buffering = phase else { return }
         phase = .buffering(0)
@@ -149,7 +148,7 @@ final class UpstreamConnection: ChannelInboundHandler {
     func channelReadComplete(context: ChannelHandlerContext) {
         isReading = false
         processInput()
-        // Many apps send the head first, and the rest when the system says that the head has come. It would wait with that.
+        // Many apps send the body only after the head is acknowledged, so a delayed ACK would stall them.
         if responseHead != nil, delegate != nil { QuickAck.enable(context.channel) }
         switch phase {
         case .idle, .awaitingHead, .buffering: read()
@@ -158,17 +157,18 @@ final class UpstreamConnection: ChannelInboundHandler {
         }
     }
 
+    /// Parses the buffered input and passes the response to the delegate.
     private func processInput() {
         guard let delegate else {
             if input.readableBytes > 0 { close() }
             return
         }
-        // What is passed on may make room for more.
+        // Delegate callbacks may re-enter this method.
         guard !isProcessingInput else { return }
         isProcessingInput = true
         defer { isProcessingInput = false }
         while true {
-            // A copy of the reference: the bytes must not change while they are read.
+            // A copy-on-write copy, so that `input` can change while the span is borrowed.
             let bytes = input
             switch phase {
             case .awaitingHead:
@@ -207,9 +207,9 @@ final class UpstreamConnection: ChannelInboundHandler {
         }
     }
 
-    /// False for what can't be an answer to the request.
+    /// Handles a parsed response head. Returns false for a 101 to a request that asked for no upgrade.
     private func handleHead(_ head: UpstreamResponseHead, for delegate: any UpstreamConnectionDelegate) -> Bool {
-        // What comes before the answer is between the app and this server.
+        // Interim responses are not forwarded.
         guard head.isFinal else { return true }
         guard head.status == 101 else {
             (responseHead, phase) = (head, .buffering(0))
@@ -224,7 +224,7 @@ final class UpstreamConnection: ChannelInboundHandler {
         return true
     }
 
-    /// The answer is whole. Without all of the request, or with something left over, nobody knows where the next one would begin.
+    /// Completes the response. The connection is reused only if the whole request was sent and no input is left over.
     private func finishResponse() {
         let (delegate, responseHead) = (delegate, responseHead)
         self.delegate = nil
@@ -239,7 +239,7 @@ final class UpstreamConnection: ChannelInboundHandler {
             close()
         }
         delegate?.didFinishResponse()
-        // Apps say nothing unasked, but for good-bye: that must be heard.
+        // Keep a read pending, to notice when the upstream closes the idle connection.
         if isIdle { read() }
     }
 
@@ -254,7 +254,7 @@ final class UpstreamConnection: ChannelInboundHandler {
         case .streamingBody where responseHead?.body == .untilEndOfStream && !hasFailed:
             self.context = nil
             finishResponse()
-        // Another protocol ends with its connection.
+        // An upgraded protocol ends when its connection closes.
         case .upgraded:
             phase = .closed
             let delegate = delegate
@@ -270,7 +270,7 @@ final class UpstreamConnection: ChannelInboundHandler {
         if context.channel.isWritable { delegate?.upstreamDidBecomeWritable() }
     }
 
-    /// `channelInactive` follows.
+    /// Closes the channel. `channelInactive` then notifies the delegate.
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         hasFailed = true
         context.close(promise: nil)

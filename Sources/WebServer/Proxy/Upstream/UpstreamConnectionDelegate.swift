@@ -1,22 +1,22 @@
 internal import Balancing
 internal import NIOCore
 
-/// Who waits for an app's answer.
+/// Receives the response from an ``UpstreamConnection``.
 protocol UpstreamConnectionDelegate: AnyObject {
-    /// The answer begins. For 101, all that comes then is the other protocol's.
+    /// The final response head has arrived. After a 101, all further bytes belong to the upgraded protocol.
     func didReceiveHead(_ head: UpstreamResponseHead)
-    /// A part of the answer's body.
+    /// A part of the response body has arrived.
     func didReceiveBody(_ content: ByteBuffer)
-    /// What has come can be passed on now: nothing more is here.
+    /// All available input has been delivered, so this is the time to flush.
     func didCompleteRead()
-    /// The whole answer is here.
+    /// The response is complete.
     func didFinishResponse()
-    /// No answer comes, or no more of it. `wasReused`: the connection had served another request before, and no head has come.
+    /// The response is missing or truncated. `wasReused` means that a reused connection failed before any head arrived.
     func didFail(_ problem: UpstreamProblem, wasReused: Bool)
-    /// The app can take more of the request's body.
+    /// The upstream can accept more of the request body.
     func upstreamDidBecomeWritable()
-    /// Whether more of the answer can be passed on.
+    /// Whether more of the response can be forwarded. False applies backpressure to the upstream.
     var isDownstreamWritable: Bool { get }
-    /// Whether another copy could still be asked. Then a short answer is held back until it is whole.
+    /// Whether the request could still be retried. If so, a small response is buffered until it is complete.
     var isRetryable: Bool { get }
 }

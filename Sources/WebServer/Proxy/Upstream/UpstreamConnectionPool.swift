@@ -4,27 +4,26 @@ internal import Glibc
 internal import NIOCore
 internal import Wire
 
-/// The connections from one event loop to apps. Those that wait for a request are used again.
+/// One event loop's connection pool: it opens upstream connections and reuses idle ones.
 final class UpstreamConnectionPool {
     let eventLoop: any EventLoop
     let flushBatch = FlushBatch()
     private let registry: AppRegistry
-    /// Each list belongs to one ``Upstream``, which its connections keep alive.
+    /// The idle connections by ``Upstream``. The connections retain their upstream, so the keys stay valid.
     private var idle: [ObjectIdentifier: IdleConnections] = [:]
-    /// How many there are, and how many there may be: each takes a descriptor.
+    /// The number of open or opening connections. It is limited because each uses a file descriptor.
     private var connectionCount = 0
     private let maxConnections: Int
-    /// Whether the server knows the time, so that visitors need not hear what apps take it to be.
+    /// Whether this server knows the time. If it doesn't, responses keep the upstream's `Date` header.
     private let knowsTime: () -> Bool
-    /// Requests whose copy may vanish without a word. They are looked at again and again until it answers.
+    /// Exchanges with a remote upstream, which can go down without closing the connection. They are polled.
     private var monitoredExchanges: [ObjectIdentifier: ProxyExchange] = [:]
     private var pollTimer: (end: NIODeadline, task: Scheduled<Void>)?
 
-    /// So many wait for requests to one copy.
     private static let maxIdlePerUpstream = 64
-    /// A request that must not come twice uses no connection that has waited longer: the app may be about to end it.
+    /// The longest idle time of a connection used for a non-retryable request: the upstream may be about to close it.
     private static let maxIdleTimeWithoutRetry = TimeAmount.milliseconds(500)
-    /// Between two looks at what may have vanished: somebody waits for an answer, or has a part of it.
+    /// The interval between polls: `urgent` while any response has yet to start, `usual` otherwise.
     private static let pollInterval = (urgent: TimeAmount.milliseconds(50), usual: TimeAmount.seconds(1))
 
     init(
@@ -36,7 +35,7 @@ final class UpstreamConnectionPool {
         )
     }
 
-    /// One that is there already; nil if none is. `isRetryable`: the request may be sent again if the app has just ended it.
+    /// Takes an idle connection from the pool; nil if there is none. A retryable request may get an older one.
     func checkOut(to upstream: Upstream, isRetryable: Bool) -> UpstreamConnection? {
         guard let list = idle[ObjectIdentifier(upstream)], !list.connections.isEmpty else { return nil }
         let now = NIODeadline.now()
@@ -52,7 +51,7 @@ final class UpstreamConnectionPool {
         return nil
     }
 
-    /// It waits for the next request.
+    /// Returns an idle connection to the pool, or closes it if the pool is full.
     func checkIn(_ connection: UpstreamConnection) {
         let key = ObjectIdentifier(connection.upstream)
         guard let list = idle[key] else { return idle[key] = IdleConnections(connection) }
@@ -60,10 +59,10 @@ final class UpstreamConnectionPool {
         list.connections.append(connection)
     }
 
-    /// Whether none waits for a request.
+    /// Whether the pool holds no idle connections.
     var isEmpty: Bool { idle.isEmpty }
 
-    /// Ends those that have waited for long, and those to a copy that rests: its node waits until none is left.
+    /// Closes expired idle connections, and those to a draining upstream, whose node waits until all are closed.
     func evictIdleConnections(_ now: NIODeadline) {
         for (key, list) in idle {
             let isDraining = list.connections.first.map { registry.table.isDraining($0.upstream) } ?? false
@@ -76,20 +75,19 @@ final class UpstreamConnectionPool {
         }
     }
 
-    /// Ends all that wait.
     func closeIdleConnections() {
         let all = idle.values.flatMap(\.connections)
         idle = [:]
         for connection in all { connection.close() }
     }
 
-    /// Makes a new one.
+    /// Opens a new connection. At the connection limit, closes the idle ones first.
     func openConnection(
         to upstream: Upstream, within timeout: TimeAmount,
         _ completion: @escaping (Result<UpstreamConnection, UpstreamConnectError>) -> Void
     ) {
         if connectionCount >= self.maxConnections {
-            // They are gone a moment later.
+            // Closing is asynchronous, so count the idle connections as freed already.
             let freed = idle.values.reduce(0) { $0 + $1.connections.count(where: \.isIdle) }
             closeIdleConnections()
             guard connectionCount - freed < self.maxConnections else {
@@ -103,7 +101,7 @@ final class UpstreamConnectionPool {
             case .success(let channel):
                 let connection = UpstreamConnection(to: upstream, keepsDate: !self.knowsTime())
                 channel.closeFuture.assumeIsolated().whenComplete { _ in self.connectionCount -= 1 }
-                // It may have ended already, and would never say so.
+                // If the channel has already closed, the handler would never get `channelInactive`.
                 guard channel.isActive, (try? channel.pipeline.syncOperations.addHandler(connection)) != nil else {
                     channel.close(promise: nil)
                     return completion(.failure(.upstream(.connectionBroken)))
@@ -130,9 +128,9 @@ final class UpstreamConnectionPool {
     }
 }
 
-// Requests whose copy may vanish.
+// Detection of upstream hosts that go down silently.
 extension UpstreamConnectionPool {
-    /// Looks at it again and again until ``stopMonitoring(_:)``.
+    /// Polls the exchange's upstream for liveness until ``stopMonitoring(_:)``.
     func startMonitoring(_ exchange: ProxyExchange) {
         monitoredExchanges[ObjectIdentifier(exchange)] = exchange
         schedulePoll(within: Self.pollInterval.urgent)
@@ -158,18 +156,18 @@ extension UpstreamConnectionPool {
     }
 }
 
-/// The connections to one copy that wait for a request; the last one has waited least.
+/// The idle connections to one upstream, with the most recently used one last.
 private final class IdleConnections {
     var connections: [UpstreamConnection]
 
     init(_ first: UpstreamConnection) { connections = [first] }
 }
 
-/// Why there is no connection to a copy of an app.
+/// Why the pool could not open an upstream connection.
 enum UpstreamConnectError: Error {
-    /// Something is wrong with the copy.
+    /// The upstream is at fault.
     case upstream(UpstreamProblem)
-    /// This node has too much to do.
+    /// This node is out of connections, file descriptors, ports or memory.
     case resourcesExhausted
 
     init(_ error: any Error) {
@@ -183,7 +181,7 @@ enum UpstreamConnectError: Error {
 }
 
 extension UpstreamProblem {
-    /// Why a copy could not be reached.
+    /// Classifies a connect error.
     init(_ error: any Error) {
         switch error {
         case let problem as UpstreamProblem: self = problem

@@ -4,30 +4,31 @@ internal import Glibc
 internal import NIOCore
 public import Wire
 
-/// Finds out whether an app on this node is healthy, by asking it as a visitor would.
+/// An active health check of an app on this node. It sends a request like a client's.
 public struct UpstreamHealthCheck: Hashable, Sendable {
     private let port: UInt16
     private let path: String
-    /// The candidates for `Host`. The one that passed last is first.
+    /// The candidates for the `Host` header, with the one that passed most recently first.
     private var hosts: [String]
     private var hasPassed = false
     private let isSecure: Bool
     /// The machine's own address, for programs that don't listen on localhost.
     public var address: IPAddress?
-    /// The highest status that passes.
+    /// The highest status code that counts as healthy.
     public var maxStatus: UInt16 = 399
 
     private static let timeout = TimeAmount.seconds(2)
-    /// What frameworks and virtual hosts answer to a `Host` that they don't know.
+    /// The statuses with which frameworks and virtual hosts reject an unknown `Host`.
     private static let unknownHostProblems: [UpstreamProblem?] = [400, 403, 404, 421].map { .badStatus($0) }
 
-    /// A request for `path` at this port, or only a connection if that is empty. `isSecure`: visitors come over HTTPS.
+    /// Creates a check that requests `path`, or only connects if `path` is empty. `isSecure` means that clients use
+    /// HTTPS.
     public init(port: UInt16, path: String, hosts: [String] = [], isSecure: Bool = false) {
         (self.port, self.path, self.isSecure) = (port, path, isSecure)
         self.hosts = hosts.isEmpty ? ["localhost"] : hosts
     }
 
-    /// Nil if the app is healthy. It remembers which host the app has accepted.
+    /// Runs the check, and returns nil if the app is healthy. Remembers which host the app accepted.
     public mutating func run() async -> UpstreamProblem? {
         let (problem, index) = (try? await checkHosts(from: 0).get()) ?? (.connectionBroken, 0)
         guard problem == nil else { return problem }
@@ -36,19 +37,19 @@ public struct UpstreamHealthCheck: Hashable, Sendable {
         return nil
     }
 
-    /// The same for a thread that may wait.
+    /// Runs the check, blocking the calling thread. Returns nil if the app is healthy.
     public func runBlocking() -> UpstreamProblem? { ((try? checkHosts(from: 0).wait()) ?? (.connectionBroken, 0)).0 }
 
-    /// The addresses that a backup's name stands for, as the system knows them. It may take a while.
+    /// Resolves a backup server's host name with the system resolver. This call blocks.
     public static func resolveAddresses(of backup: WebOrigin) -> [IPAddress] {
         [AF_INET, AF_INET6].flatMap { ExternalHostResolver.addresses(of: backup.host, $0) }
     }
 
-    /// Tries one host after the other, until the app knows one. The first one's problem is the one to report.
+    /// Tries the hosts in order until the app accepts one. If none passes, reports the problem of the first.
     private func checkHosts(from index: Int) -> EventLoopFuture<(UpstreamProblem?, Int)> {
         let attempt = check(host: hosts[index])
         return attempt.flatMap { problem in
-            // Until a host has passed, any answer may mean that the app doesn't know this one.
+            // Until a host has passed, any bad response may mean that the app doesn't know this host.
             let didRespond = problem != nil && problem != .connectionRefused && problem != .timedOut
             guard hasPassed ? Self.unknownHostProblems.contains(problem) : didRespond, index + 1 < hosts.count else {
                 return attempt.map { ($0, index) }
@@ -84,14 +85,14 @@ public struct UpstreamHealthCheck: Hashable, Sendable {
         connection.startRequest(UpstreamRequest(serialized: ByteBuffer(string: requestHead(for: host))), for: delegate)
     }
 
-    /// With the scheme that visitors use: an app that insists on HTTPS would answer with a redirect, whatever its health.
+    /// The request head, with the clients' scheme: an HTTPS-only app would otherwise redirect, healthy or not.
     private func requestHead(for host: String) -> String {
         "GET \(path) HTTP/1.1\r\nHost: \(host)\r\nUser-Agent: bramble\r\nAccept: */*\r\n"
             + "X-Forwarded-Proto: \(isSecure ? "https" : "http")\r\nConnection: close\r\n\r\n"
     }
 }
 
-/// Wants to know the status alone.
+/// Completes a health check as soon as the response status is known.
 private final class HealthCheckDelegate: UpstreamConnectionDelegate {
     private var promise: EventLoopPromise<UpstreamProblem?>?
     private let connection: UpstreamConnection

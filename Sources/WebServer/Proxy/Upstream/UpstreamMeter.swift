@@ -2,9 +2,8 @@ internal import Balancing
 internal import NIOCore
 internal import Synchronization
 
-/// Counts what a copy of an app does. Every event loop writes here, and anybody may read.
+/// The live counters and the failure cooldown of an upstream. Any thread may update or read them.
 final class UpstreamMeter: Sendable {
-    /// A number that any thread may count up.
     private struct AtomicCounter: ~Copyable, Sendable {
         private let value = Atomic<UInt64>(0)
 
@@ -13,18 +12,18 @@ final class UpstreamMeter: Sendable {
     }
 
     private let activeRequests = Atomic<Int>(0)
-    /// Until when a copy that has just failed is left alone if there is another one, in nanoseconds of the monotonic clock.
+    /// The end of the cooldown after a failure, in monotonic nanoseconds. Until then, other upstreams are preferred.
     private let cooldownEnd = Atomic<UInt64>(0)
     private let lastProblem = Mutex<UpstreamProblem?>(nil)
     private let peak = Atomic<Int>(0)
-    /// With room for each of `UpstreamMetrics.Count`.
+    /// One slot for each `UpstreamMetrics.Counter`, with some to spare.
     private let counts = InlineArray<32, AtomicCounter> { _ in AtomicCounter() }
     private let latencyBuckets = InlineArray<15, AtomicCounter> { _ in AtomicCounter() }
 
-    /// How many requests the copy is answering for this node's visitors.
+    /// The number of this node's requests that the upstream is handling.
     var inFlight: Int { activeRequests.load(ordering: .relaxed) }
 
-    /// Counts a request that the copy is given; false, and nothing counted, if it has as many already as it may have.
+    /// Counts a new in-flight request. Returns false, and counts nothing, if that would exceed `limit`.
     @discardableResult
     func beginRequest(_ counter: UpstreamMetrics.Counter = .requests, atMost limit: Int = .max) -> Bool {
         let count = activeRequests.add(1, ordering: .relaxed).newValue
@@ -37,7 +36,7 @@ final class UpstreamMeter: Sendable {
         return true
     }
 
-    /// A request has come to its end, of which `begin` was told.
+    /// Balances a successful `beginRequest`.
     func endRequest() { activeRequests.subtract(1, ordering: .relaxed) }
 
     func add(_ counter: UpstreamMetrics.Counter, _ count: Int = 1) { counts[counter.rawValue].add(count) }
@@ -45,7 +44,7 @@ final class UpstreamMeter: Sendable {
 
     subscript(kind: UpstreamMetrics.Counter) -> UInt64 { counts[kind.rawValue].read() }
 
-    /// An answer has begun.
+    /// Records the status and the time to first byte of a response.
     func recordResponse(_ status: UInt16, after time: TimeAmount) {
         add(UpstreamMetrics.Counter(status: status))
         add(.timeToFirstByte, time)
@@ -53,23 +52,23 @@ final class UpstreamMeter: Sendable {
             .add()
     }
 
-    /// For the statistics. The next peak begins here.
+    /// Takes a reading for the statistics and resets the peak.
     func takeReading(as key: UpstreamKey, isDown: Bool) -> AppStatistics.Reading {
         .init(key, metrics, inFlight: inFlight, peak: peak.exchange(0, ordering: .relaxed), isDown: isDown)
     }
 
-    /// It has failed, and nobody looks at it but its visitors.
+    /// Starts the cooldown after a failure, for upstreams that have no active health check.
     func startCooldown(for time: TimeAmount, because problem: UpstreamProblem?) {
         lastProblem.withLock { $0 = problem }
         cooldownEnd.store((NIODeadline.now() + time).uptimeNanoseconds, ordering: .relaxed)
     }
 
-    /// Why it rests; nil if it doesn't.
+    /// The cause of the current cooldown; nil if there is no cooldown.
     var problem: UpstreamProblem? { isCoolingDown ? lastProblem.withLock { $0 } ?? .connectionBroken : nil }
 
     var isCoolingDown: Bool { cooldownEnd.load(ordering: .relaxed) > NIODeadline.now().uptimeNanoseconds }
 
-    /// All that was counted up to now.
+    /// A snapshot of all counters.
     var metrics: UpstreamMetrics {
         var metrics = UpstreamMetrics()
         for kind in UpstreamMetrics.Counter.allCases { metrics[kind] = self[kind] }
