@@ -5,13 +5,12 @@ internal import Logging
 internal import Settings
 internal import Wire
 
-/// The daemon: everything that `bramble run` does.
+/// The daemon's entry point: everything that `bramble run` does.
 ///
-/// What is wrong with a node's configuration or surroundings must never become a loop of restarts, which nobody sees
-/// from outside. A node that cannot start stays up, serves a page that says what is wrong, shows it on the lights, and
-/// starts as soon as the reason is gone.
+/// A bad configuration or environment must never cause a restart loop, which is invisible from outside. A node that
+/// can't start stays up in `FallbackMode`, shows the problem on a page and on the lights, and starts once it is fixed.
 public enum Daemon {
-    /// Runs until it is told to stop. Without a path, the configuration is looked for where it usually lies.
+    /// Runs the daemon until it is told to stop. With a nil path, the default configuration locations are searched.
     public static func run(configurationPath: String?) async throws {
         MallocTuning.fixMmapThreshold()
         let file = ConfigurationFile(configurationPath)
@@ -19,7 +18,7 @@ public enum Daemon {
         let writer = try LogWriter()
         defer { writer.finish() }
         let logger = Logger(label: "bramble") { _ in DaemonLogHandler(threshold: threshold, writer: writer) }
-        // Whoever asks for a reload before there is anything to reload, or while the daemon waits, must not end it.
+        // SIGHUP must not kill the daemon before the reload service runs, or in fallback mode.
         signal(SIGHUP, SIG_IGN)
         logger.notice("bramble \(Version.current) starts")
         while true {
@@ -43,27 +42,26 @@ public enum Daemon {
     }
 }
 
-/// Why the daemon cannot do its work for now.
+/// An error that keeps the daemon from running for now, and sends it into `FallbackMode`.
 struct StartupError: Error, Sendable {
-    /// What is wrong and what to do, a text for each problem.
+    /// One message per problem, saying what is wrong and how to fix it.
     var problems: [String]
-    /// What is worth waiting for.
+    /// When to try starting again.
     var retry: RetryCondition
-    /// Where the page that tells of it is served, where the daemon can be asked, and the lights that show it: as far as
-    /// the file could be read.
+    /// As much of the configuration as could be read. Fallback mode uses its HTTP port, control socket and lights.
     var configuration: Configuration
-    /// What the configuration file said when the obstacle was met; nil if that is not known.
+    /// The configuration file as it was read when the error occurred; nil if unknown.
     var readResult: Configuration.LoadResult?
 
-    /// What may take the obstacle away.
+    /// The condition for another attempt to start.
     enum RetryCondition: Sendable {
-        /// Another text in the configuration file.
+        /// Retry when the configuration file changes.
         case onConfigChange
-        /// Something outside, which is looked at again after a while.
+        /// Retry after a delay, because the cause is external.
         case afterDelay(Duration)
     }
 
-    /// An obstacle that a configuration file is.
+    /// Creates an error for an invalid configuration file.
     init(_ readResult: Configuration.LoadResult) {
         problems = readResult.problems.map(\.description)
         retry = .onConfigChange
@@ -71,7 +69,7 @@ struct StartupError: Error, Sendable {
         configuration = readResult.partial ?? Configuration(nodeName: ConfigurationFile.hostName)
     }
 
-    /// An obstacle to a good configuration, as this reading of its file gave it.
+    /// Creates an error that occurred although the configuration file was parsed successfully.
     init(
         _ problem: String, retry: RetryCondition, in configuration: Configuration,
         readResult: Configuration.LoadResult? = nil

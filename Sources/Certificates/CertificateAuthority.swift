@@ -4,17 +4,18 @@ internal import SwiftASN1
 public import Wire
 internal import X509
 
-/// A certificate authority that a cluster makes for itself, so that browsers which know it trust every node.
+/// A private CA that a cluster creates for itself. Browsers that install its certificate trust every node.
 ///
-/// It can vouch for `.local` names and private addresses alone: whoever steals a card can't pretend to be any other website.
+/// Name constraints limit it to `.local` names, `localhost` and private addresses, so a stolen SD card cannot be used
+/// to impersonate other websites.
 public struct CertificateAuthority: Sendable {
-    /// Why no certificate could be made.
+    /// The reason why a certificate could not be created.
     public struct Failure: Error, Hashable, Sendable, CustomStringConvertible {
-        /// What the library says.
+        /// The error message of the X.509 library.
         public let description: String
     }
 
-    /// From when to when something holds, in seconds since 1970.
+    /// A validity period, in Unix seconds.
     public typealias ValidityPeriod = Range<Int64>
 
     private let certificate: Certificate
@@ -24,8 +25,9 @@ public struct CertificateAuthority: Sendable {
     private static let keyLength = 32
     private static let secondsPerYear: Int64 = 365 * 86400
 
-    /// Makes a new one, with a key that nothing else has. `start`: since when it holds; a Pi may not know the time, so this is a date that is
-    /// certainly past.
+    /// Creates a CA with a new key.
+    /// - Parameter start: The start of its validity, in Unix seconds. A Pi may not know the time, so pass a date that
+    ///   is certainly in the past.
     public init(from start: Int64) throws(Failure) {
         let key = P256.Signing.PrivateKey()
         let fingerprint = key.publicKey.rawRepresentation.prefix(2).map { String($0, radix: 16) }.joined()
@@ -50,7 +52,7 @@ public struct CertificateAuthority: Sendable {
         self.key = key
     }
 
-    /// Addresses that no website on the Internet has.
+    /// The private, link-local and loopback ranges, which no public website uses.
     private static let permittedNetworks = [
         "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "169.254.0.0/16", "127.0.0.0/8", "fc00::/7", "fe80::/10",
         "::1/128",
@@ -67,12 +69,12 @@ public struct CertificateAuthority: Sendable {
             })
     }
 
-    // MARK: - Keeping it
+    // MARK: - Serialization
 
-    /// What the nodes of a cluster share: with it, anybody can vouch in its name.
+    /// The private key and certificate, as replicated between nodes. Anyone who has these bytes can issue certificates.
     public var secret: [UInt8] { [Self.formatVersion] + Array(key.rawRepresentation) + certificateDER }
 
-    /// Reads what ``secret`` gives; nil for anything else.
+    /// Decodes a CA from its ``secret``; nil if the bytes are invalid.
     public init?(secret: [UInt8]) {
         guard secret.first == Self.formatVersion, secret.count > Self.keyLength + 1,
             let key = try? P256.Signing.PrivateKey(rawRepresentation: secret[1...Self.keyLength]),
@@ -82,16 +84,17 @@ public struct CertificateAuthority: Sendable {
         (self.key, self.certificate) = (key, certificate)
     }
 
-    /// The certificate as a file for browsers and phones.
+    /// The CA certificate in DER format, for installing in browsers and phones.
     public var certificateDER: [UInt8] {
         var serializer = DER.Serializer()
         do { try serializer.serialize(certificate) } catch { return [] }
         return serializer.serializedBytes
     }
 
-    // MARK: - Vouching
+    // MARK: - Issuing
 
-    /// A certificate with its key, as PEM, for a server with these names and addresses. Those that the authority can't vouch for are left out.
+    /// Issues a server certificate for these names and addresses, and returns it with its key as PEM. Addresses outside
+    /// the permitted networks are left out.
     public func issue(
         for names: [String], _ addresses: [IPAddress], during period: ValidityPeriod
     ) throws(Failure) -> (chain: [UInt8], key: [UInt8]) {

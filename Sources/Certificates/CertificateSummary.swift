@@ -2,16 +2,16 @@ internal import FoundationEssentials
 internal import SwiftASN1
 internal import X509
 
-/// What people want to know of a certificate.
+/// The fields of a certificate that status reports show.
 public struct CertificateSummary: Hashable, Sendable {
     /// The host names that it's valid for.
     public let names: [String]
-    /// Who has signed it.
+    /// The distinguished name of the CA that signed it.
     public let issuer: String
-    /// When it expires, in seconds since 1970.
+    /// The expiry time, in Unix seconds.
     public let notAfter: Int64
 
-    /// Nil for what can't be read.
+    /// Parses a DER certificate; nil if it is invalid.
     public init?(der: [UInt8]) {
         guard let certificate = try? Certificate(derEncoded: der) else { return nil }
         names = ((try? ACMECertificateCodec.dnsNames(of: certificate)) ?? []).sorted()

@@ -5,7 +5,7 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// Says in the log why visitors got no answer from an app: once a minute for each reason, however many there were.
+/// Logs why proxied requests failed, at most once a minute for each app and reason.
 final class AppFailureLogger: Sendable {
     private struct Key: Hashable {
         let app: String

@@ -4,15 +4,15 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// What is known of the programs of apps that were published: `ProgramDeployer` changes one after the other.
+/// The state of published app programs across the cluster, which `ProgramDeployer` needs for a rolling update.
 extension AppHealthMonitor {
-    /// This node runs these programs.
+    /// Records the programs that this node runs, and reports them to the other nodes.
     func reportPrograms(_ programs: [ProgramReport]) {
         state.withLock { $0.programs[node] = programs }
         mailbox.post(.programReports(programs))
     }
 
-    /// How it stands with an app whose program is to become this release.
+    /// The current inputs for the rolling update of `app` to the `desired` release.
     func updateInputs(of app: String, desired: ReleaseID?) -> RollingUpdate.Inputs {
         let hasQueuedRequests =
             apps.statuses.contains { $0.route.name == app && $0.queueLength > 0 }
@@ -32,7 +32,7 @@ extension AppHealthMonitor {
         }
     }
 
-    /// The copies on the other nodes that are there.
+    /// The app's upstreams on the other reachable nodes.
     func remoteUpstreams(of app: String) -> [LoadBalancer.UpstreamState] {
         let all = apps.statuses.first { $0.route.name == app }?.upstreams.map(\.state) ?? []
         return all.filter { $0.node != node && $0.problem != .nodeUnreachable }
@@ -47,14 +47,15 @@ extension AppHealthMonitor {
         }
     }
 
-    /// Another program is about to answer: what was known of the one before says nothing of it.
+    /// Restarts the app's healthy period before a new program starts: earlier checks say nothing about that program.
     func resetHealthySince(of app: String) { state.withLock { $0.healthySince[app] = nil } }
 
-    /// While an app gets another program, other nodes answer for it. If there is none, requests wait.
+    /// Drains the local instance while its program is replaced, or puts it back. Other nodes serve the app meanwhile;
+    /// without any, requests are queued.
     func setUpdating(_ app: String, _ isUpdating: Bool) {
         state.withLock { state in
             if isUpdating { state.updating.insert(app) } else { state.updating.remove(app) }
-            // The others must not have to wait for the end of the next check.
+            // Report the drain now, so that the other nodes need not wait for the next health check.
             if isUpdating { state.reports[app]?.isDraining = true }
         }
         apps.setUpdating(app, isUpdating)

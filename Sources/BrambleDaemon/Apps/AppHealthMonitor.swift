@@ -9,34 +9,36 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// Looks at this node's copies of the apps again and again, and tells the web server and the other nodes how they are.
+/// Runs periodic health checks on this node's app instances, and reports the results to the proxy and the other nodes.
 final class AppHealthMonitor: Service {
     struct State {
         var apps: [Configuration.App] = []
         var checks: [String: UpstreamHealthCheck] = [:]
         var reports: [String: UpstreamReport] = [:]
-        /// Those that have been well since the daemon's start.
+        /// The apps that have passed a health check at least once since the daemon started.
         var everHealthy: Set<String> = []
-        /// Those that people have taken out of service on this node.
+        /// The apps that an operator has drained on this node.
         var drained: Set<String> = []
         var traffic = AppStatistics()
-        /// Since when each has answered its check every time.
+        /// For each app, the start of its current run of successful health checks.
         var healthySince: [String: Instant] = [:]
-        /// Which of them get another program just now, and which programs nodes run.
+        /// The apps whose program is being replaced on this node.
         var updating: Set<String> = []
+        /// The programs that each node runs.
         var programs: [NodeID: [ProgramReport]] = [:]
     }
 
-    /// What the node thread has heard of another node's copies.
+    /// An update from the node thread, queued so that the node thread never waits for a lock.
     private enum Event: Sendable {
         case healthReports([UpstreamReport], of: NodeID, at: SocketAddress)
         case nodeRemoved(NodeID)
         case traffic([UpstreamTraffic], of: NodeID)
         case programs([ProgramReport], of: NodeID)
-        /// People take an app on this node out of service, or put it back.
+        /// An operator has drained (true) or resumed (false) an app on this node.
         case draining(String, Bool)
     }
 
+    /// The proxy's routing table.
     let apps: AppRegistry
     let node: NodeID
     private let daemonState: DaemonState
@@ -44,6 +46,7 @@ final class AppHealthMonitor: Service {
     let mailbox: Mailbox
     private let logger: Logger
     let state = Mutex(State())
+    /// The names of apps to check at once, ahead of their next periodic check.
     private let recheckRequests: AsyncStream<String>
     let recheckContinuation: AsyncStream<String>.Continuation
     private let events: AsyncStream<Event>
@@ -51,10 +54,11 @@ final class AppHealthMonitor: Service {
     private let configurationChanges: AsyncStream<Void>
     private let changeContinuation: AsyncStream<Void>.Continuation
 
-    /// Between two looks at an app that is well, and at one that isn't: its visitors wait for it.
+    /// The health check interval: `usual` for a healthy app, `impatient` for an unhealthy one, whose clients are
+    /// waiting.
     private static let checkInterval = (usual: Duration.seconds(1), impatient: Duration.milliseconds(250))
 
-    /// `drained`: the apps that were out of service on this node when the daemon last ran.
+    /// - Parameter drained: The apps that were drained on this node when the daemon last ran.
     init(
         _ configuration: Configuration, node: NodeID, drained: Set<String>, fileWriter: NodeFileWriter,
         daemonState: DaemonState,
@@ -79,7 +83,7 @@ final class AppHealthMonitor: Service {
         apply(configuration)
     }
 
-    /// There are these apps from now on, and no others.
+    /// Replaces the monitored apps with those of `configuration`.
     func apply(_ configuration: Configuration) {
         let desired = configuration.apps
         apps.setRoutes(desired.map { AppRoute($0) })
@@ -96,25 +100,26 @@ final class AppHealthMonitor: Service {
         changeContinuation.yield()
     }
 
-    /// Another node has these copies, and no others. Its exchange listens at `address`.
+    /// Replaces the health reports of another node, whose peer port is at `address`.
     ///
-    /// For the node thread, which must not wait while an event loop chooses a copy: it is only noted here.
+    /// The update is only queued: the caller is the node thread, which must not wait while an event loop picks an
+    /// upstream.
     func receive(_ reports: [UpstreamReport], of node: NodeID, at address: SocketAddress) {
         eventContinuation.yield(.healthReports(reports, of: node, at: address))
     }
 
-    /// Another node can't be reached any more.
+    /// Removes the upstreams and programs of a node that is no longer reachable.
     func removeNode(_ node: NodeID) { eventContinuation.yield(.nodeRemoved(node)) }
 
-    /// The apps did this in the last hour for another node's visitors.
+    /// Records another node's app traffic of the last hour.
     func receive(_ traffic: [UpstreamTraffic], of node: NodeID) { eventContinuation.yield(.traffic(traffic, of: node)) }
 
-    /// Another node runs these programs.
+    /// Records the programs that another node runs.
     func receive(_ programs: [ProgramReport], of node: NodeID) {
         eventContinuation.yield(.programs(programs, of: node))
     }
 
-    /// Takes an app on this node out of service, or puts it back.
+    /// Drains or resumes an app on this node.
     func setDraining(_ app: String, _ isDraining: Bool) { eventContinuation.yield(.draining(app, isDraining)) }
 
     private func handle(_ event: Event) {
@@ -155,7 +160,7 @@ final class AppHealthMonitor: Service {
         }
     }
 
-    /// Each app has a task of its own: one that doesn't answer must not hold up the others.
+    /// Checks all apps until cancelled, each in its own task so that a hanging app does not delay the others.
     private func monitorApps() async {
         let names = state.withLock { $0.apps.map(\.name) }
         reportStatus()
@@ -221,6 +226,7 @@ final class AppHealthMonitor: Service {
         logger.warning("the app \(app.name) gets no requests on this node: \(problem.text(at: app.port))")
     }
 
+    /// Sends the latest health reports to the node thread and updates the daemon state.
     func reportStatus() {
         let (reports, everHealthy) = state.withLock { state in
             (state.reports.values.sorted { $0.app < $1.app }, state.everHealthy)
@@ -240,7 +246,7 @@ final class AppHealthMonitor: Service {
 }
 
 extension AppRoute {
-    /// What the settings say.
+    /// Creates the route for a configured app.
     init(_ app: Configuration.App) {
         self.init(
             name: app.name, path: app.path.isEmpty ? nil : app.path, hosts: Set(app.hosts.map(\.description)),

@@ -8,17 +8,17 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// What is known of the apps: how this node stands with them, and what they did for the visitors of all.
+/// A snapshot of all apps: their upstreams as this node sees them, and the cluster-wide traffic totals.
 struct AppsSnapshot: Sendable {
     var statuses: [AppRegistry.ProxyStatus] = []
     var totals: [UpstreamKey: AppStatistics.Total] = [:]
-    /// The programs that nodes run.
+    /// The programs that each node runs.
     var programs: [NodeID: [ProgramReport]] = [:]
 }
 
-/// What people are told of the apps.
+/// Builds the app section of the status report, and its warnings.
 enum AppStatusBuilder {
-    /// Nil if there are none.
+    /// The status of each app; nil if there are no apps.
     static func status(_ apps: AppsSnapshot, of node: NodeSnapshot, at now: Instant) -> [AppStatus]? {
         let names = node.names
         guard !apps.statuses.isEmpty else { return nil }
@@ -62,7 +62,7 @@ enum AppStatusBuilder {
             }
             if let host, status.release != nil { status.releases = ReleaseStatusBuilder.releases(node, of: host) }
             let reportingNodes = Set(app.visibleUpstreams(in: node).map(\.state.node))
-            // Right after a start, nobody has said anything yet.
+            // Right after startup, the other nodes have not sent their reports yet.
             let isPastStartup = node.startedAt.elapsedSeconds(to: now) > 10
             let missing = node.members.filter { $0.state == .alive && !reportingNodes.contains($0.id) }.map(\.info.name)
             status.missing = missing.isEmpty || !isPastStartup ? nil : missing.sorted(by: NameOrder.isBefore)
@@ -70,14 +70,14 @@ enum AppStatusBuilder {
         }
     }
 
-    /// Nil for none.
+    /// The first eight hex digits of a release ID prefix; nil if the prefix is nil or 0.
     private static func shortID(_ prefix: UInt64?) -> String? {
         guard let prefix, prefix != 0 else { return nil }
         let digits = String(prefix, radix: 16)
         return String((String(repeating: "0", count: 16 - digits.count) + digits).prefix(8))
     }
 
-    /// Nodes that would show the site in place of the app.
+    /// A warning about nodes whose settings lack the app, and which would serve the site in its place.
     private static func missingAppWarning(_ app: AppStatus) -> String? {
         guard let missing = app.missing else { return nil }
         return
@@ -85,7 +85,7 @@ enum AppStatusBuilder {
             + "such a node can't open the app. Add the same [[app]] there."
     }
 
-    /// Nodes on which the program doesn't run that all others have.
+    /// A warning about nodes that have rejected the app's current release.
     private static func rejectedReleaseWarning(_ app: AppStatus) -> String? {
         let nodes = app.copies.filter { $0.refusedRelease != nil && $0.refusedRelease == app.release }.map(\.name)
         guard !nodes.isEmpty, let release = app.release else { return nil }
@@ -94,7 +94,7 @@ enum AppStatusBuilder {
             + "`journalctl -u bramble-app@\(app.name)` on that node shows what it said."
     }
 
-    /// Apps that nobody can open now.
+    /// Warnings about rejected releases, nodes that lack an app, and apps without a healthy upstream.
     static func warnings(_ apps: [AppStatus]) -> [String] {
         apps.compactMap(rejectedReleaseWarning) + apps.compactMap(missingAppWarning)
             + apps.compactMap { app in
@@ -158,7 +158,8 @@ extension AppTrafficStats {
 }
 
 extension AppRegistry.ProxyStatus {
-    /// The copies that people are told of: not those of a node that was forgotten, or that has come back without the app.
+    /// The upstreams to show in reports. Leaves out those of nodes that were forgotten or have come back without the
+    /// app.
     func visibleUpstreams(in node: NodeSnapshot) -> [AppRegistry.UpstreamStatus] {
         upstreams.filter { upstream in
             upstream.state.problem != .nodeUnreachable

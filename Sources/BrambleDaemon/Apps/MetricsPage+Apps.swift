@@ -3,7 +3,7 @@ internal import NodeCore
 internal import WebServer
 internal import Wire
 
-/// The apps, for Prometheus.
+/// The Prometheus metrics of apps.
 extension MetricsPage {
     private struct Row {
         let labels: [(key: String, value: String)]
@@ -11,6 +11,7 @@ extension MetricsPage {
         let isDraining: Bool
         let inFlight: Int
         let counters: UpstreamMetrics
+        /// The totals across all nodes.
         let total: AppStatistics.Total?
     }
 
@@ -34,7 +35,7 @@ extension MetricsPage {
         (.unauthorized, "denied", "Requests that lacked a password"),
     ]
 
-    /// What the copies did for this node's visitors since its start, and for those of all nodes in the last hour.
+    /// Writes the upstream metrics: this node's counters since its start, and cluster-wide totals for the last hour.
     mutating func write(_ apps: AppsSnapshot, of node: NodeSnapshot) {
         guard !apps.statuses.isEmpty else { return }
         let upstreams = apps.statuses.flatMap { Self.rows($0, apps.totals, node) }

@@ -9,12 +9,13 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// Has the system run the programs that were published for apps: the same release on all nodes, brought in on one after the other.
+/// Deploys the published programs of apps on this node, as a rolling update: all nodes get the same release, one node
+/// at a time.
 final class ProgramDeployer: ThreadService {
     private struct State {
-        /// What the cluster has, by app.
+        /// The cluster's current release of each app.
         var releases: [String: ReleaseID] = [:]
-        /// The apps of which this node doesn't have the newest release yet: what runs goes on.
+        /// The apps whose newest release has not reached this node yet. Their running program is left alone.
         var awaitingRelease: Set<String> = []
         var hasReleaseList = false
         var apps: [Configuration.App] = []
@@ -30,7 +31,8 @@ final class ProgramDeployer: ThreadService {
     private let state = Mutex(State())
     private let wakeUp: EventFD
 
-    /// Between two looks while something is under way, and between two words to the system that something else is to run.
+    /// `look` is the polling interval during an update; `reminder` is the interval at which the system is triggered
+    /// again.
     private static let intervals = (look: Duration.milliseconds(250), reminder: Duration.seconds(1))
 
     init(
@@ -44,7 +46,7 @@ final class ProgramDeployer: ThreadService {
         state.withLock { $0.apps = configuration.apps }
     }
 
-    /// The cluster has these programs, and no others.
+    /// Replaces the list of the cluster's published programs.
     func apply(_ programs: [HostedSite]) {
         updateState { state in
             (state.hasReleaseList, state.releases, state.awaitingRelease) = (true, [:], [])
@@ -56,10 +58,10 @@ final class ProgramDeployer: ThreadService {
         }
     }
 
-    /// The settings have these apps from now on.
+    /// Replaces the list of configured apps.
     func apply(_ apps: [Configuration.App]) { updateState { $0.apps = apps } }
 
-    /// A node must not wait for a disk that doesn't answer any more.
+    /// Shutdown waits only briefly for the thread, which may be blocked on a failing disk.
     func run() async throws { try await runThread(stopTimeout: .seconds(3)) }
 
     func requestStop() { updateState { $0.isStopping = true } }
@@ -75,7 +77,8 @@ final class ProgramDeployer: ThreadService {
 
     func threadMain() {
         var updates: [String: RollingUpdate] = [:]
-        // Releases that this node has taken back for all: nobody is to go back to them.
+        // Releases that this node has rolled back cluster-wide. They are removed from the release list, so that nobody
+        // returns to them.
         var rolledBack: [String: ReleaseID] = [:]
         var retriggeredAt = MonotonicClock.now()
         for app in ProgramDirectory.installedApps(in: dataDirectory) {
@@ -86,7 +89,7 @@ final class ProgramDeployer: ThreadService {
             wakeUp.clear()
             let state = state.withLock { $0 }
             if state.isStopping { return }
-            // Until the node knows what the cluster has, what ran before goes on.
+            // Until the cluster's releases are known, the programs from before the restart keep running.
             for app in Set(updates.keys).union(state.releases.keys)
             where state.hasReleaseList && !state.awaitingRelease.contains(app) {
                 var update = updates[app] ?? RollingUpdate(current: nil)
@@ -120,12 +123,12 @@ final class ProgramDeployer: ThreadService {
             }.sorted { $0.app < $1.app })
     }
 
-    /// Does what is next for an app's program, until there is nothing to do now.
-    /// - Returns: a release that all nodes leave because of this one.
+    /// Executes the steps of an app's update until none is due.
+    /// - Returns: The release that this node has rolled back cluster-wide, if any.
     private func reconcile(_ app: String, _ update: inout RollingUpdate, _ state: State) -> ReleaseID? {
         let directory = programDirectory(app)
         var rolledBack: ReleaseID?
-        // A program without a port can't be asked for anything.
+        // A program without app settings has no port, so it is not run.
         let settings = state.apps.first { $0.name == app }
         let desired = settings == nil ? nil : state.releases[app]
         while true {
@@ -171,7 +174,7 @@ final class ProgramDeployer: ThreadService {
                 guard let desired, update.lastRejected != desired, desired != update.current else { return rolledBack }
                 update.reject(desired)
                 healthMonitor.setUpdating(app, false)
-                // A full card says nothing about the release: the others may run it.
+                // A local fault such as a full disk is no reason to roll back the other nodes.
                 if case .unpack = step, !error.isReleaseAtFault, !healthMonitor.remoteUpstreams(of: app).isEmpty {
                     continue
                 }
@@ -193,7 +196,8 @@ final class ProgramDeployer: ThreadService {
         try directory.start(release, environment: Self.environment(settings))
     }
 
-    /// Whether a program listens there that isn't ours. One that was removed a moment ago may take a while to end.
+    /// Whether another program listens on the port. Waits up to 12 seconds, because a program that was just removed may
+    /// still be exiting.
     private func isPortInUse(_ port: UInt16) -> Bool {
         let deadline = MonotonicClock.now().advanced(by: .seconds(12))
         while UpstreamHealthCheck(port: port, path: "").runBlocking() == nil {
@@ -203,8 +207,9 @@ final class ProgramDeployer: ThreadService {
         return false
     }
 
-    /// Has all nodes leave a release that is no good here, unless it is good somewhere: then something is wrong with this node.
-    /// - Returns: the release if they do.
+    /// Rolls back a failed release on all nodes, unless another node runs it, in which case the fault is local. Without
+    /// a `previous` release, the program is removed.
+    /// - Returns: `release` if the cluster returns to `previous`, otherwise nil.
     private func rollBackCluster(_ release: ReleaseID, of app: String, to previous: ReleaseID?) -> ReleaseID? {
         guard !healthMonitor.isRunningElsewhere(release, of: app), let host = AppSite.host(of: app) else { return nil }
         mailbox.post(

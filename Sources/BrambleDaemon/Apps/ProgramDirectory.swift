@@ -3,19 +3,19 @@ internal import LinuxPlatform
 internal import Publishing
 internal import Releases
 
-/// Where the program of an app is on this node's disk, and what tells the system to run it (`bramble-apps.service`).
+/// The files of an app's program on this node, which also tell systemd (`bramble-apps.service`) what to run.
 ///
-///     apps/guestbook/bb57e046…/    a release
-///     apps/guestbook/current       leads to the one that is to run
-///     apps/guestbook/proven        leads to the last one that was well
-///     apps/guestbook.env           what it finds in its environment; it runs as long as this is there
+///     apps/guestbook/bb57e046…/    an unpacked release
+///     apps/guestbook/current       symlink to the release to run
+///     apps/guestbook/proven        symlink to the last known good release
+///     apps/guestbook.env           the environment; the app runs as long as this file exists
 ///
-/// In `/run/bramble-apps`, the system writes down what it has started.
+/// The system records what it has started in `/run/bramble-apps`.
 struct ProgramDirectory: Sendable {
-    /// Why a program can't be brought in.
+    /// The reason why a program could not be installed or started.
     struct Failure: Error, CustomStringConvertible {
         let description: String
-        /// Whether it would be the same on any node.
+        /// Whether the release itself is broken, so that every node would fail in the same way.
         var isReleaseAtFault = false
     }
 
@@ -27,43 +27,43 @@ struct ProgramDirectory: Sendable {
     private var appDirectory: String { "\(root)/\(app)" }
     private var environmentFile: String { "\(root)/\(app).env" }
 
-    /// `data`: the node's own folder.
+    /// - Parameter dataDirectory: The node's data directory.
     init(_ app: String, in dataDirectory: String, store: ObjectStore) {
         (self.app, root, self.store) = (app, dataDirectory + "/apps", store)
-        // Where there is no systemd, another program may do its part.
+        // On machines without systemd, another supervisor can take its role.
         startedDirectory = getenv("BRAMBLE_STARTED_APPS").map { String(cString: $0) } ?? "/run/bramble-apps"
     }
 
-    /// The apps for which there is something.
+    /// The names of the apps that have an environment file.
     static func installedApps(in dataDirectory: String) -> [String] {
         listEntries(in: dataDirectory + "/apps").filter { $0.hasSuffix(".env") }.map { String($0.dropLast(4)) }
     }
 
-    /// The last release that was well; nil if there is none.
+    /// The last release that passed its health checks; nil if there is none.
     var lastKnownGood: ReleaseID? {
         var target = [UInt8](repeating: 0, count: 4096)
         let count = readlink("\(appDirectory)/proven", &target, target.count)
         return count > 0 ? ReleaseID(String(decoding: target.prefix(count), as: UTF8.self)) : nil
     }
 
-    /// Whether the system has started what was wanted last.
+    /// Whether the system has started the program with the current environment file.
     var isStarted: Bool {
         Self.readFile(environmentFile).map { $0 == Self.readFile("\(startedDirectory)/\(app)") } ?? false
     }
 
-    /// Whether the system does what is wanted, even if that is nothing.
+    /// Whether the system has applied the latest request, be it to start the program or to stop it.
     var isInSync: Bool { Self.readFile(environmentFile) == Self.readFile("\(startedDirectory)/\(app)") }
 
-    /// Whether this release is to run, with this environment.
+    /// Whether the environment file already specifies this release and these variables.
     func isConfigured(_ release: ReleaseID, _ variables: [(String, String)]) -> Bool {
         Self.readFile(environmentFile) == Self.environmentText(release, variables)
     }
 
-    /// Brings a release onto the disk. It takes a while.
+    /// Extracts a release's program archive, unless that is already done. Blocks for a while.
     func unpack(_ release: ReleaseID) throws(Failure) {
         let (destination, staging) = ("\(appDirectory)/\(release)", "\(appDirectory)/new")
         guard access(destination, F_OK) != 0 else { return }
-        // Programs bring their secrets along. systemd shows each its own folder.
+        // Programs may contain secrets. systemd exposes only its own directory to each app.
         try makeDirectory(root, mode: 0o700)
         try makeDirectory(appDirectory)
         try remove(staging)
@@ -80,14 +80,15 @@ struct ProgramDirectory: Sendable {
             throw Failure(description: "release \(release.short) has no program", isReleaseAtFault: true)
         }
         do throws(Failure) {
-            // The app gets a user of its own, who may read them. By their dates, browsers learn that they are new.
+            // The app runs as its own user, who must be able to read the files. Fresh modification times invalidate
+            // browser caches.
             try run(
                 "/usr/bin/tar", "-x", "--touch", "--no-same-owner", "--preserve-permissions", "-C", staging, "-f",
                 archive)
             guard access("\(staging)/run", X_OK) == 0 else {
                 throw Failure(description: "it has no executable file called run", isReleaseAtFault: true)
             }
-            // It must not be there in part after a power cut.
+            // Sync before the rename, so that a power cut cannot leave a partial release.
             try run("/usr/bin/sync", "--file-system", staging)
         } catch {
             try? remove(staging)
@@ -96,13 +97,13 @@ struct ProgramDirectory: Sendable {
         guard rename(staging, destination) == 0 else { throw Self.errnoFailure("rename \(staging)") }
     }
 
-    /// Has the system run this release from now on.
+    /// Asks the system to run this release.
     func start(_ release: ReleaseID, environment variables: [(String, String)]) throws(Failure) {
         try updateSymlink("current", to: release)
         try writeEnvironmentFile(Self.environmentText(release, variables))
     }
 
-    /// The release is well: the others may go.
+    /// Marks a release as the last known good one, and deletes all others.
     func markKnownGood(_ release: ReleaseID) throws(Failure) {
         try updateSymlink("proven", to: release)
         for name in Self.listEntries(in: appDirectory) {
@@ -110,7 +111,7 @@ struct ProgramDirectory: Sendable {
         }
     }
 
-    /// Tells the system once more what is wanted: it doesn't hear what changes while it is starting something.
+    /// Triggers the system again, because it misses changes that are made while it is starting a program.
     func retrigger() {
         if let lines = Self.readFile(environmentFile) {
             try? writeEnvironmentFile(lines)
@@ -120,13 +121,13 @@ struct ProgramDirectory: Sendable {
         rmdir("\(root)/.changed")
     }
 
-    /// Has it run no more, and takes all of it off the disk.
+    /// Asks the system to stop the program, and deletes all its files.
     func uninstall() {
         unlink(environmentFile)
         try? remove(appDirectory)
     }
 
-    // MARK: The disk
+    // MARK: File operations
 
     private static func environmentText(_ release: ReleaseID, _ variables: [(String, String)]) -> String {
         (variables + [("RELEASE", "\(release)")]).map { "\($0)=\($1)\n" }.joined()

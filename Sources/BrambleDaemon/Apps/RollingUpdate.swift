@@ -1,43 +1,43 @@
 internal import Releases
 internal import Wire
 
-/// How the program of an app gets from one release to the next on this node. It touches nothing: it is told how things are, and says
-/// what to do.
+/// The state machine that moves one app's program to a new release on this node. It does no I/O: it takes inputs and
+/// returns the next step.
 struct RollingUpdate {
-    /// How things are.
+    /// The observed state on which the next step depends.
     struct Inputs {
-        /// The release that all nodes are to run; nil if the app's program is not ours to run any more.
+        /// The release that all nodes should run; nil if Bramble no longer manages the app's program.
         var desired: ReleaseID?
-        /// How many nodes come before this one and are yet to change.
+        /// The number of nodes that update before this node and have not finished.
         var nodesAhead = 0
-        /// Whether another node has refused it, and may be about to take it back.
+        /// Whether another node has rejected the release and may be about to roll it back.
         var isRejectedElsewhere = false
-        /// How many requests the running program is answering, for the visitors of any node.
+        /// The number of requests that the running program is handling, from all nodes.
         var requestsInFlight = 0
-        /// Whether requests wait for the new program, because no other copy can answer.
+        /// Whether requests are queued for the new program because no other upstream is healthy.
         var hasQueuedRequests = false
-        /// Whether the settings say something else than when it was started.
+        /// Whether the app's settings have changed since the program was started.
         var hasStaleEnvironment = false
-        /// Whether the system has started what was wanted last.
+        /// Whether the system has started the most recently requested release.
         var isStarted = false
-        /// Since when the program has answered its check each time; nil if it hasn't.
+        /// The start of the current run of successful health checks; nil if there is none.
         var healthySince: Instant?
-        /// How long it may take until it does.
+        /// How long a new program may take to pass its first health check.
         var startTimeout = Duration.seconds(60)
     }
 
     enum Step: Equatable {
-        /// Bring this onto the disk; then call ``didUnpack(_:at:)``, or ``refuse(_:)``.
+        /// Unpack the release, then call ``didUnpack(_:at:)`` or ``reject(_:)``.
         case unpack(ReleaseID)
-        /// Let other nodes answer for the app while this one changes its program.
+        /// Drain the local instance, so that other nodes serve the app during the update.
         case drain
-        /// Run this release. If that fails, call ``refuse(_:)``.
+        /// Start the release. If that fails, call ``reject(_:)``.
         case start(ReleaseID)
-        /// All is well: answer for the app again.
+        /// Keep the release and put the local instance back into service.
         case commit(ReleaseID)
-        /// It doesn't get well. The one before it runs again, if there is one.
+        /// The new release did not become healthy: restart the previous one, if there is one.
         case rollBack(from: ReleaseID, to: ReleaseID?)
-        /// The program is to run no more.
+        /// Stop the program and delete its files.
         case uninstall
     }
 
@@ -46,32 +46,32 @@ struct RollingUpdate {
         case awaitingTurn(ReleaseID, since: Instant, nodesAhead: Int)
         case draining(ReleaseID, since: Instant)
         case starting(ReleaseID, since: Instant)
-        /// The release before runs again.
+        /// The previous release is starting again.
         case rollingBack(since: Instant)
     }
 
     private var phase = Phase.idle
-    /// The last release that was well.
+    /// The last known good release.
     private(set) var current: ReleaseID?
-    /// The one that didn't get well: it isn't tried again until another one was wanted.
+    /// The release that failed. It is not retried until the desired release has changed.
     private var rejected: ReleaseID? { didSet { lastRejected = rejected ?? lastRejected } }
-    /// The same, until another one is tried: people want to know.
+    /// The last release that failed, kept for the status report until another new release is unpacked.
     private(set) var lastRejected: ReleaseID?
 
-    /// How long the next of the nodes ahead may take beside its program's start, and this one's last requests; less if others wait
-    /// meanwhile, for a WebSocket never ends.
+    /// `turn` is how long the next node in line may take, on top of the start timeout. `load` is how long in-flight
+    /// requests may take to drain, or `awaited` if requests are queued meanwhile: a WebSocket never finishes.
     private static let timeouts = (turn: Duration.seconds(60), load: Duration.seconds(10), awaited: Duration.seconds(2))
-    /// How long it takes until the others have heard that this copy rests, and that a release was taken back.
+    /// How long the other nodes need to learn of a drain (`rest`) and of a rollback (`refusal`).
     private static let gossipDelay = (rest: Duration.milliseconds(500), refusal: Duration.seconds(5))
-    /// How long a new program must have answered its check each time.
+    /// How long a new program must pass every health check before it counts as good.
     private static let minHealthyTime = Duration.seconds(3)
 
     init(current: ReleaseID?) { self.current = current }
 
-    /// Whether something is under way.
+    /// Whether an update is in progress.
     var isBusy: Bool { if case .idle = phase { false } else { true } }
 
-    /// What to do next; nil for nothing now.
+    /// Advances the state machine and returns the step to execute; nil if none is due.
     mutating func nextStep(_ inputs: Inputs, at now: Instant) -> Step? {
         if inputs.desired != rejected { rejected = nil }
         switch phase {
@@ -87,7 +87,7 @@ struct RollingUpdate {
                 return nextStep(inputs, at: now)
             }
             guard inputs.nodesAhead == nodesAhead else {
-                // The others get on.
+                // The nodes ahead are making progress, so the timeout restarts.
                 phase = .awaitingTurn(release, since: now, nodesAhead: inputs.nodesAhead)
                 return nextStep(inputs, at: now)
             }
@@ -108,7 +108,8 @@ struct RollingUpdate {
             phase = .starting(release, since: now)
             return .start(release)
         case .starting(let release, let since):
-            // One that has begun to answer in time may finish its proof. One that nobody wants any more isn't waited for.
+            // A program that became healthy in time may complete `minHealthyTime`. An unhealthy one that is no longer
+            // desired is abandoned at once.
             let isUnhealthy = inputs.healthySince == nil
             let limit = inputs.startTimeout + (isUnhealthy ? .zero : Self.minHealthyTime)
             let shouldStopWaiting = now >= since.advanced(by: limit) || isUnhealthy && inputs.desired != release
@@ -132,12 +133,12 @@ struct RollingUpdate {
         return max(healthySince, since).advanced(by: Self.minHealthyTime) <= now
     }
 
-    /// The release is on the disk.
+    /// Records that the release has been unpacked.
     mutating func didUnpack(_ release: ReleaseID, at now: Instant) {
         if release != current { lastRejected = nil }
         phase = .awaitingTurn(release, since: now, nodesAhead: 0)
     }
 
-    /// It can't be brought there, or not started.
+    /// Records that the release could not be unpacked or started.
     mutating func reject(_ release: ReleaseID) { (rejected, phase) = (release, .idle) }
 }

@@ -7,15 +7,17 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// Finds out again and again which services are on this node, and tells the node thread.
+/// Periodically checks which configured TCP services are available on this node, and reports them to the node thread.
 final class ServiceHealthMonitor: Service {
     private struct State {
         var services: [Configuration.Service] = []
-        /// Those that are here, by their ports at the floating addresses; nil for those that were not looked for yet.
+        /// Whether each service is available here, keyed by its port on the floating addresses. Unchecked services have
+        /// no entry.
         var availability: [UInt16: Bool] = [:]
-        /// Those that were here and have failed one check: Patroni sometimes says for a moment that there is no primary.
+        /// Available services that have failed one check. That is tolerated, because Patroni sometimes briefly reports
+        /// no primary.
         var failedOnce: Set<UInt16> = []
-        /// When people were told of each last.
+        /// When a change of each service was last logged.
         var lastLoggedAt: [UInt16: Instant] = [:]
     }
 
@@ -26,7 +28,7 @@ final class ServiceHealthMonitor: Service {
     private let configurationChanges: AsyncStream<Void>
     private let changeContinuation: AsyncStream<Void>.Continuation
 
-    /// Between two looks: a database may become the one that is written to at any time.
+    /// Short, because a database can become the primary at any time.
     private static let checkInterval = Duration.milliseconds(300)
 
     init(_ configuration: Configuration, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
@@ -36,10 +38,10 @@ final class ServiceHealthMonitor: Service {
         apply(configuration.services)
     }
 
-    /// There are these services from now on, and no others.
+    /// Replaces the monitored services.
     func apply(_ services: [Configuration.Service]) {
         state.withLock { state in
-            // Of those that stay as they were it is known where they are.
+            // Keep the check results of unchanged services.
             let unchanged = Set(state.services.filter(services.contains).map(\.port))
             state = State(services: services, availability: state.availability.filter { unchanged.contains($0.key) })
         }
@@ -59,7 +61,7 @@ final class ServiceHealthMonitor: Service {
         }
     }
 
-    /// Each service has a task of its own: one that doesn't answer must not hold up the others.
+    /// Checks all services until cancelled, each in its own task so that a hanging service does not delay the others.
     private func monitorServices() async {
         let services = state.withLock(\.services)
         await withDiscardingTaskGroup { group in
@@ -95,6 +97,7 @@ final class ServiceHealthMonitor: Service {
         reportStatus()
     }
 
+    /// Runs the service's HTTP check, or a TCP connect check if it has no check port. Returns nil on success.
     private func runCheck(of service: Configuration.Service, at address: IPAddress?) async -> UpstreamProblem? {
         guard service.checkPort == 0 else {
             var check = UpstreamHealthCheck(port: service.checkPort, path: service.checkPath)
@@ -104,12 +107,13 @@ final class ServiceHealthMonitor: Service {
         let probe = { await PortProbe.run(SocketAddress(ip: $0, port: service.targetPort)) }
         let result = await probe(address ?? .v4(0x7F00_0001))
         guard result == .closed else { return result == .open ? nil : .timedOut }
-        // It may listen for IPv6 alone. One that has both localhost addresses and no other is of no use to anybody else.
+        // The service may listen on IPv6 only. One that listens only on the two loopback addresses is unreachable for
+        // other machines.
         guard await probe(.v6(0, 1)) == .open, await probe(.v4(0x7F00_0001)) != .open else { return .connectionRefused }
         return nil
     }
 
-    /// One that comes and goes all the time is told of once a minute.
+    /// Logs a change of availability, at most once a minute for a flapping service.
     private func log(_ port: UInt16, _ isAvailable: Bool, after wasAvailable: Bool?) {
         guard isAvailable || wasAvailable == true else { return }
         let now = MonotonicClock.now()

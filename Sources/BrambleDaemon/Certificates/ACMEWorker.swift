@@ -9,8 +9,8 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// Gets a certificate for public names from an issuer on the Internet when it is this node's turn, and gives the web server the one that
-/// the nodes have.
+/// Obtains and renews the ACME certificate for the public names when it is this node's turn, and installs the cluster's
+/// current one in the web server.
 struct ACMEWorker: Sendable {
     private let desiredCertificate: CertificateSpec
     private let accountOptions: ACMEAccountOptions
@@ -19,10 +19,10 @@ struct ACMEWorker: Sendable {
     private let mailbox: Mailbox
     private let logger: Logger
 
-    /// How often it looks for changes: while there is nothing to do, and while there is. Where the nodes can't share what came of a step, the
-    /// issuer must not be asked for it again and again.
+    /// The polling interval: `idle` (in seconds) while nothing is due, otherwise `busy`. `stuck` applies when the
+    /// result of a step could not be replicated, so that the ACME server is not asked for it repeatedly.
     private static let pollInterval = (idle: Int64(2), busy: Duration.milliseconds(500), stuck: Duration.seconds(600))
-    /// After how many seconds a question about renewal is repeated that has failed.
+    /// The delay before a failed renewal information (ARI) request is retried.
     private static let renewalInfoRetrySeconds: Int64 = 3600
 
     init(
@@ -63,13 +63,16 @@ struct ACMEWorker: Sendable {
         } while await sleepUnlessCancelled(delay)
     }
 
+    /// Nil while the wall clock is not set.
     private static var unixTime: Int64? { WallClock.isSynchronized ? Int64(Glibc.time(nil)) : nil }
 
+    /// Returns false if the task was cancelled.
     private func sleepUnlessCancelled(_ duration: Duration) async -> Bool {
         (try? await Task.sleep(for: duration)) != nil
     }
 
-    /// Browsers that ask for its names get it; all others get the one from the cluster's own authority.
+    /// Installs a certificate for its names, and `previous` for the names that it lacks. All other names keep using the
+    /// cluster's CA.
     private func install(_ issued: Issuance.IssuedCertificate, previous: Issuance.IssuedCertificate?) {
         let names = HumanFormat.list(issued.names)
         if let problem = certificates.install(ServerCertificate(issued), for: issued.names) {
@@ -83,7 +86,8 @@ struct ACMEWorker: Sendable {
             keepingExisting: true)
     }
 
-    /// Asks the issuer when to renew. If it doesn't answer, what it said last stays in force.
+    /// Fetches and replicates the renewal window (ARI). If the request fails, the previous window stays in force.
+    /// Returns false if replication fails.
     private func refreshRenewalInfo(_ issuance: Issuance, at time: Int64) async -> Bool {
         guard let issued = issuance.issued else { return true }
         let window = try? await withTransport { (send) async throws(ACMEError) in
@@ -99,7 +103,7 @@ struct ACMEWorker: Sendable {
             until: { $0.history?.renewalInfo == advice })
     }
 
-    // MARK: - At the issuer
+    // MARK: - ACME steps
 
     private enum Outcome: Sendable {
         case registered(Issuance.Account)
@@ -107,13 +111,13 @@ struct ACMEWorker: Sendable {
         case issued(Issuance.IssuedCertificate)
     }
 
-    /// False if the nodes can't share what came of it.
+    /// Executes a step and replicates its outcome. Returns false if replication fails.
     private func execute(_ step: RenewalSchedule.Step, _ issuance: Issuance) async -> Bool {
         let existingAccount = issuance.account.flatMap { $0.directoryURL == desiredCertificate.directoryURL ? $0 : nil }
         let account =
             existingAccount
             ?? Issuance.Account(directoryURL: desiredCertificate.directoryURL, key: ACMEClient.generateKey(), url: "")
-        // Before the issuer hears of it: a node that goes on from here has the same account.
+        // Replicate a new account key before registering it, so that a node that takes over uses the same account.
         if existingAccount == nil {
             guard await replicate({ $0.replicate(account, at: $1) }, until: { $0.account == account }) else {
                 return false
@@ -177,11 +181,11 @@ struct ACMEWorker: Sendable {
     private var issuance: Issuance { daemonState.snapshot.node?.site.issuance ?? Issuance(persisted: nil) }
     private var history: IssuanceHistory { issuance.history(for: desiredCertificate) }
 
-    /// All nodes know of a failure, so that none asks too often. People find it in the log when it is a new one.
+    /// Replicates a failure, so that all nodes back off, and logs it if its reason is new.
     private func recordFailure(
         _ failure: ACMEError, during step: RenewalSchedule.Step, _ order: Issuance.Order?
     ) async -> Bool {
-        // The daemon stops, or another node has finished what both have tried.
+        // The daemon is stopping, or another node has completed the same order.
         guard !Task.isCancelled, step != .finalize || daemonState.snapshot.node?.site.issuance.order == order else {
             return true
         }
@@ -202,7 +206,8 @@ struct ACMEWorker: Sendable {
         logger.warning("\(CertificateWarning(new, desiredCertificate, failed: next.failedNames).text)")
     }
 
-    /// Gives all nodes something, and waits until this one has it: what comes next follows from that.
+    /// Applies a change to the replicated state, and waits up to ten seconds until it is visible locally, because the
+    /// next step depends on it.
     private func replicate(
         _ change: @escaping @Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action],
         until isApplied: (Issuance) -> Bool

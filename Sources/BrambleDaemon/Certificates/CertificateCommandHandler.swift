@@ -5,7 +5,7 @@ internal import NodeCore
 internal import Publishing
 internal import Settings
 
-/// Answers `bramble certificate` and `bramble certificate renew`.
+/// Handles the commands `bramble certificate` and `bramble certificate renew`.
 struct CertificateCommandHandler {
     private let https: Configuration.HTTPS
     private let daemonState: DaemonState.Snapshot
@@ -16,13 +16,13 @@ struct CertificateCommandHandler {
 
     private static let httpsOffMessage = "HTTPS is off. Turn it on with enabled = true under [https]."
 
-    /// What is wanted of an issuer; nil if the certificate comes from elsewhere.
+    /// The certificate to order through ACME; nil if ACME is not used.
     var desiredCertificate: CertificateSpec? {
         guard https.isEnabled, https.certificateFile.isEmpty, !https.names.isEmpty else { return nil }
         return CertificateSpec(directoryURL: https.acmeDirectoryURL, names: https.names)
     }
 
-    /// Why nothing can be renewed now; nil if it can.
+    /// The reason why a renewal is not possible now; nil if it is possible.
     var renewalRejection: String? {
         if !https.isEnabled { return Self.httpsOffMessage }
         if !https.certificateFile.isEmpty {

@@ -11,8 +11,8 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// Gives the web server its certificate: from the files that the settings name, or else from the cluster's own authority, and for public
-/// names from an issuer.
+/// Provides the web server's TLS certificates: from the configured files, or else from the cluster's CA and, for public
+/// names, through ACME.
 final class CertificateManager: Service {
     private let https: Configuration.HTTPS
     private let names: [String]
@@ -20,16 +20,16 @@ final class CertificateManager: Service {
     private let daemonState: DaemonState
     private let mailbox: Mailbox
     private let logger: Logger
-    /// What the web server asks.
+    /// The certificate store that the web server consults for TLS handshakes.
     let certificates = ServerCertificateStore()
-    /// For browsers.
+    /// The storage of `caCertificate`.
     private let activeCACertificate = Mutex<[UInt8]?>(nil)
 
-    /// How often it looks for changes, and how often while there is no authority yet.
+    /// The polling interval: `usual`, or `first` while the cluster has no CA yet.
     private static let pollInterval = (usual: Duration.seconds(30), first: Duration.milliseconds(500))
-    /// How long a node shows the same certificates.
+    /// The interval at which the node reissues its certificates from the cluster's CA.
     private static let reissueInterval = Duration.seconds(30 * 86400)
-    /// How long a certificate holds: phones accept no more than 825 days.
+    /// The validity of those certificates. Phones accept at most 825 days.
     private static let validitySeconds: Int64 = 800 * 86400
 
     init(_ configuration: Configuration, site: ServedSite, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
@@ -38,15 +38,15 @@ final class CertificateManager: Service {
         (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
     }
 
-    /// The certificate of the authority whose certificates this node shows; nil if there is none.
+    /// The DER certificate of the cluster's CA, for installing in browsers; nil if this node does not use that CA.
     var caCertificate: [UInt8]? { activeCACertificate.withLock { $0 } }
 
-    /// What an issuer gets from this node when it asks for a token, whichever node has ordered a certificate.
+    /// The response to an ACME HTTP-01 challenge, whichever node placed the order; nil for an unknown token.
     func keyAuthorization(forToken token: String) -> String? {
         daemonState.snapshot.node?.site.issuance.order?.keyAuthorization(forToken: token)
     }
 
-    /// What the web server needs for HTTPS; nil if that is off.
+    /// The web server's HTTPS configuration; nil if HTTPS is off.
     var httpsConfiguration: HTTPServer.HTTPSConfiguration? {
         guard https.isEnabled else { return nil }
         let (daemonState, logger, port) = (daemonState, logger, https.port)
@@ -67,7 +67,7 @@ final class CertificateManager: Service {
         return secure
     }
 
-    /// What people type: the cluster's name, and this node's own.
+    /// The `.local` names of the cluster and of this node, plus `localhost`.
     private static func defaultNames(of configuration: Configuration) -> [String] {
         let labels = [configuration.floating.publishedName, configuration.node.name].compactMap { $0?.lowercased() }
         let valid = labels.filter { $0.utf8.allSatisfy { $0 < 0x80 && $0 > 0x20 } && !$0.contains(".") }
@@ -77,7 +77,7 @@ final class CertificateManager: Service {
     func run() async throws {
         await cancelWhenGracefulShutdown {
             await withDiscardingTaskGroup { group in
-                // Also without HTTPS here: other nodes may have it, and one makes the authority for all.
+                // Runs even if HTTPS is off here: other nodes may use HTTPS, and one node creates the CA for all.
                 group.addTask { await self.maintainClusterCA() }
                 guard self.https.isEnabled else { return }
                 if !self.https.certificateFile.isEmpty {
@@ -93,13 +93,14 @@ final class CertificateManager: Service {
         }
     }
 
+    /// Returns false if the task was cancelled.
     private func sleepUnlessCancelled(_ duration: Duration) async -> Bool {
         (try? await Task.sleep(for: duration)) != nil
     }
 
-    // MARK: - Files
+    // MARK: - Certificate files
 
-    /// Reads the files again when they change: other programs renew them.
+    /// Reloads the certificate files when they change, because other programs renew them.
     private func watchCertificateFiles() async {
         var (last, problem): (ServerCertificate?, String?)
         repeat {
@@ -123,6 +124,7 @@ final class CertificateManager: Service {
         } while await sleepUnlessCancelled(last == nil ? .seconds(5) : Self.pollInterval.usual)
     }
 
+    /// Returns the certificate if it is usable, and an error or warning message if there is one.
     private func loadCertificateFiles() -> (ServerCertificate?, String?) {
         var parts: [[UInt8]] = []
         for path in [https.certificateFile, https.keyFile] {
@@ -147,15 +149,17 @@ final class CertificateManager: Service {
         }
     }
 
-    // MARK: - The cluster's own authority
+    // MARK: - The cluster's CA
 
+    /// Creates the cluster's CA when it is this node's turn, and keeps this node's certificates issued by the current
+    /// CA.
     private func maintainClusterCA() async {
         let isUsed = https.isEnabled && https.certificateFile.isEmpty
         var (usedSecret, issuedAt, clockWasSet): ([UInt8]?, Instant?, Bool) = (nil, nil, false)
         var usedNames: [String] = []
         var schedule = ClusterCASchedule()
         var secret: [UInt8]?
-        // Until the cluster has an authority, HTTPS works with this one, which no browser can know.
+        // Until the cluster has a CA, HTTPS uses this one, which no browser trusts yet.
         let candidateCA = try? CertificateAuthority(from: WallClock.buildDate)
         repeat {
             let (node, now, clockIsSet) = (daemonState.snapshot.node, MonotonicClock.now(), WallClock.isSynchronized)
@@ -181,15 +185,16 @@ final class CertificateManager: Service {
         } while await sleepUnlessCancelled(secret == nil ? Self.pollInterval.first : Self.pollInterval.usual)
     }
 
-    /// The names of hosts with a site of their own, as far as the authority may vouch for them.
+    /// The `.local` names and aliases of these sites. The cluster's CA cannot sign other domains.
     private func localNames(of sites: [HostName]) -> [String] {
         (sites + site.aliases(of: sites)).map(\.description).filter { $0.hasSuffix(".local") }
     }
 
-    /// Certificates are made when a browser first asks for one of this node's addresses.
+    /// Installs a callback that issues a certificate when a client first connects to one of this node's addresses.
     private func installCertificates(from authority: CertificateAuthority, for names: [String], _ clockIsSet: Bool) {
         let logger = logger
-        // A day back, for browsers whose clocks are slow. A node that doesn't know the time can't tell which years are meant.
+        // Backdate by a day for clients with slow clocks. A node whose clock is not set uses the widest possible
+        // validity.
         let start = clockIsSet ? max(WallClock.buildDate, Int64(time(nil)) - 86400) : WallClock.buildDate
         let end = clockIsSet ? start + Self.validitySeconds : .max
         let report = CertificateReport(.cluster, names: names, issuer: nil, expires: clockIsSet ? end : nil)

@@ -1,27 +1,26 @@
 internal import LinuxPlatform
 internal import Wire
 
-/// The control socket's listener and its connections; one request a line, one answer a line.
+/// The control socket's listener and connections. Each request and each reply is one line.
 ///
-/// An answer may take a while. Of each connection one line is asked at a time, and nothing further is read before its answer has
-/// gone out: so answers keep the order of their requests, and who asks without end fills nobody's memory.
+/// A connection has one request in flight at a time, and nothing more is read until its reply has been written. This
+/// keeps replies in order and applies backpressure to clients.
 struct ControlServer {
-    /// A line that is to be answered.
+    /// A received line that needs a reply.
     struct RequestLine {
-        /// Where it came in.
+        /// The ID of the connection that sent the line.
         let connection: UInt64
         let line: String
     }
 
     private struct Client {
         let connection: UnixConnection
-        /// The lines that are still to be asked.
+        /// The received lines that haven't been dispatched yet.
         var pendingLines: [String] = []
-        /// Whether an answer is awaited.
         var isAwaitingReply = false
-        /// Whether no more will come.
+        /// Whether the client has closed its side of the connection.
         var isInputClosed = false
-        /// What the poller watches it for; nil while it does not.
+        /// The events that the poller watches for; nil while the connection isn't registered.
         var interest: Poller.Interest? = .readable
     }
 
@@ -29,10 +28,10 @@ struct ControlServer {
     private var clients: [UInt64: Client] = [:]
     private var nextToken: UInt64 = firstConnectionToken
 
-    /// Until when nobody is let in, for the kernel has nothing left for another connection.
+    /// When to resume accepting, after the kernel has run out of resources for new connections.
     private var pausedUntil: Instant?
 
-    /// More than the commands of one machine will ever open; one more is closed at once.
+    /// More than one machine's commands ever open. Further connections are closed immediately.
     private static let maxConnections = 32
     private static let acceptBackoff = Duration.seconds(1)
     private static let listenerToken = Poller.Token(3)
@@ -45,12 +44,12 @@ struct ControlServer {
         listener = try UnixListener(path: path)
     }
 
-    /// Watches for connections.
+    /// Registers the listener with the poller.
     func register(with poller: Poller) throws(SystemError) {
         try poller.add(listener.descriptor, token: Self.listenerToken)
     }
 
-    /// Deals with what the poller saw: accepts and reads. Returns the question that has come, if one has.
+    /// Handles a poller event by accepting, reading or flushing. Returns a request if one is ready.
     mutating func handle(_ event: Poller.Event, poller: Poller) -> RequestLine? {
         if event.token == Self.listenerToken {
             accept(with: poller, at: MonotonicClock.now())
@@ -72,9 +71,9 @@ struct ControlServer {
         }
     }
 
-    /// Answers the question that was asked there. Returns the next one, if it has come already.
+    /// Sends the reply to a connection's current request. Returns its next request if that has already arrived.
     mutating func respond(_ text: String, to token: UInt64, poller: Poller) -> RequestLine? {
-        // Whoever asked may be gone.
+        // The client may have disconnected.
         guard var client = clients[token] else { return nil }
         client.isAwaitingReply = false
         do throws(SystemError) {
@@ -86,8 +85,8 @@ struct ControlServer {
         }
     }
 
-    /// Asks a client's next question, if the last answer is out, and has the poller watch it for what is to come. One that
-    /// waits for an answer is not watched at all: that it has hung up would be reported without end.
+    /// Returns the client's next request once the last reply is flushed, and updates its poller registration. A client
+    /// that awaits a reply is unregistered, because a hangup would be reported endlessly.
     private mutating func advance(
         with client: Client, _ token: UInt64, _ poller: Poller
     ) throws(SystemError) -> RequestLine? {
@@ -116,10 +115,10 @@ struct ControlServer {
         return requestLine
     }
 
-    /// When `resume` is to be called.
+    /// When to call `resumeAccepting`.
     var nextDeadline: Instant? { pausedUntil }
 
-    /// Watches for connections again once a pause is over.
+    /// Registers the listener again once the accept backoff is over.
     mutating func resumeAccepting(with poller: Poller, at now: Instant) {
         guard let due = pausedUntil, due <= now else { return }
         pausedUntil = (try? register(with: poller)) == nil ? now.advanced(by: Self.acceptBackoff) : nil
@@ -129,7 +128,7 @@ struct ControlServer {
         do throws(SystemError) {
             try acceptAll(with: poller)
         } catch {
-            // Who waits goes on waiting: without a pause the poller would report it again at once, and for ever.
+            // The connection stays in the backlog, so without a backoff the poller would report it in a busy loop.
             try? poller.remove(listener.descriptor)
             pausedUntil = now.advanced(by: Self.acceptBackoff)
         }
@@ -147,7 +146,7 @@ struct ControlServer {
 
     private mutating func close(_ token: UInt64, _ poller: Poller) {
         guard let client = clients.removeValue(forKey: token) else { return }
-        // A descriptor that is closed leaves the poller by itself; this only makes it so at once.
+        // Closing a descriptor also removes it from the poller; this only makes that immediate.
         try? poller.remove(client.connection.descriptor)
     }
 }

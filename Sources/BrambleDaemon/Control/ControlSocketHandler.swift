@@ -4,12 +4,13 @@ internal import Logging
 internal import Settings
 internal import Wire
 
-/// Speaks with people and with the service manager for the node thread, on a thread of its own: to read a request, to put a
-/// whole report into words and to wait for whoever does not listen takes milliseconds, which an advertisement may not.
+/// Serves the control socket and notifies systemd, on its own thread. Parsing requests, encoding reports and waiting
+/// for slow readers take milliseconds, which must not delay an advertisement.
 ///
-/// The node thread carries requests out, one after the other. The report of its state is made here, of what it has published.
+/// The node thread executes the requests one at a time. Status reports are built here, from the state that it
+/// publishes.
 final class ControlSocketHandler: Sendable {
-    /// What became of a request.
+    /// A reply to send, with its request and connection.
     fileprivate struct Response: Sendable {
         let connection: UInt64
         let request: ControlRequest
@@ -24,10 +25,10 @@ final class ControlSocketHandler: Sendable {
 
     private let inbox: Inbox<PendingOutput>
 
-    /// How long the end is waited for. Nothing on the thread takes so long, unless the service manager hangs.
+    /// How long `close` waits for the thread. It takes this long only if systemd hangs.
     private static let stopTimeout = Duration.seconds(1)
 
-    /// Takes the control socket's place and starts the thread.
+    /// Binds the control socket and starts the thread.
     init(_ setup: NodeSetup) throws(SystemError) {
         let inbox = try Inbox(PendingOutput())
         self.inbox = inbox
@@ -39,29 +40,29 @@ final class ControlSocketHandler: Sendable {
 
     deinit { inbox.post { $0.isClosing = true } }
 
-    /// Tells the service manager, if there is one.
+    /// Queues notifications for systemd, if it is listening.
     func notifySystemd(_ notifications: [Systemd.Notification]) {
         guard !notifications.isEmpty, Systemd.hasNotifySocket else { return }
         inbox.post { $0.notifications += notifications }
     }
 
-    /// Answers nobody any more, and lets go of the socket's place.
+    /// Stops serving requests and releases the socket path.
     func close() {
         inbox.post { $0.isClosing = true }
         inbox.waitForStop(until: MonotonicClock.now().advanced(by: Self.stopTimeout))
     }
 }
 
-/// What the thread does. Belongs to it.
+/// The event loop of `ControlSocketHandler`. Confined to its thread.
 private final class ControlSocketWorker {
     private let inbox: Inbox<ControlSocketHandler.PendingOutput>
-    /// Nil at the end: the place must be free before that is told.
+    /// Set to nil on exit, because the socket path must be free before the exit is signalled.
     private var server: ControlServer?
     private let poller: Poller
     private let setup: NodeSetup
     private var visits: VisitCollector
     private var lastStatusLine = ""
-    /// When to look whether the service manager is to be told another status; nil where there is none.
+    /// When to check whether systemd needs a new status line; nil without systemd.
     private var nextStatusCheck: Instant? = Systemd.hasNotifySocket ? .zero : nil
 
     private static let inboxToken = Poller.Token(0)
@@ -104,7 +105,7 @@ private final class ControlSocketWorker {
         inbox.markStopped()
     }
 
-    /// Has a request carried out. A line that is none is answered at once.
+    /// Parses a request and posts it to the node thread. An invalid line gets an error reply immediately.
     private func dispatch(_ requestLine: ControlServer.RequestLine?) {
         var next = requestLine
         while let requestLine = next {
@@ -123,7 +124,8 @@ private final class ControlSocketWorker {
         }
     }
 
-    /// The node thread has published what it knows before it replied to a question for the status.
+    /// Completes and sends the node thread's reply, and returns the connection's next request. For a status request,
+    /// that thread published its state before replying.
     private func sendReply(from response: ControlSocketHandler.Response) -> ControlServer.RequestLine? {
         if response.request == .visits, response.reply.ok {
             guard response.reply.visits == nil else {
@@ -143,12 +145,12 @@ private final class ControlSocketWorker {
         return send(.report(report), to: response.connection)
     }
 
-    /// Returns the next question from there.
+    /// Sends a reply and returns the connection's next request, if there is one.
     private func send(_ reply: ControlReply, to connection: UInt64) -> ControlServer.RequestLine? {
         server?.respond(reply.lineOrError, to: connection, poller: poller)
     }
 
-    /// Tells the service manager how it stands with the node, when that has changed.
+    /// Sends the status line to systemd if it has changed.
     private func updateSystemdStatus(at now: Instant) {
         guard let due = nextStatusCheck, due <= now else { return }
         nextStatusCheck = now.advanced(by: Self.statusInterval)
@@ -161,6 +163,6 @@ private final class ControlSocketWorker {
 }
 
 extension ControlReply {
-    /// The reply as a line, without its end, whatever is in it.
+    /// The reply as one line without a newline, or a generic error if it can't be encoded.
     var lineOrError: String { (try? line) ?? #"{"ok":false,"error":"can't write the answer"}"# }
 }

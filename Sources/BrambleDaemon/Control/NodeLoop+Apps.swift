@@ -6,9 +6,9 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// Taking one app on one node out of service, and putting it back.
+/// Draining and resuming one app on one node.
 extension NodeLoop {
-    /// `name`: the node; nil for this one.
+    /// Drains or resumes an app on the node called `name`, or on this node if that is nil.
     func setDraining(_ draining: Bool, app: String, on name: String?) throws -> ControlReply {
         let members = node.snapshot.members
         let id = try name.map { try NodeLookup.find($0, among: members.map(NodeLookup.Candidate.init)) }

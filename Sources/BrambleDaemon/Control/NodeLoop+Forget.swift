@@ -4,15 +4,15 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// Members that will not come back.
+/// Removing members that won't come back.
 extension NodeLoop {
-    /// Counts a member that is gone as one no more, here and on every node.
+    /// Removes a dead or departed member from the member list on every node.
     func forget(_ name: String, at now: Instant) throws -> ControlReply {
         let members = node.snapshot.members
-        // Not on any list, but `bramble key drop` may ask for them.
+        // These peers aren't listed as members, but `bramble key drop` may ask the user to forget them.
         let unseen = node.unseenPeers.map(NodeLookup.Candidate.init)
         let gone = members.filter { !$0.state.isPresent }.map(NodeLookup.Candidate.init) + unseen
-        // Where a living node has the same name, the other one is meant.
+        // If a live node has the same name, the departed one is meant.
         let isGone = gone.contains { $0.name == name }
         let candidates = isGone ? gone : members.map(NodeLookup.Candidate.init) + unseen
         let found = try NodeLookup.find(name, among: candidates)

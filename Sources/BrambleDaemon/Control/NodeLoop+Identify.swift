@@ -5,9 +5,9 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// Finding a node on the shelf.
+/// `bramble identify`: finding a physical node by blinking its lights.
 extension NodeLoop {
-    /// Has the lights of a node, this one or another, show which it is; with 0 seconds not any more.
+    /// Makes this node or another blink its lights; 0 seconds stops the blinking.
     func identify(_ name: String, seconds: UInt16?, at now: Instant) throws -> ControlReply {
         let seconds = seconds ?? IdentifyRequest.defaultSeconds
         let members = node.snapshot.members
@@ -36,7 +36,7 @@ extension NodeLoop {
         return reply
     }
 
-    /// What came of asking another node.
+    /// Returns the progress of the identify request with this number, which was sent to another node.
     func identifyResult(_ number: UInt32) -> ControlReply {
         guard let request = node.identifyRequest(number) else {
             return .failure("this node no longer knows about that request; try again")
@@ -60,13 +60,13 @@ extension NodeLoop {
     }
 }
 
-/// What people are told of `bramble identify`.
+/// The user messages of `bramble identify`.
 enum IdentifyMessages {
-    /// The request is on its way.
+    /// The message while the request is pending.
     static func pending(_ displayName: String) -> String { "asking \(displayName)" }
 
-    /// `isOff`: whether the settings switch the lights off; nil where that isn't known, as another node only says that its
-    /// lights are dark.
+    /// The message once the node has responded. `isOff` says whether the settings disable its lights; it is nil for
+    /// another node, which only reports that it has none.
     static func done(_ displayName: String, _ seconds: UInt16, hasLights: Bool, isOff: Bool? = nil) -> String {
         guard hasLights else {
             let why =

@@ -7,9 +7,9 @@ internal import Settings
 internal import VRRP
 internal import Wire
 
-/// Taking nodes out of service and putting them back.
+/// Draining, resuming and resigning.
 extension NodeLoop {
-    /// A node that was out of service when it stopped stays so: whoever works on it may restart it as often as needed.
+    /// Restores the drain state from disk at startup, so that a node under maintenance stays drained across restarts.
     func restoreDrainState(at now: Instant) {
         let wasDraining = setup.files.isDraining
         if wasDraining {
@@ -19,20 +19,20 @@ extension NodeLoop {
         perform(node.restoreDraining(wasDraining, at: now))
     }
 
-    /// The node has gone out of service, or come back: its web server and its files follow.
+    /// Applies a change of the drain state to the web server, and stores it on disk.
     func applyDrainState(_ isDraining: Bool) {
         updateDrainMode()
         setup.fileWriter.save(isDraining: isDraining)
     }
 
-    /// Takes a node, this one if `name` is nil, out of service, or puts it back.
+    /// Drains or resumes the node called `name`, or this node if that is nil.
     func setDraining(_ draining: Bool, _ name: String?, at now: Instant) throws -> ControlReply {
         let members = node.snapshot.members
         let id = try name.map { try NodeLookup.find($0, among: members.map(NodeLookup.Candidate.init)) }
         let target = id.flatMap(NodeID.init) ?? node.session.node
         let name = members.first { $0.id == target }?.info.name
         let displayName = target == node.session.node ? "this node" : name ?? target.short
-        // What is known here of another may be old.
+        // Only checked for this node, because the known state of another may be stale.
         let isUnchanged = target == node.session.node && node.isDraining == draining
         let (delivery, actions) = node.setDraining(draining, of: target, at: now)
         perform(actions)
@@ -69,7 +69,7 @@ extension NodeLoop {
             ? text + ". No other node serves the site: until one does, no node has a floating address" : text
     }
 
-    /// Lets a floating address go, or all of them, to other nodes; this one stays in service.
+    /// Hands one floating address, or all if `address` is nil, to other nodes. This node stays in service.
     func resign(_ address: String?, at now: Instant) -> ControlReply {
         let ip = address.flatMap(IPAddress.init)
         if let address, ip == nil {
@@ -94,7 +94,7 @@ extension NodeLoop {
         return .success("this node is giving up \(HumanFormat.list(desired.map(\.description))) and stays in service")
     }
 
-    /// Which other nodes hold what: that is where to ask.
+    /// A hint that names the current holders, where the command should be run instead.
     private var holdersHint: String {
         let own = node.snapshot.floatingAddresses.filter { $0.state == .active }.map(\.address.ip.description)
         let names = node.snapshot.floatingAddresses.compactMap { floating -> String? in
@@ -106,7 +106,8 @@ extension NodeLoop {
         return "\(names.joined(separator: ", ")): run this there"
     }
 
-    /// Why giving these addresses up would be undone at once, if it would: with preemption the highest priority leads.
+    /// Returns an error message if this node would take the addresses straight back, because preemption is on and it
+    /// has the highest priority.
     private func preemptionRejection(_ desired: [IPAddress], among successors: [Member]) -> String? {
         guard setup.configuration.floating.preempt else { return nil }
         let best = successors.map(\.info.priority).max() ?? 0
@@ -120,9 +121,9 @@ extension NodeLoop {
     }
 }
 
-/// What people are told who take nodes out of service.
+/// The user messages of `bramble drain` and `bramble resume`.
 enum DrainMessages {
-    /// The node is off, and will follow.
+    /// The message for an offline node, which applies the change when it returns.
     static func deferred(_ draining: Bool, _ member: Member?, among members: [Member]) -> String {
         guard let member else { return "" }
         let all = members.map(NodeLookup.Candidate.init)
@@ -137,9 +138,8 @@ enum DrainMessages {
 }
 
 extension Configuration {
-    /// The longest that an orderly stop may take: what is under way with an address that was handed over is finished
-    /// first. Then the hooks of the last change run beside the web server's last responses, after one that may be
-    /// running.
+    /// The maximum duration of a graceful shutdown. First the connections of handed-over addresses drain. Then the web
+    /// server's last responses finish in parallel with two hooks: one that may be running, and the final one.
     var maxShutdownDuration: Duration {
         http.drainTimeout + max(http.drainTimeout, (hooks.timeout + RunningHook.gracePeriod) * 2) + .seconds(5)
     }

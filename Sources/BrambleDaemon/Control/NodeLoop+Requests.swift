@@ -7,7 +7,7 @@ internal import Settings
 internal import Wire
 
 extension NodeLoop {
-    /// Carries out what somebody asks for at the control socket.
+    /// Executes a request from the control socket and returns the reply.
     func handleControlRequest(_ request: ControlRequest) -> ControlReply {
         do { return try execute(request) } catch { return .failure("\(error)") }
     }
@@ -16,7 +16,7 @@ extension NodeLoop {
         let now = MonotonicClock.now()
         switch request {
         case .status, .visits:
-            // The report is made on another thread (`ControlSocketHandler`).
+            // `ControlSocketHandler` builds the report on its own thread.
             publishState(at: now)
             return .success()
         case .identify(let name, let seconds): return try identify(name, seconds: seconds, at: now)

@@ -6,9 +6,9 @@ internal import Publishing
 internal import Releases
 internal import Wire
 
-/// Tokens, with which programs on the local network publish.
+/// Managing the tokens with which programs on the local network publish.
 extension NodeLoop {
-    /// Lets programs publish with a new token, on every node.
+    /// Adds a publishing token, given its SHA-256 digest, on every node.
     func addToken(_ name: String, _ digest: String, at now: Instant) -> ControlReply {
         guard !node.snapshot.site.tokens.contains(where: { $0.name == name }) else {
             return .failure(
@@ -25,14 +25,14 @@ extension NodeLoop {
         return .success("the token \(name) works on every node")
     }
 
-    /// The tokens that there are.
+    /// Lists the existing tokens.
     func listTokens() -> ControlReply {
         var reply = ControlReply.success()
         reply.tokens = node.snapshot.site.tokens.map(TokenStatus.init)
         return reply
     }
 
-    /// Lets nobody publish with a token any more, on every node.
+    /// Revokes a token on every node.
     func revokeToken(_ name: String, at now: Instant) -> ControlReply {
         guard applyTokenChange({ $0.revokeToken(name, at: now) }, at: now) else {
             return .failure("there is no token with the name \(name). `bramble token list` shows those that there are")
@@ -41,7 +41,7 @@ extension NodeLoop {
             "the token \(name) is revoked on every node. Nodes that are off hear of it before they take anything again")
     }
 
-    /// Says whether there was something to change.
+    /// Applies a change to the replicated tokens. Returns false if the closure rejects it by returning nil.
     private func applyTokenChange(_ change: (inout SiteReplication) -> [SiteReplication.Action]?, at now: Instant)
         -> Bool
     {

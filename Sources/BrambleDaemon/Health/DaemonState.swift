@@ -6,102 +6,102 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// What the parts of the daemon know and others show: one value behind a lock, which no one holds for long: the node
-/// thread waits for it.
+/// The state that the daemon's components share for status reporting, behind one lock.
 ///
-/// The node thread writes what the node knows; the web server, the publisher of the site and the self-check write
-/// what became of them; the web server's endpoints read it all.
+/// The node thread, the web server, the site publisher and the self-check each write their part; the status endpoints
+/// read all of it. Hold the lock only briefly, because the node thread waits for it.
 final class DaemonState: Sendable {
-    /// Everything that is shared.
+    /// All shared values at one moment.
     struct Snapshot: Sendable {
-        /// The node as it was when the node thread last looked.
+        /// The node's state as last published by the node thread.
         var node: NodeSnapshot?
-        /// When that was.
+        /// When `node` was published.
         var nodeUpdatedAt = Instant.zero
-        /// Datagrams left out before the node saw them: copies of one that had come, our own broadcasts, and what the
-        /// kernel dropped, because it was none of Bramble's or because too much came.
+        /// Datagrams dropped before they reached the node: duplicates, our own broadcasts, and those that the kernel
+        /// dropped (not Bramble's, or the queue was full).
         var droppedDatagrams: (copies: UInt64, echoes: UInt64, unread: UInt64) = (0, 0, 0)
-        /// The lifelines that this node holds, and those that are held to it.
+        /// This node's outbound and inbound lifelines.
         var lifelines = LifelineStats()
-        /// Advertisements of standard mode that were left out before the node saw them, by reason.
+        /// Standard-mode advertisements dropped before they reached the node, by reason.
         var advertisementDrops: [String: UInt64] = [:]
-        /// Whether the web server listens.
+        /// Whether the web server is listening.
         var isListening = false
-        /// Why the web server does not listen, if it does not.
+        /// Why the web server isn't listening.
         var httpProblem: String?
-        /// Why HTTPS can't be had, if it should.
+        /// Why HTTPS is unavailable although it is enabled.
         var httpsProblem: String?
-        /// Why requests are not logged, if they should be.
+        /// Why the access log can't be written.
         var accessLogProblem: String?
-        /// Why the certificate that the settings name can't be used.
+        /// Why the configured certificate can't be used.
         var certificateProblem: String?
-        /// The certificate that this node has from its files, or from the cluster's own authority.
+        /// This node's certificate, loaded from files or issued by the cluster's own CA.
         var certificate: CertificateReport?
-        /// What in the settings belongs to no page of a site.
+        /// Warnings about settings that match no page of a site.
         var siteSettingsWarnings: [String] = []
-        /// Why no site is served, if none is.
+        /// Why no site is served.
         var siteProblem: String?
-        /// What is served.
+        /// The release being served.
         var site: ServedReleaseInfo?
-        /// Why the site's directory could not become a new release, if it could not; an older one is served.
+        /// Why the site directory couldn't become a new release. An older release is served meanwhile.
         var siteWarning: String?
-        /// The releases of which this node's disk lacks files, with the first that is damaged or gone.
+        /// The releases with missing objects on this node, each with its first damaged or missing file.
         var incompleteReleases: [ReleaseID: String] = [:]
-        /// Why other nodes can't get the site from this one, if they can't.
+        /// Why other nodes can't download releases from this one.
         var exchangeProblem: String?
-        /// The names of the nodes whose releases this one could not get, because it can't connect to them.
+        /// The names of the nodes whose releases can't be downloaded, because this node can't connect to them.
         var unreachablePeers: [String] = []
         /// Whether the node thread runs at real-time priority.
         var isRealTime = false
-        /// What shows the signals.
+        /// The names of the status light outputs in use, or "off".
         var lightOutputNames = "off"
-        /// Why they show nothing, if they should.
+        /// Why the status lights don't work.
         var lightsProblem: String?
-        /// The quiet hours of lights that there are, and whether they keep them dark now.
+        /// The lights' quiet hours, and whether they keep the lights off right now.
         var quietHours: (standing: QuietHours.Status, hours: QuietHours?) = (.lit, nil)
-        /// What the web server has done.
+        /// Reads the web server's traffic counters; nil without a server.
         var readTraffic: (@Sendable () -> HTTPServer.TrafficStatistics)?
-        /// How it stands with the apps.
+        /// The state of the apps.
         var apps = AppsSnapshot()
-        /// Whether an app that ran on this node does so no more, or one runs on no node.
+        /// Whether an app has stopped running on this node, or runs on no node at all.
         var hasAppOutage = false
-        /// Who may see all this in a browser.
+        /// The clients that may see the status over HTTP.
         var trustedClients = TrustedClients()
-        /// What people should know of the interfaces now.
+        /// Current warnings about the network interfaces.
         var networkWarnings: [String] = []
-        /// Why this node answers for the floating addresses only while it holds them; nil if it answers together with others.
+        /// Why this node takes no part in load sharing and serves a floating address only as its holder; nil if it
+        /// takes part.
         var sharingProblem: String?
         /// This node's own address on the network of the floating addresses.
         var shareAddress: IPAddress?
-        /// What there is beside the web server at the floating addresses.
+        /// The configured services that run beside the web server at the floating addresses.
         var services: [Configuration.Service] = []
-        /// The cluster's name on the LAN and how it stands with it; nil where none is published.
+        /// The cluster's mDNS name and its status; nil if none is published.
         var mdnsName: (name: String, standing: MDNSStatus)?
-        /// What the user's hooks have done.
+        /// The results of the user's hooks.
         var hooks = HookStats()
-        /// What stands against the configuration file as it is now; the one in force is an older one.
+        /// The errors and warnings in the current configuration file.
         var configurationProblems: [String] = []
-        /// Whether it is in force; if not, what it said before is.
+        /// Whether the current configuration file was rejected, so that the previous configuration still applies.
         var isConfigRejected = false
-        /// What the system around the daemon has to say.
+        /// Messages from the operating system; see `SystemNotices`.
         var systemNotices: [String] = []
-        /// The keys that the configuration file names.
+        /// The cluster keys in the configuration file.
         var configuredKeys: SealingKeys?
-        /// What people should know of the file and the keys that the node keeps.
+        /// Warnings about the configured keys and the keys stored on disk.
         var keyWarnings: [String] = []
-        /// What the node may not do, and other things that people should know.
+        /// Other warnings, such as missing privileges.
         var warnings: [String] = []
     }
 
-    /// What visitors did in the last day. It has a lock of its own.
+    /// The last day's visit statistics, which have their own lock.
     let visits = VisitStatistics()
     private let storage = Mutex(Snapshot())
 
-    /// A copy of everything.
+    /// A copy of the current state.
     var snapshot: Snapshot { storage.withLock { $0 } }
 
-    /// Changes something. Make what is new before the call: the node thread may be waiting meanwhile. What was there before
-    /// is freed afterwards.
+    /// Mutates the state under the lock. Compute new values before the call, because the node thread may be waiting.
+    /// The old values are deallocated after unlocking.
     func update(_ change: (inout Snapshot) -> Void) {
         let before = storage.withLock { contents in
             let before = contents
@@ -111,7 +111,7 @@ final class DaemonState: Sendable {
         withExtendedLifetime(before) {}
     }
 
-    /// Notes how the configuration file is now.
+    /// Records the configuration file's problems, and whether the file was rejected.
     func recordConfiguration(problems: [ConfigurationProblem], isRejected: Bool) {
         let rejectionAdvice =
             "The old settings still apply. When you have fixed bramble.toml, run `sudo systemctl reload bramble`."
@@ -123,19 +123,17 @@ final class DaemonState: Sendable {
     }
 }
 
-/// The release that this node serves.
+/// A summary of the release that this node serves.
 struct ServedReleaseInfo: Hashable, Sendable {
     /// The release ID, 64 hexadecimal digits.
     var release: String
-    /// How many files it has.
     var fileCount: Int
-    /// Their bytes in all.
+    /// The total size of its files.
     var byteCount: UInt64
-    /// When it began to be served.
     var activatedAt: Instant
-    /// What its directory has and the release has not.
+    /// The files in the site directory that were excluded from the release.
     var excludedFiles = SkipSummary()
 
-    /// The first eight bytes of the release ID: what rides on gossip.
+    /// The first eight bytes of the release ID, as carried by gossip.
     var shortRelease: UInt64 { UInt64(release.prefix(16), radix: 16) ?? 0 }
 }

@@ -3,22 +3,22 @@ internal import LinuxPlatform
 internal import Settings
 internal import Wire
 
-/// A real request to the node's own web server, over a real socket, by hand: the check must not share an event loop
-/// with what it checks.
+/// An HTTP health check of the node's own web server. It uses a plain blocking socket, so that it shares no event loop
+/// with the server.
 struct SelfCheck: Sendable {
     private let http: Configuration.HTTP
     private let floating: [IPAddress]
-    /// Where the web server is asked.
+    /// The address to connect to.
     var address: SocketAddress
-    /// The name that the answer must carry in `X-Served-By`.
+    /// The name that the response must carry in `X-Served-By`.
     var nodeName: String
-    /// How long each step may take.
+    /// The timeout of each socket operation.
     var timeout: Duration = .seconds(2)
 
-    /// Checks a web server that is configured so, under the name of this node.
+    /// Creates a check for a web server with this configuration.
     ///
-    /// A floating address is never asked: at the leader's it is another node that answers, or none. Loopback is always
-    /// there, for the server listens on it when it is told other addresses only.
+    /// The check never uses a floating address, where another node or none may respond. Loopback always works, because
+    /// the server listens on it even if only other addresses are configured.
     init(_ http: Configuration.HTTP, floating: [IPAddress], nodeName: String) {
         let own = http.addresses.first { !floating.contains($0) }
         address = SocketAddress(ip: own ?? .v4(0x7F00_0001), port: http.port)
@@ -27,27 +27,27 @@ struct SelfCheck: Sendable {
         self.floating = floating
     }
 
-    /// The same check, where these addresses have come to float since.
+    /// Returns a copy that also avoids these floating addresses.
     func excluding(_ addresses: [IPAddress]) -> SelfCheck {
         var check = SelfCheck(http, floating: floating + addresses, nodeName: nodeName)
         check.timeout = timeout
         return check
     }
 
-    /// What came of it.
+    /// The result of a check. The strings are messages for the user.
     enum Outcome: Hashable, Sendable {
-        /// The server answered as this node.
+        /// The server responded as this node.
         case responded
-        /// This machine does not have the address, or not yet; the text is for people.
+        /// This machine doesn't have the address, or not yet.
         case addressNotLocal(String)
-        /// It had not in time; the text is for people.
+        /// The server didn't respond in time.
         case timedOut(String)
-        /// It did not; the text is for people.
+        /// The request failed, or another server responded.
         case failed(String)
     }
 
-    /// Asks `/.bramble/health` and reads the head of the answer. Any status will do: that a node is not healthy is an
-    /// answer, and a server's.
+    /// Requests `/.bramble/health` and reads the response head. Any status code counts, because even "unhealthy" shows
+    /// that the server responds.
     func run() -> Outcome {
         let socket = Glibc.socket(
             address.ip.isIPv4 ? AF_INET : AF_INET6, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
@@ -91,7 +91,7 @@ struct SelfCheck: Sendable {
         }
     }
 
-    /// Whether the address is this machine's; only then is what answers there this machine. The request leaves from it.
+    /// Binds the socket to `address`. Returns false if the address isn't local, as another machine would respond there.
     private func bindToLocalAddress(_ socket: Int32) -> Bool {
         call(Glibc.bind, socket, port: 0) || errno != EADDRNOTAVAIL
     }
@@ -100,7 +100,7 @@ struct SelfCheck: Sendable {
 
     private typealias SocketCall = (Int32, UnsafePointer<sockaddr>, socklen_t) -> Int32
 
-    /// Calls one of the system's functions that take an address. True if it went well.
+    /// Calls `bind` or `connect` with `address` and this port. Returns true on success.
     private func call(_ function: SocketCall, _ socket: Int32, port: UInt16) -> Bool {
         switch address.ip {
         case .v4(let number):
@@ -140,13 +140,13 @@ struct SelfCheck: Sendable {
         throw SystemError(operation: "read the answer", code: ECONNRESET)
     }
 
-    /// The failure of the last call, whose error number is read before the words are put together.
+    /// Makes a failure from `errno`, which is read before the message is built.
     private func failure(_ message: @autoclosure () -> String) -> Outcome {
         let code = errno
         return .failed("\(message()): \(describe(code))")
     }
 
-    /// What a call met; the time-out of a socket has a strange name in the system's own words.
+    /// Describes an error code. `EAGAIN` means a socket timeout, which the system's own text doesn't convey.
     private func describe(_ code: Int32) -> String {
         code == EAGAIN ? "no answer for \(timeout)" : SystemError(operation: "", code: code).reason
     }

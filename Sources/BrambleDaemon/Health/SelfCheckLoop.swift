@@ -3,26 +3,25 @@ internal import NodeCore
 internal import WebServer
 internal import Wire
 
-/// What one round of the self-check found.
+/// The result of one round of the self-check.
 struct SelfCheckResult: Hashable, Sendable {
-    /// What stands against serving.
+    /// Why the node can't serve; empty if it is healthy.
     var reasons: [Health.Reason]
-    /// Whether something else here needs a person.
+    /// Whether another problem on this node needs the operator's attention.
     var needsAttention = false
-    /// Whether the node goes on without the data that it had.
+    /// Whether the node is running without the data that it had before.
     var hasLostData = false
-    /// The release that is served; 0 for none.
+    /// The short ID of the served release; 0 for none.
     var release: UInt64
-    /// Whether every step came to an end that leaves the daemon in charge: only then may the watchdog be fed. A
-    /// refused read is an end, for no restart mends a card, and so is an address that is not here; a web server that
-    /// hangs is not.
+    /// Whether the round shows that the daemon isn't hung, so that the watchdog may be fed. A failed disk read or a
+    /// missing address still counts, because a restart wouldn't fix it; a hung web server doesn't.
     var provesLiveness: Bool
 }
 
-/// A thread that looks at the node as its users do: a real request to its web server, a real read from its store.
+/// The thread that checks the node's health with a real request to its web server and a real read from its store.
 ///
-/// The read is another thread's (`StoreProbe`): a slow card is no reason to ask the web server less often, nor to take the
-/// daemon for hung and start it anew.
+/// The read runs on another thread (`StoreProbe`), so that a slow SD card neither delays the HTTP check nor triggers a
+/// watchdog restart.
 final class SelfCheckLoop: ThreadService {
     private let check: SelfCheck
     private let probe: StoreProbe?
@@ -31,9 +30,9 @@ final class SelfCheckLoop: ThreadService {
     private let mailbox: Mailbox
     private let stopSignal: EventFD
 
-    /// Between two rounds of a node that has started; the page must be back soon after the reason has gone.
+    /// The interval between rounds after startup; short, so that a recovered node soon serves again.
     static let interval = Duration.seconds(1)
-    /// Between two rounds while the node starts: only then does anything change that soon.
+    /// The interval between rounds during startup, when the result changes quickly.
     static let startupInterval = Duration.milliseconds(50)
 
     private static let stopToken = Poller.Token(0)
@@ -51,7 +50,7 @@ final class SelfCheckLoop: ThreadService {
 
     func requestStop() { stopSignal.signal() }
 
-    /// Checks until it is asked to end.
+    /// Runs checks until a stop is requested.
     func threadMain() {
         defer { probe?.stop() }
         do throws(SystemError) {
@@ -63,20 +62,20 @@ final class SelfCheckLoop: ThreadService {
                 let now = MonotonicClock.now()
                 if nextRead <= now, probe?.startRead() == true {
                     nextRead = now.advanced(by: Self.interval)
-                    // An ordinary read has its answer in this round.
+                    // Wait briefly, so that a normal read finishes within this round.
                     _ = try poller.wait(until: now.advanced(by: Self.startupInterval))
                 }
                 probe?.readFinished.clear()
                 let result = runChecks()
                 mailbox.post(.selfCheckFinished(result))
-                // Slow ones wake the thread when they come.
+                // A slow read wakes the thread when it finishes.
                 let ready = try poller.wait(until: MonotonicClock.now().advanced(by: Self.delay(after: result)))
                 if ready.contains(where: { $0.token == Self.stopToken }) { return }
             }
         } catch { return }
     }
 
-    /// How long to wait after a round that found this.
+    /// Returns the delay before the next round.
     static func delay(after result: SelfCheckResult) -> Duration {
         result.reasons.contains(.starting) ? startupInterval : interval
     }
@@ -97,13 +96,13 @@ final class SelfCheckLoop: ThreadService {
             let outcome = check.excluding(state.node?.floatingAddresses.map(\.address.ip) ?? []).run()
             switch outcome {
             case .responded: break
-            // It has so much to do that the check waits its turn. Another leader would get the same visitors.
+            // The server is busy but making progress. Another leader would get the same load.
             case .timedOut
             where trafficBefore.map { state.readTraffic?().hasProgressedOnAllLoops(since: $0) ?? false } ?? false: break
             case .addressNotLocal(let problem): reasons.append(.httpUnanswered(problem))
             case .timedOut(let problem), .failed(let problem):
                 reasons.append(.httpUnanswered(problem))
-                // Its threads may be waiting for the card, too, and no restart mends that.
+                // The server's threads may be blocked on the SD card too, which a restart wouldn't fix.
                 provesLiveness = probe?.isSlow(at: MonotonicClock.now()) == true
             }
         }

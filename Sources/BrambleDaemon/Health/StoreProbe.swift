@@ -4,27 +4,27 @@ internal import Releases
 internal import Synchronization
 internal import Wire
 
-/// Reads from the store's disk on a thread of its own, for a dying card may hold a read for as long as it likes. Whoever asks
-/// never waits: a read that has taken too long is an answer, too.
+/// Checks that the object store's disk is readable, on its own thread, because a failing SD card can block a read
+/// indefinitely. Callers never wait: an overdue read is itself a result.
 final class StoreProbe: Sendable {
     private struct State {
-        /// Since when a read has been under way; nil if none is.
+        /// When the read in progress started; nil if there is none.
         var readStartedAt: Instant?
-        /// What was wrong with the last one that came to an end.
+        /// The error of the last finished read.
         var problem: String?
         var isStopping = false
     }
 
-    /// How long a read may take. Cards pause for a second or two while they tidy themselves up.
+    /// How long a read may take. SD cards stall for a second or two during their internal housekeeping.
     static let timeout = Duration.seconds(3)
 
     private let read: @Sendable () -> String?
     private let state = Mutex(State())
     private let readRequested: EventFD
-    /// Signalled whenever a read has come to an end.
+    /// Signalled whenever a read finishes.
     let readFinished: EventFD
 
-    /// Starts the thread, which calls `read` and gets what is wrong, or nil.
+    /// Starts the thread. `read` returns an error message, or nil on success.
     init(read: @escaping @Sendable () -> String?) throws(SystemError) {
         self.read = read
         readRequested = try EventFD()
@@ -32,7 +32,7 @@ final class StoreProbe: Sendable {
         _ = try NamedThread(name: "bramble-card") { [self] in threadMain() }
     }
 
-    /// Reads from this store.
+    /// Creates a probe that reads from this store.
     convenience init(_ store: ObjectStore) throws(SystemError) {
         try self.init {
             do throws(StoreError) {
@@ -44,7 +44,7 @@ final class StoreProbe: Sendable {
         }
     }
 
-    /// Begins a read, unless one is under way: then it answers with false.
+    /// Starts a read. Returns false if one is already in progress.
     func startRead() -> Bool {
         let isIdle = state.withLock { state in
             guard state.readStartedAt == nil else { return false }
@@ -55,17 +55,17 @@ final class StoreProbe: Sendable {
         return isIdle
     }
 
-    /// Whether a read is under way and has taken too long.
+    /// Whether the read in progress has exceeded `timeout`.
     func isSlow(at now: Instant) -> Bool {
         state.withLock { $0.readStartedAt }.map { $0.duration(to: now) > Self.timeout } ?? false
     }
 
-    /// What stands against serving, as far as the store is concerned.
+    /// Returns why the store keeps the node from serving; nil if it is healthy.
     func unhealthyReason(at now: Instant) -> Health.Reason? {
         isSlow(at: now) ? .storeSlow(Self.slowReadMessage) : state.withLock { $0.problem }.map { .storeUnreadable($0) }
     }
 
-    /// Ends the thread, once the read that is under way has come to an end: nobody waits for that.
+    /// Tells the thread to exit after the read in progress, without waiting for it.
     func stop() {
         state.withLock { $0.isStopping = true }
         readRequested.signal()

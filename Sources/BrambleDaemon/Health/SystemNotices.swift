@@ -1,21 +1,20 @@
 internal import LinuxPlatform
 internal import Settings
 
-/// What the system around the daemon wants people to know: that the card had to be made anew, that it resets itself again and
-/// again. Each is a file in a directory of the system's, whose text is shown wherever the node tells of itself, for as long
-/// as the file is there.
+/// Messages from the operating system to the user, such as that the SD card had to be reinitialized or that the machine
+/// keeps resetting. Each is a file whose text appears in the node's status while the file exists.
 struct SystemNotices: Sendable {
-    /// In memory, so that each start begins without any.
+    /// An in-memory directory, so that every boot starts without notices.
     var directory = "/run/bramble-notices"
 
-    /// As many as a person reads, and as long.
+    /// Limits on the number of notices and on the bytes of each, to keep the status readable.
     static let maxCount = 8
     static let maxLength = 400
 
-    /// Whether one of them is about the node's data: they could not be read, or it began anew without them.
+    /// Whether a notice says that the node's data was unreadable, or that the node started without it.
     var reportsDataLoss: Bool { Directory.names(in: directory).contains("data") }
 
-    /// The texts, in the order of the files' names, each on one line. A file that can't be read says nothing.
+    /// Returns the notices, one line each, sorted by file name. Unreadable files are skipped.
     func read() -> [String] {
         Directory.names(in: directory).sorted().prefix(Self.maxCount).compactMap { name in
             guard let bytes = try? WholeFile.read("\(directory)/\(name)", limit: Self.maxLength) else { return nil }

@@ -3,17 +3,17 @@ internal import Settings
 internal import VRRP
 internal import Wire
 
-/// One hook that is to be run, because this node's part in the election of an address has changed.
+/// A request to run a hook, because this node's VRRP state for a floating address has changed.
 struct HookCall: Hashable, Sendable {
     var kind: HookKind
     var address: IPAddress
-    /// Why, for people.
+    /// The reason for the transition, in words for the user.
     var reason: String
 
-    /// The hook of a change of state; nil if none belongs to it.
+    /// Creates the call for a state transition; nil if the transition has no hook.
     ///
-    /// A leader that is drained, resigns or stops has its `backup` hook run: what its `leader` hook has started must end
-    /// in each case. A Backup that does so was none before, and nothing is run.
+    /// A leader that drains, resigns or stops runs its `backup` hook, to undo whatever its `leader` hook started. A
+    /// Backup that does the same runs no hook.
     init?(_ ip: IPAddress, from: RouterState, to: RouterState, _ reason: TransitionReason) {
         switch to {
         case .active: kind = .leader
@@ -26,7 +26,7 @@ struct HookCall: Hashable, Sendable {
         self.reason = reason.description
     }
 
-    /// The whole environment of its program: nothing of the daemon's own is in it.
+    /// Returns the hook's complete environment. Nothing is inherited from the daemon.
     func environment(nodeName: String, nodeID: String) -> [String] {
         [
             "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8",
@@ -37,7 +37,7 @@ struct HookCall: Hashable, Sendable {
 }
 
 extension TransitionReason {
-    /// Whether something is wrong, and nobody has asked for the change.
+    /// Whether a fault caused the transition, rather than a request.
     var isFault: Bool {
         switch self {
         case .cannotServe, .linkDown, .addressConflict: true

@@ -1,20 +1,19 @@
 internal import Settings
 
-/// Makes lines for the log out of what a hook prints: bounded in length and number, and with nothing that a terminal
-/// obeys.
+/// Splits a hook's output into log lines, limited in length and number and free of terminal control characters.
 struct HookOutputBuffer: Sendable {
     private var partialLine: [UInt8] = []
     private var isTruncated = false
     private var lineCount = 0
-    /// How many lines were left out.
+    /// The number of lines dropped beyond `maxLines`.
     private(set) var droppedLineCount = 0
 
-    /// The longest line that is shown (bytes); what goes beyond is cut off.
+    /// The maximum line length in bytes; the rest is truncated.
     static let maxLineLength = 500
-    /// How many lines of one run are shown.
+    /// The maximum number of lines logged per run.
     static let maxLines = 50
 
-    /// The lines that are whole now.
+    /// Appends output and returns the lines that are now complete.
     mutating func append(_ bytes: [UInt8]) -> [String] {
         var lines: [String] = []
         for byte in bytes {
@@ -29,7 +28,7 @@ struct HookOutputBuffer: Sendable {
         return lines
     }
 
-    /// What is left at the end without a line end.
+    /// Returns the last line if it has no trailing newline.
     mutating func finish() -> [String] { partialLine.isEmpty ? [] : endLine().map { [$0] } ?? [] }
 
     private mutating func endLine() -> String? {

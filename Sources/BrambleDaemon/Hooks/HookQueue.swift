@@ -1,19 +1,19 @@
 internal import Wire
 
-/// Which hooks wait, and which may run now. The hooks of one address run one after the other; of those that wait, only
-/// the latest is kept, for what it reports has replaced the others. So it never holds more than two for an address.
+/// The queue of pending hooks. Hooks of one address run serially, and a new call replaces a pending one, whose state is
+/// outdated. So each address has at most one running and one pending hook.
 struct HookQueue: Sendable {
     private var pending: [HookCall] = []
     private var running: Set<IPAddress> = []
-    /// How many were replaced by a later one before they ran.
+    /// The number of calls replaced by a later one before they ran.
     private(set) var supersededCount: UInt64 = 0
 
-    /// How many may run at once, for different addresses.
+    /// The maximum number of hooks running at once, for different addresses.
     static let maxConcurrent = 8
 
     var isEmpty: Bool { pending.isEmpty && running.isEmpty }
 
-    /// Adds a hook, in place of one that waits for the same address.
+    /// Adds a call, replacing a pending one for the same address.
     mutating func add(_ call: HookCall) {
         if let index = pending.firstIndex(where: { $0.address == call.address }) {
             pending.remove(at: index)
@@ -22,7 +22,7 @@ struct HookQueue: Sendable {
         pending.append(call)
     }
 
-    /// The next that may run now; it counts as running until `ended`.
+    /// Dequeues the next call that may run now. It counts as running until `markFinished`.
     mutating func next() -> HookCall? {
         guard running.count < Self.maxConcurrent,
             let index = pending.firstIndex(where: { !running.contains($0.address) })
@@ -32,7 +32,7 @@ struct HookQueue: Sendable {
         return call
     }
 
-    /// The hook of this address has ended.
+    /// Records that this address's hook has finished.
     mutating func markFinished(_ address: IPAddress) { running.remove(address) }
 
 }

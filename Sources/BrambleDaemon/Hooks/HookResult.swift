@@ -3,30 +3,30 @@ internal import LinuxPlatform
 internal import Settings
 internal import Wire
 
-/// What came of a hook.
+/// The result of one hook run.
 struct HookResult: Hashable, Sendable {
-    /// How it ended.
+    /// How the hook's process ended.
     enum Outcome: Hashable, Sendable {
         case succeeded
-        /// It ended with this code.
+        /// The process exited with this nonzero status.
         case failed(Int32)
-        /// This signal ended it, and this node had not sent it.
+        /// The process was killed by this signal, which the daemon didn't send.
         case signalled(Int32)
-        /// It took too long and was ended.
+        /// The process exceeded its deadline and was stopped.
         case timedOut
-        /// The program, or the interpreter that its first line names, is not there.
+        /// The program, or the interpreter in its shebang line, doesn't exist.
         case notFound
-        /// The program is there and cannot be executed: the system's words.
+        /// The program exists but can't be executed; carries the system's error text.
         case notExecutable(String)
-        /// The system could not start it: its words.
+        /// The program couldn't be started for another reason; carries the error text.
         case notStarted(String)
 
-        /// Every name, for metrics.
+        /// Every possible `name`, for metrics.
         static let names = [
             "success", "exit_status", "signal", "timed_out", "not_found", "not_executable", "not_started",
         ]
 
-        /// A word for metrics and the API.
+        /// The outcome's label in metrics and the API.
         var name: String {
             switch self {
             case .succeeded: "success"
@@ -47,7 +47,7 @@ struct HookResult: Hashable, Sendable {
             }
         }
 
-        /// What became of a program that did not start.
+        /// Creates the outcome for a program that failed to spawn.
         init(_ error: SystemError) {
             switch error.spawnFailure {
             case .missing: self = .notFound
@@ -59,12 +59,10 @@ struct HookResult: Hashable, Sendable {
 
     var call: HookCall
     var outcome: Outcome
-    /// How long it took.
     var duration: Duration
-    /// When it ended.
     var endedAt: Instant
 
-    /// One sentence for the log and the status: what happened, and what to do.
+    /// Returns a sentence for the log and the status that says what happened and what to do.
     func message(command: [String], deadline: Duration) -> String {
         let program = "\(call.kind.key) (\(command.first ?? "?")) for \(call.address)"
         switch outcome {
@@ -89,7 +87,7 @@ extension SystemError {
     /// Why a program could not be started.
     enum SpawnFailure { case missing, notExecutable, other }
 
-    /// Why a program could not be started, by the error number of the attempt.
+    /// The error code classified as a failure to start a program.
     var spawnFailure: SpawnFailure {
         switch code {
         case ENOENT, ENOTDIR: .missing
@@ -99,13 +97,13 @@ extension SystemError {
     }
 }
 
-/// What the hooks have done so far.
+/// Statistics on the hooks that have run so far.
 struct HookStats: Sendable {
     /// The last result of each hook.
     var lastResults: [HookKind: HookResult] = [:]
-    /// How many runs ended so, by hook and name of the outcome.
+    /// The number of runs, by hook and outcome name.
     var counts: [HookKind: [String: UInt64]] = [:]
-    /// How many were replaced by a later one before they ran.
+    /// The number of calls replaced by a later one before they ran.
     var supersededCount: UInt64 = 0
 
     mutating func record(_ result: HookResult) {

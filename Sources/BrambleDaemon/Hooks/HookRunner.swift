@@ -6,11 +6,11 @@ internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// Runs the user's programs, on a thread of its own that has no capability, no real-time priority and no other work: the
-/// node thread only leaves a note here.
+/// Runs the user's hooks on a dedicated thread without capabilities or real-time priority. The node thread only
+/// enqueues calls.
 ///
-/// At the end of the daemon what waits is still run, each within its deadline: the last thing that a leader's hooks hear
-/// is that it leads no more.
+/// At shutdown, pending hooks still run, each within its deadline, so that a leader's last hook reports the end of its
+/// leadership.
 final class HookRunner: ThreadService {
     private struct PendingCalls {
         var calls: [(call: HookCall, nodeID: String)] = []
@@ -25,10 +25,10 @@ final class HookRunner: ThreadService {
     private let inbox = Mutex(PendingCalls())
     private let wakeUp: EventFD
 
-    /// More than one for each address never waits here for long; this only bounds what a stuck thread would pile up.
+    /// Bounds the inbox in case the thread is stuck. Normally it holds at most one call per address.
     private static let maxPendingCalls = 1024
 
-    /// `dropPrivileges` is for tests.
+    /// Tests can replace `dropPrivileges`.
     init(
         _ hooks: Configuration.Hooks, nodeName: String, daemonState: DaemonState, logger: Logger,
         dropPrivileges: @escaping @Sendable () -> SystemError? = { Capabilities.dropAll() }
@@ -41,7 +41,7 @@ final class HookRunner: ThreadService {
         wakeUp = try EventFD()
     }
 
-    /// Notes what happened, and has the hook that belongs to it run soon; never blocks.
+    /// Enqueues the hook for this event, if there is one. Never blocks.
     func enqueueHook(_ event: Event, on nodeID: NodeID) {
         guard case .transition(let address, let from, let to, let reason) = event,
             let call = HookCall(address.ip, from: from, to: to, reason), !call.kind.command(in: hooks).isEmpty
@@ -91,7 +91,7 @@ final class HookRunner: ThreadService {
         }
     }
 
-    /// Starts whatever may run now; or nothing, and says so.
+    /// Starts every hook that may run now. If privileges couldn't be dropped, reports each as not started instead.
     private func startPending(_ supervisor: inout HookSupervisor, unless privilegeError: SystemError?) {
         while let call = supervisor.queue.next() {
             let now = MonotonicClock.now()
@@ -112,7 +112,7 @@ final class HookRunner: ThreadService {
         }
     }
 
-    /// Looks after what runs: its output, its end, its deadline.
+    /// Logs the output of running hooks, enforces their deadlines and reports those that have exited.
     private func pollRunning(_ supervisor: inout HookSupervisor) {
         let now = MonotonicClock.now()
         for index in supervisor.runs.indices.reversed() {

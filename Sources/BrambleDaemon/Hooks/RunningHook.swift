@@ -1,20 +1,20 @@
 internal import LinuxPlatform
 internal import Wire
 
-/// A hook that runs.
+/// A running hook process, with its deadline and output.
 struct RunningHook {
     let call: HookCall
     let child: ChildProcess
     let startedAt: Instant
-    /// When it is asked to end, and then ended by force; nil when both have been done.
+    /// When the process is next signalled: first to terminate, then to kill it. Nil after both.
     private(set) var deadline: Instant?
     private var hasTimedOut = false
     private var output = HookOutputBuffer()
     private(set) var isOutputClosed = false
-    /// Whether the poller tells when it has ended; else it is looked after now and then.
+    /// Whether the poller reports the process's output and exit. If not, the process is polled periodically.
     var isWatched = false
 
-    /// How long a program that was asked to end may take to do so.
+    /// The time between asking the process to terminate and killing it.
     static let gracePeriod = Duration.seconds(1)
 
     init(_ call: HookCall, _ child: ChildProcess, at now: Instant, deadline: Instant) {
@@ -24,7 +24,8 @@ struct RunningHook {
         self.deadline = deadline
     }
 
-    /// The lines that have come; a few thousand bytes at a time, so that one that prints without end stops no other.
+    /// Reads new output lines, a few thousand bytes at a time, so that a hook that prints endlessly can't starve
+    /// others.
     mutating func readLines() -> [String] {
         guard !isOutputClosed else { return [] }
         guard let bytes = child.read() else {
@@ -34,7 +35,7 @@ struct RunningHook {
         return output.append(bytes)
     }
 
-    /// The rest of its output, when it has ended.
+    /// Reads the remaining output after the process has exited.
     mutating func readRemainingLines() -> [String] {
         var lines: [String] = []
         for _ in 0..<16 {
@@ -46,7 +47,7 @@ struct RunningHook {
         return output.droppedLineCount > 0 ? lines + ["… and \(output.droppedLineCount) more lines"] : lines
     }
 
-    /// Asks it to end when its time is up, and a little later ends it.
+    /// Asks the process to terminate at its deadline, and kills it after the grace period.
     mutating func enforceDeadline(at now: Instant) {
         guard let due = deadline, due <= now else { return }
         child.terminate(force: hasTimedOut)
@@ -54,24 +55,24 @@ struct RunningHook {
         hasTimedOut = true
     }
 
-    /// How it ended; nil while it runs.
+    /// Returns how the process ended; nil while it runs.
     func outcome() -> HookResult.Outcome? {
         guard let termination = child.reap(killingGroup: hasTimedOut) else { return nil }
         return hasTimedOut ? .timedOut : .init(termination)
     }
 }
 
-/// What the thread of the hooks has before it: what waits, what runs, and how to hear of either.
+/// The hook thread's state: pending calls, running processes, and the poller that watches both.
 struct HookSupervisor {
     var queue = HookQueue()
     var runs: [RunningHook] = []
-    /// The ID of this node, as the last note gave it: it takes a new one when another has its own.
+    /// This node's ID as of the latest call. It changes if another node has the same ID.
     var nodeID = ""
     private let poller: Poller
 
     private static let inboxToken = Poller.Token(0)
     private static let childToken = Poller.Token(1)
-    /// How often a child is looked after that the poller does not watch.
+    /// The polling interval for a process that the poller doesn't watch.
     private static let pollInterval = Duration.milliseconds(20)
 
     init(wakeUp: EventFD) throws(SystemError) {
@@ -79,7 +80,7 @@ struct HookSupervisor {
         try poller.add(wakeUp.descriptor, token: Self.inboxToken)
     }
 
-    /// Watches over a run.
+    /// Adds a running hook and registers its descriptors with the poller.
     mutating func add(_ run: RunningHook) {
         var run = run
         let descriptors = [run.child.outputDescriptor, run.child.exitDescriptor].compactMap(\.self)
@@ -88,7 +89,7 @@ struct HookSupervisor {
         runs.append(run)
     }
 
-    /// A run has ended.
+    /// Removes a finished hook and lets the next call for its address run.
     mutating func remove(_ index: Int) -> RunningHook {
         let run = runs.remove(at: index)
         try? poller.remove(run.child.outputDescriptor)
@@ -97,7 +98,7 @@ struct HookSupervisor {
         return run
     }
 
-    /// Waits until there is something to do.
+    /// Blocks until there is a new call, output, an exit or a deadline.
     func wait() throws(SystemError) {
         for run in runs where run.isOutputClosed { try? poller.remove(run.child.outputDescriptor) }
         let needsPolling = runs.contains { !$0.isWatched }

@@ -10,7 +10,8 @@ internal import UnixSignals
 internal import WebServer
 internal import Wire
 
-/// A daemon that can start: its configuration is good, its identity and its store are there.
+/// Creates and runs the daemon's services. An instance exists only once the configuration is valid and the identity and
+/// object store are open.
 struct Bootstrap {
     private let configuration: Configuration
     private let readResult: Configuration.LoadResult
@@ -21,9 +22,10 @@ struct Bootstrap {
     private let files: NodeFiles
     private let store: ObjectStore
 
-    /// Reads the configuration and opens what the node keeps on disk; raises the boot counter.
+    /// Reads the configuration, opens the node's files and increments the boot counter.
     ///
-    /// Nothing on disk changes if another program has what the node needs: a daemon that waits tries again and again.
+    /// Nothing on disk changes if another program has the gossip port or the control socket, because fallback mode
+    /// retries this indefinitely.
     init(_ file: ConfigurationFile, threshold: LogThreshold, logger: Logger) throws(StartupError) {
         let readResult = file.read()
         guard let configuration = readResult.effectiveConfiguration() else { throw StartupError(readResult) }
@@ -56,21 +58,21 @@ struct Bootstrap {
         }
     }
 
-    /// Takes the UDP port and the control socket, and lets them go again.
+    /// Checks that the UDP port and the control socket are free, by binding and releasing them.
     static func checkSocketsAvailable(_ configuration: Configuration) throws(SystemError) {
         _ = try GossipSocket(port: configuration.cluster.port)
         _ = try ControlServer(path: configuration.node.controlSocket)
     }
 
-    /// Runs all services until the daemon is told to stop. On the way out they end in reverse order: the node
-    /// thread resigns first, the web server finishes its requests last.
+    /// Runs all services until the daemon is told to stop. They stop in reverse order, so the node thread resigns
+    /// before the web server finishes its requests.
     func run() async throws {
         let daemonState = DaemonState()
         publishConfigurationState(daemonState)
         publishKeyState(daemonState)
         let site = ServedSite()
         let savedSiteState = files.loadSharedState()
-        // Until the node has heard the others, it does not know whether its release is the current one.
+        // Until the node has heard from its peers, it doesn't know whether its release is current.
         site.setSuspensionReason(SiteAccess.awaitingPeers.unavailableMessage)
         let active = try? store.active
         let holder = ReleaseManager(
@@ -170,9 +172,9 @@ struct Bootstrap {
                 reloader: reloader, hooks: hooks, names: names, drain: drain, site: site, activator: activator,
                 fetcher: fetcher, apps: apps, programs: programs, shutdown: shutdown, logger: logger))
         let all: [ServiceGroupConfiguration.ServiceConfiguration?] = [
-            // Ends last of all: it hears of the last requests.
+            // Stops last, so that it logs the last requests.
             log.map { .init(service: $0) },
-            // It has the time that the web server takes to finish what it has begun.
+            // Hooks keep running while the web server drains.
             .init(service: hooks),
             .init(service: KeptAliveService(names)),
             .init(service: KeptAliveService(StartupMemoryCleanup())),
@@ -200,7 +202,7 @@ struct Bootstrap {
         do {
             try await group.run()
         } catch let error where shutdown.isFinal {
-            // It was told to end, and so it does, however that went.
+            // A stop was requested, so exit despite the error.
             logger.warning("some parts of bramble didn't stop properly: \(error)")
         } catch var startupError as StartupError {
             startupError.readResult = startupError.readResult ?? readResult
@@ -212,7 +214,7 @@ struct Bootstrap {
                     + "Bramble. Please report it, with the line before this one in the log",
                 retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
         } catch let error where !(error is CancellationError) {
-            // Whatever ends the services: the daemon stays, says so, and tries again.
+            // After any other error, the daemon stays up, reports it and retries.
             throw StartupError("\(error)", retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
         }
     }
@@ -242,7 +244,7 @@ struct Bootstrap {
         }
     }
 
-    /// The lifecycle's own messages speak of services, which is no one's word here.
+    /// A logger that hides ServiceLifecycle's routine messages, whose "services" would confuse users.
     private var lifecycleLogger: Logger {
         var filtered = logger
         filtered.logLevel = .warning

@@ -7,7 +7,7 @@ internal import UnixSignals
 internal import WebServer
 internal import Wire
 
-/// Collects the wishes to read the configuration anew, from wherever they come.
+/// Coalesces requests to reload the configuration, and reads and validates the file.
 final class ConfigurationReloader: Sendable {
     private let file: ConfigurationFile
     private let current: Mutex<Configuration>
@@ -28,22 +28,22 @@ final class ConfigurationReloader: Sendable {
         (requests, requestContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
-    /// Asks for the configuration to be read anew.
+    /// Requests a reload, which `ReloadService` performs.
     func requestReload() { requestContinuation.yield() }
 
-    /// What came of reading the file anew.
+    /// The result of reading the file again.
     enum Outcome {
-        /// The file is good: what changed, and what else to say about it.
+        /// The file is valid: the new configuration, its changes and any warnings.
         case accepted(Configuration, [SettingChange], warnings: [ConfigurationProblem])
-        /// It is not; the configuration before stays in force.
+        /// The file is invalid, so the previous configuration still applies.
         case rejected([ConfigurationProblem])
     }
 
-    /// Reads the file. A bad one changes nothing.
+    /// Reads the file and makes it the current configuration. An invalid file changes nothing.
     func read() -> Outcome {
         let readResult = file.read()
         guard let configuration = readResult.configuration else { return .rejected(readResult.problems) }
-        // A node that has paired needs none in the file.
+        // A node that got its key by pairing needs none in the file.
         let needsKey = current.withLock { $0.cluster.sealingKeys != nil } || !configuration.cluster.allowsPairing
         guard configuration.cluster.sealingKeys != nil || !needsKey else { return .rejected([keyRemovedProblem]) }
         threshold.set(configuration.log.level)
@@ -69,8 +69,8 @@ final class ConfigurationReloader: Sendable {
     }
 }
 
-/// Reads the configuration anew when it is asked to, by SIGHUP or through the control socket, and applies what can
-/// change in a running node. The site's directory is read anew too.
+/// Reloads the configuration on SIGHUP or a control request, and applies the settings that can change at run time. It
+/// also publishes the site directory again.
 struct ReloadService: Service {
     private let reloader: ConfigurationReloader
     private let publisher: FolderPublisher
@@ -119,7 +119,7 @@ struct ReloadService: Service {
             logger.error("the old settings still apply")
             daemonState.recordConfiguration(problems: problems, isRejected: true)
         case .accepted(let configuration, let changes, let warnings):
-            // Before all that takes time: a page that is to be private is so at once.
+            // Before any slow step, so that newly private pages are protected immediately.
             privatePages.setAreas(configuration.protect.map { PrivateArea($0) })
             for warning in warnings { logger.warning("\(warning)") }
             for change in changes { logger.notice("\(change)") }

@@ -5,13 +5,13 @@ internal import ServiceLifecycle
 internal import Settings
 internal import Wire
 
-/// The control socket of a daemon that cannot start: `bramble status` says why, as the page does.
+/// Serves the control socket in fallback mode, so that `bramble status` shows why the daemon can't start.
 struct FallbackControlService: Service {
     private let path: String
     private let report: StatusReport
     private let stop: EventFD
 
-    /// Nil when the system refuses what is needed; the page and the log still tell.
+    /// Returns nil if the wake-up descriptor can't be created. The page and the log still show the error.
     init?(_ configuration: Configuration, problems: [String]) {
         guard let stop = try? EventFD() else { return nil }
         self.stop = stop
@@ -27,7 +27,7 @@ struct FallbackControlService: Service {
         _ = await thread.value()
     }
 
-    /// Ends at once where the socket cannot be had: another daemon has it, and answers there itself.
+    /// Serves requests until `stop` is signalled. Throws immediately if another daemon has the socket.
     private static func serve(_ path: String, _ report: StatusReport, until stop: EventFD) throws(SystemError) {
         let stopToken = Poller.Token(0)
         let poller = try Poller()

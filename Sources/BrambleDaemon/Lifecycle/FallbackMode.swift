@@ -8,7 +8,7 @@ internal import UnixSignals
 internal import WebServer
 internal import Wire
 
-/// What a daemon does that cannot start: it serves a page that says why, shows it on the lights, and looks again.
+/// Runs while the daemon can't start: serves a page with the error, shows it on the lights and waits for a retry.
 struct FallbackMode {
     private let startupError: StartupError
     private let file: ConfigurationFile
@@ -20,8 +20,8 @@ struct FallbackMode {
         self.logger = logger
     }
 
-    /// Waits.
-    /// - Returns: true when it is worth trying again, false when the daemon was told to stop.
+    /// Runs until the retry condition is met or the daemon is told to stop.
+    /// - Returns: true to try starting again, false to exit.
     func run() async throws -> Bool {
         let problems = startupError.problems
         let configuration = startupError.configuration
@@ -38,13 +38,13 @@ struct FallbackMode {
             metrics: { "" }, warnings: { problems },
             status: { NodeEndpointProvider.json(StatusBuilder.notRunningReport(problems, configuration)) })
         Systemd.notify(.ready, .status(text))
-        // Who ended before may have asked for more time.
+        // Reset the watchdog interval, which the preceding shutdown may have extended.
         if let interval = Systemd.watchdogInterval() { Systemd.notify(.watchdogInterval(interval), .watchdog) }
         let web = WebService(
             configuration.http, site: site, endpoints: endpoints, daemonState: daemonState, logger: logger)
         var lifecycleLogger = logger
         lifecycleLogger.logLevel = .warning
-        // With a file that is no good, at the usual place; where another daemon is, that one stays.
+        // An invalid file falls back to the default socket path. If another daemon has the socket, it keeps it.
         let control = FallbackControlService(configuration, problems: problems)
         let group = ServiceGroup(
             configuration: ServiceGroupConfiguration(
@@ -60,24 +60,24 @@ struct FallbackMode {
     }
 }
 
-/// Watches for the obstacle to go away.
+/// Waits until the configuration file changes or the retry delay of a `StartupError` has passed.
 final class StartupRetryMonitor: Service {
     private let retry: StartupError.RetryCondition
     private let initialReadResult: Configuration.LoadResult
     private let file: ConfigurationFile
     private let retryFlag = Mutex(false)
 
-    /// How often the file is looked at.
+    /// How often the configuration file is read.
     private static let pollInterval = Duration.seconds(2)
 
-    /// Starts from what the file said when the obstacle was met: it may have changed since.
+    /// Compares with the file as it was when the error occurred, because it may have changed since.
     init(_ startupError: StartupError, file: ConfigurationFile) {
         retry = startupError.retry
         initialReadResult = startupError.readResult ?? file.read()
         self.file = file
     }
 
-    /// Whether it is worth trying again.
+    /// Whether the retry condition has been met.
     var shouldRetry: Bool { retryFlag.withLock { $0 } }
 
     func run() async throws {
@@ -103,7 +103,7 @@ final class StartupRetryMonitor: Service {
     }
 }
 
-/// Keeps up with the networks around a daemon that cannot start: people in them get to read the reason.
+/// Keeps the list of local networks current in fallback mode, so that clients in them may see the error.
 private struct FallbackNetworkService: Service {
     let daemonState: DaemonState
 
@@ -117,7 +117,7 @@ private struct FallbackNetworkService: Service {
     }
 }
 
-/// The lights of a daemon that cannot start.
+/// Shows the "cannot serve" signal on the lights in fallback mode.
 private struct FallbackLightsService: Service {
     private let configuration: Configuration
     private let daemonState: DaemonState

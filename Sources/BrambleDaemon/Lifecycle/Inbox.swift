@@ -2,11 +2,11 @@ internal import LinuxPlatform
 internal import Synchronization
 internal import Wire
 
-/// What one of our threads is to do, for others to change: behind a lock that nobody holds while working. And the word that
-/// the thread has ended, for who must not leave before.
+/// A worker thread's pending work, behind a lock that is never held while working. It also signals the thread's exit to
+/// callers that must wait for it.
 final class Inbox<Content: Sendable>: Sendable {
     private let content: Mutex<Content>
-    /// To be watched, or waited for, by the thread that works. To be cleared before it looks.
+    /// Signalled by `post`. The worker waits on it, and must clear it before reading the content.
     let wakeUp: EventFD
     private let stopped: EventFD
 
@@ -16,19 +16,19 @@ final class Inbox<Content: Sendable>: Sendable {
         stopped = try EventFD()
     }
 
-    /// Changes what is to be done, and wakes the thread.
+    /// Changes the pending work and wakes the worker.
     func post(_ change: (inout Content) -> Void) {
         content.withLock { change(&$0) }
         wakeUp.signal()
     }
 
-    /// Looks at it, or takes something out, and wakes nobody.
+    /// Reads or changes the content under the lock, without waking the worker.
     func withLock<Value: Sendable>(_ body: (inout Content) -> Value) -> Value { content.withLock { body(&$0) } }
 
-    /// The thread has ended: its last word.
+    /// Signals that the worker has exited. This must be its last call.
     func markStopped() { stopped.signal() }
 
-    /// Waits until the thread has ended, or until the instant has come; says whether it has.
+    /// Waits until the worker has exited or the deadline has passed. Returns whether it has exited.
     @discardableResult
     func waitForStop(until deadline: Instant) -> Bool { stopped.wait(until: deadline) }
 }

@@ -7,16 +7,15 @@ internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// Writes the node's own files on a thread of its own: peers, keys, lease, pairing, what all nodes
-/// share, whether the node is out of service, and a new identity. A card may take a second to sync, and the node thread has none
-/// to give.
+/// Writes the node's state files on its own thread: peers, keys, lease, pairing, shared records, drain state and
+/// identity. An SD card may take a second to sync, which is too long for the node thread to wait.
 final class NodeFileWriter: ThreadService {
     private let files: NodeFiles
     private let logger: Logger
     private let pending = Mutex(PendingWrites())
     private let wakeUp: EventFD
 
-    /// What waits to be kept. Newer things replace older ones.
+    /// The writes that are queued. A newer value replaces an older one.
     private struct PendingWrites: Sendable {
         var peers: [KnownPeer]?
         var isDraining: Bool?
@@ -29,19 +28,19 @@ final class NodeFileWriter: ThreadService {
         var isStopping = false
     }
 
-    /// Keys to be kept, and whom to tell whether they are.
+    /// A key ring to write, and the callback for the result.
     private struct KeysWrite: Sendable {
         let ring: KeyRing?
         let completion: @Sendable (Bool) -> Void
     }
 
-    /// The same of pairing.
+    /// A pairing file to write, and the callback for the result.
     private struct PairingWrite: Sendable {
         let file: PairingFile
         let completion: @Sendable (Bool) -> Void
     }
 
-    /// The same of what all nodes share.
+    /// Encoded shared records to write, and the callback for the result.
     private struct SiteWrite: Sendable {
         let bytes: [UInt8]
         let completion: @Sendable (Bool) -> Void
@@ -53,35 +52,36 @@ final class NodeFileWriter: ThreadService {
         wakeUp = try EventFD()
     }
 
-    /// Has these peers kept, soon. What waited to be kept before is forgotten: a newer list replaces it.
+    /// Queues a write of the known peers, replacing any queued list.
     func save(_ peers: [KnownPeer]) { enqueue { $0.peers = peers } }
 
-    /// Has it kept, soon, whether the node is out of service.
+    /// Queues a write of whether the node is out of service.
     func save(isDraining: Bool) { enqueue { $0.isDraining = isDraining } }
 
-    /// Has it kept, soon, which apps are out of service on this node.
+    /// Queues a write of the apps that are out of service on this node.
     func save(drainedApps: Set<String>) { enqueue { $0.drainedApps = drainedApps } }
 
-    /// Has this record of the cluster's lease kept, soon.
+    /// Queues a write of the cluster's DHCP lease.
     func save(_ lease: LeaseRecord) { enqueue { $0.lease = lease } }
 
-    /// Has the cluster's keys kept, soon, or with nil set aside; then says whether they are. Of those that waited nothing
-    /// is said.
+    /// Queues a write of the cluster keys; nil sets the stored keys aside. `completion` receives whether that
+    /// succeeded, and isn't called if a later write replaces this one.
     func save(_ ring: KeyRing?, then completion: @escaping @Sendable (Bool) -> Void) {
         enqueue { $0.keys = KeysWrite(ring: ring, completion: completion) }
     }
 
-    /// Has this of pairing kept, soon, and after the keys that wait; then says whether it is.
+    /// Queues a write of the pairing file, after any queued keys. `completion` receives whether it succeeded.
     func save(_ pairing: PairingFile, then completion: @escaping @Sendable (Bool) -> Void) {
         enqueue { $0.pairing = PairingWrite(file: pairing, completion: completion) }
     }
 
-    /// Has this kept, soon, of what all nodes share; then says whether it is. Of what waited nothing is said.
+    /// Queues a write of the shared records. `completion` receives whether it succeeded, and isn't called if a later
+    /// write replaces this one.
     func save(site bytes: [UInt8], then completion: @escaping @Sendable (Bool) -> Void) {
         enqueue { $0.site = SiteWrite(bytes: bytes, completion: completion) }
     }
 
-    /// Has the node's identity replaced by a new one, and hands it over.
+    /// Queues the creation of a new node identity, which is passed to `completion`.
     func renewIdentity(then completion: @escaping @Sendable (RenewedIdentity) -> Void) {
         enqueue { $0.identityCompletion = completion }
     }
@@ -106,7 +106,7 @@ final class NodeFileWriter: ThreadService {
         }
     }
 
-    /// Writes all that waits. Whether it was the last.
+    /// Performs all queued writes. Returns whether the thread should exit.
     func flush() -> Bool {
         let batch = pending.withLock { queued in
             defer { queued = PendingWrites(isStopping: queued.isStopping) }
@@ -116,12 +116,12 @@ final class NodeFileWriter: ThreadService {
         let isDrainStateSaved = batch.isDraining.map(write(isDraining:)) ?? true
         if let apps = batch.drainedApps { write(drainedApps: apps) }
         if let lease = batch.lease { write(lease) }
-        // The shared records say the same of the node's service, and never before this: see `Node.restoreDraining`.
+        // The shared records also contain the drain state and must never be written first; see `Node.restoreDraining`.
         if let site = batch.site { isDrainStateSaved ? write(site) : site.completion(false) }
-        // A record of pairing without the keys that go with it would name another cluster than they do.
+        // Without its keys, the pairing record would name a different cluster than the stored keys do.
         let areKeysSaved = batch.keys.map(write) ?? true
         if let pairing = batch.pairing { areKeysSaved ? write(pairing) : pairing.completion(false) }
-        // The last of all: what was kept for the old one does not undo it.
+        // Last, so that writes queued for the old identity can't undo the new one.
         if let completion = batch.identityCompletion { completion(renewIdentity()) }
         return batch.isStopping
     }
@@ -132,7 +132,7 @@ final class NodeFileWriter: ThreadService {
             return true
         } catch {
             logger.warning("\(error) After a restart, this node will be \(isDraining ? "in" : "out of") service again.")
-            // It is tried again with the next that is to be kept of the site.
+            // Retry with the next write of the shared records.
             pending.withLock { $0.isDraining = $0.isDraining ?? isDraining }
             return false
         }
@@ -159,7 +159,7 @@ final class NodeFileWriter: ThreadService {
             return true
         } catch {
             logger.error("\(error)")
-            // Nobody asks again that those of a former cluster be set aside.
+            // Requeue the request to set a former cluster's keys aside, because no caller repeats it.
             if keys.ring == nil { pending.withLock { $0.keys = $0.keys ?? keys } }
             keys.completion(false)
             return false
@@ -199,7 +199,7 @@ final class NodeFileWriter: ThreadService {
         do {
             return try files.renewIdentity()
         } catch {
-            // Without a file for it the new ID lasts for this run only, which is better than two nodes with one.
+            // An unsaved ID lasts only for this run, which is still better than two nodes with the same ID.
             logger.error("\(error)")
             var random = SystemRandomNumberGenerator()
             let session = Session(node: NodeID(using: &random), bootCounter: 1, salt: random.next())

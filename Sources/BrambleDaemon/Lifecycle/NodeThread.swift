@@ -2,11 +2,11 @@ internal import LinuxPlatform
 internal import Logging
 internal import ServiceLifecycle
 
-/// The node thread as a service: it starts the thread, asks it to stop, and waits until it has.
+/// The service that runs `NodeLoop` on a real-time thread.
 struct NodeThread: ThreadService {
     private let setup: NodeSetup
 
-    /// Among the real-time threads this one is in nobody's way: it sleeps nearly always, and needs microseconds.
+    /// This thread doesn't starve other real-time threads: it mostly sleeps, and runs for microseconds.
     private static let realTimePriority: Int32 = 20
 
     init(_ setup: NodeSetup) { self.setup = setup }

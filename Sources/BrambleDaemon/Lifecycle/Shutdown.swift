@@ -1,32 +1,33 @@
 internal import LinuxPlatform
 internal import Synchronization
 
-/// Why the services end, and what the service manager is told of it.
+/// Tracks why the services are stopping, and notifies systemd.
 ///
-/// That the daemon stops is said only when it was asked to: from then on its time is counted, and it is killed if it lives
-/// longer. When a service fails, the others end as well, and the daemon begins anew: it is as ready as before.
+/// `STOPPING=1` is sent only for a requested stop, because it starts systemd's kill timeout. When a service fails, the
+/// others stop too and the daemon restarts in the same process, so systemd must still see it as ready.
 final class Shutdown: Sendable {
     private enum Reason { case requested, failure }
 
     private let reason = Mutex<Reason?>(nil)
-    /// The longest that the services may take.
+    /// The maximum time that the services may take to stop.
     private let maxDuration: Duration
 
     init(maxDuration: Duration) { self.maxDuration = maxDuration }
 
-    /// Whether the services are to end.
+    /// Whether the services are stopping.
     var isInProgress: Bool { reason.withLock { $0 != nil } }
 
-    /// Whether the daemon ends with them.
+    /// Whether the daemon exits afterwards, rather than restarting.
     var isFinal: Bool { reason.withLock { $0 == .requested } }
 
-    /// The daemon was asked to stop.
+    /// Records that the daemon was asked to stop.
     func startFinalStop() {
         reason.withLock { $0 = .requested }
         Systemd.notify(.stopping, .status("resigning"), .extendTimeout(maxDuration))
     }
 
-    /// A service has failed. Until the next ones have begun nobody makes full turns, which must not look like hanging.
+    /// Records that a service has failed. Extends the watchdog interval, because no self-check runs until the services
+    /// have restarted.
     func startRestart() {
         let isFirst = reason.withLock { reason in
             defer { reason = reason ?? .failure }

@@ -2,19 +2,18 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// The keys that a node starts with: those that its configuration names, those that it has kept since they were rotated, and
-/// the one that it has agreed on by pairing.
+/// The cluster keys that a node starts with: from its configuration, from earlier rotations, or from pairing.
 struct StartupKeys {
-    /// The keys of the file, or where it names none that of the cluster.
+    /// The configured keys, or the key from the pairing record if none is configured.
     let sealingKeys: SealingKeys
-    /// The keys in force, since they were rotated.
+    /// The stored key ring; nil unless the keys have been rotated.
     private(set) var ring: KeyRing?
-    /// What it needs to pair; nil where nobody is let in.
+    /// The pairing setup; nil if this node admits no others.
     private(set) var pairing: PairingSetup?
-    /// What people should know.
+    /// Warnings for the log and the status.
     private(set) var warnings: [String] = []
 
-    /// Reads what the node keeps, and has on the disk what follows from it.
+    /// Loads the stored keys, reconciles them with the configuration and saves the result.
     init(_ configuration: Configuration, _ files: NodeFiles) throws(NodeFilesError) {
         if let configuredKeys = configuration.cluster.sealingKeys {
             sealingKeys = configuredKeys
@@ -36,11 +35,11 @@ struct StartupKeys {
         }
     }
 
-    /// The keys that the node keeps, if they are in force beside those of the file.
+    /// Loads the stored key ring and merges in the configured keys. A ring from another cluster is set aside.
     private mutating func loadKeyRing(_ files: NodeFiles) {
         do throws(NodeFilesError) {
             guard let stored = try files.loadKeyRing() else { return }
-            // Keys that are not on the disk are not used.
+            // Use the stored ring until the merged one is safely on disk.
             ring = stored
             let (merged, keyStatus) = stored.applying(file: sealingKeys)
             if keyStatus == .foreign {
@@ -54,7 +53,8 @@ struct StartupKeys {
         }
     }
 
-    /// What is kept of pairing follows the configuration, so that no former group comes back when it names no key any more.
+    /// Updates the pairing record to the configured key, so that the node doesn't rejoin a former cluster if the key is
+    /// later removed from the configuration.
     private mutating func reconcilePairing(_ configuration: Configuration, _ files: NodeFiles) {
         do throws(NodeFilesError) {
             let record = PairingRecord(configured: ring?.newest.key ?? sealingKeys.newest)
@@ -69,7 +69,7 @@ struct StartupKeys {
         }
     }
 
-    /// The file named the key once. Whoever has taken the line away may have done so by mistake.
+    /// Closes pairing and warns, because the key may have been removed from the configuration by mistake.
     private mutating func handleRemovedKey() {
         pairing?.record.state = .closed
         warnings.append(Self.keyRemovedWarning)

@@ -1,9 +1,9 @@
 internal import LinuxPlatform
 internal import ServiceLifecycle
 
-/// Gives back the memory that only the start needed.
+/// Releases the memory of code that only startup needed.
 struct StartupMemoryCleanup: Service {
-    /// By then the site is served and the node has found the others.
+    /// By then the site is served and the node has found its peers.
     private static let delay = Duration.seconds(15)
 
     func run() async throws {

@@ -3,20 +3,20 @@ internal import ServiceLifecycle
 internal import Synchronization
 internal import Wire
 
-/// A service whose work is done by one thread.
+/// A service that runs on its own dedicated thread.
 protocol ThreadService: Service {
-    /// What the work comes to.
+    /// The value that the thread returns.
     associatedtype ThreadResult: Sendable
     /// The thread's name.
     var threadName: String { get }
-    /// The work, on its thread.
+    /// The thread's body.
     func threadMain() -> ThreadResult
-    /// Asks the work to end; called on any thread, and perhaps twice.
+    /// Asks `threadMain` to return. May be called from any thread, and more than once.
     func requestStop()
 }
 
 extension ThreadService {
-    /// Starts the thread, asks it to end when the service is to, and waits until it has.
+    /// Starts the thread, requests a stop on graceful shutdown or cancellation, and waits for the thread to exit.
     func runThread() async throws -> ThreadResult {
         let thread = try NamedThread(name: threadName) { threadMain() }
         return await withTaskCancellationHandler {
@@ -34,8 +34,8 @@ extension ThreadService {
 extension ThreadService where ThreadResult == Void {
     func run() async throws { try await runThread() }
 
-    /// The same for work that writes to a disk. A stop must not wait for a card that does not answer any more: after `patience`, what it
-    /// has not taken is left.
+    /// Like `runThread()`, for threads that write to disk. Shutdown must not hang on an unresponsive SD card, so the
+    /// thread and its unwritten data are abandoned after `timeout`.
     func runThread(stopTimeout timeout: Duration) async throws {
         let exited = AtomicFlag()
         _ = try NamedThread(name: threadName) {
@@ -45,14 +45,14 @@ extension ThreadService where ThreadResult == Void {
         try? await gracefulShutdown()
         requestStop()
         let deadline = MonotonicClock.now().advanced(by: timeout)
-        // In a task of its own, for this one may have been cancelled.
+        // Wait in a new task, because this one may have been cancelled.
         await Task {
             while !exited.isSet, MonotonicClock.now() < deadline { try? await Task.sleep(for: .milliseconds(10)) }
         }.value
     }
 }
 
-/// Says once, to any thread, that something has happened.
+/// A thread-safe flag that can only be set.
 private final class AtomicFlag: Sendable {
     private let value = Atomic(false)
 

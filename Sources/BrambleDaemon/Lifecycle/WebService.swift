@@ -5,8 +5,8 @@ internal import Settings
 internal import Synchronization
 internal import WebServer
 
-/// The web server, tried again for as long as it cannot listen: a taken port is a reason not to lead, not a reason to
-/// end.
+/// Runs the web server, and retries while it can't bind. A port in use keeps the node from leading, but doesn't stop
+/// the daemon.
 struct WebService: Service {
     private let http: Configuration.HTTP
     private let tls: HTTPServer.HTTPSConfiguration?
@@ -65,13 +65,14 @@ struct WebService: Service {
                         $0.httpProblem = nil
                     }
                 }
-                // Not the server itself: it holds the facts, which would then hold each other for ever.
+                // Capture the reader rather than the server, which references `DaemonState` and would form a retain
+                // cycle.
                 let traffic = server.trafficReader
                 let (apps, limit) = (apps, http.drainTimeout)
                 daemonState.update {
                     $0.readTraffic = { [weak drain] in
                         var now = traffic()
-                        // What apps answer for other nodes gets as much time as this node's own visitors.
+                        // App requests proxied from other nodes get the same drain timeout as this node's own clients.
                         if let time = drain?.timeOutOfService, time < limit {
                             now.requestsInFlight += apps.inboundTunnelCount()
                         }
@@ -92,7 +93,7 @@ struct WebService: Service {
         }
     }
 
-    /// Waits a while; false if the daemon is stopping.
+    /// Sleeps for the retry delay. Returns false if the daemon is stopping.
     private func waitBeforeRetry() async -> Bool {
         do {
             try await cancelWhenGracefulShutdown { try await Task.sleep(for: Self.bindRetryDelay) }
@@ -104,7 +105,7 @@ struct WebService: Service {
 }
 
 extension HTTPServer.Configuration {
-    /// How much visitors may ask of the node, as the settings say.
+    /// Applies the configured limits and timeouts for clients.
     fileprivate mutating func apply(_ limits: Configuration.HTTP.Limits) {
         (maximumConnections, maximumConnectionsPerClient) = (limits.maxConnections, limits.maxConnectionsPerClient)
         (headTimeout, idleTimeout) = (limits.requestTimeout, limits.idleTimeout)
@@ -114,21 +115,21 @@ extension HTTPServer.Configuration {
 }
 
 extension PrivateArea {
-    /// What the settings say.
+    /// Creates a password-protected area from its configuration.
     init(_ area: Configuration.ProtectedArea) {
         self.init(path: area.path, users: area.users.mapValues { PasswordHash($0) })
     }
 }
 
-/// Has the web server finish with its clients, or lets them stay again; for any thread, and without waiting.
+/// Starts and ends the draining of the web server's connections. Thread-safe and non-blocking.
 final class DrainSwitch: Sendable {
-    /// What it is turned to.
+    /// How the web server drains.
     enum Mode {
         case off
-        /// An address has moved: clients come anew when they have what they asked for, however long that takes; whoever
-        /// is at another address of this node loses nothing.
+        /// An address has moved. Connections close after their current response, without a time limit, so clients of
+        /// this node's other addresses lose nothing.
         case unbounded
-        /// The node goes out of service: what is not finished in time is ended.
+        /// The node is going out of service. Requests that don't finish in time are cut off.
         case bounded
     }
 
@@ -140,7 +141,7 @@ final class DrainSwitch: Sendable {
 
     private let state = Mutex(State())
 
-    /// The server that runs; a new one finds the switch as it is.
+    /// The running server. A newly assigned server gets the current mode.
     var server: HTTPServer? {
         get { state.withLock { $0.server } }
         set {
@@ -151,10 +152,10 @@ final class DrainSwitch: Sendable {
         }
     }
 
-    /// For how long the node has been out of service; nil if it isn't.
+    /// How long the node has been out of service; nil if it is in service.
     var timeOutOfService: Duration? { state.withLock { $0.boundedSince?.duration(to: .now) } }
 
-    /// Turns it.
+    /// Sets the drain mode and applies it to the running server.
     func set(_ mode: Mode) {
         state.withLock {
             $0.mode = mode

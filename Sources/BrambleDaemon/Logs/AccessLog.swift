@@ -7,7 +7,8 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// Writes requests to a file or to the journal, on a thread of its own. It writes every few seconds: each write wears out a card a little.
+/// Writes the access log to a file or the journal, on its own thread. Writes are batched every few seconds to reduce SD
+/// card wear.
 final class AccessLog: ThreadService {
     private struct Queue {
         var entries: [AccessLogEntry] = []
@@ -22,11 +23,11 @@ final class AccessLog: ThreadService {
     private let queue = Mutex(Queue())
     private let wakeUp: EventFD
 
-    /// How many requests may wait to be written: some megabytes.
+    /// The maximum number of queued entries: a few megabytes.
     private static let capacity = 10_000
     private static let flushInterval = Duration.seconds(3)
 
-    /// Nil if nobody wants a log.
+    /// Returns nil if the access log is off.
     init?(_ http: Configuration.HTTP, daemonState: DaemonState, logger: Logger) throws(SystemError) {
         guard http.accessLog != "off" else { return nil }
         destination = http.accessLog
@@ -35,7 +36,7 @@ final class AccessLog: ThreadService {
         wakeUp = try EventFD()
     }
 
-    /// Has a request written soon. Never waits for the disk.
+    /// Queues an entry. Never waits for the disk.
     func add(_ entry: AccessLogEntry) {
         let isFirst = queue.withLock { queue in
             guard queue.entries.count < Self.capacity else {
@@ -80,16 +81,16 @@ final class AccessLog: ThreadService {
         }
     }
 
-    /// Says what is wrong if that isn't possible.
+    /// Writes a batch. Returns an error message on failure.
     private func write(_ queue: Queue) -> String? {
         guard !queue.entries.isEmpty else { return nil }
         if queue.droppedCount > 0 {
             logger.warning("\(queue.droppedCount) requests are missing in the access log: there were too many")
         }
         let lines = queue.entries.map { formatter.line($0) + "\n" }.joined()
-        // Past the daemon's own log: that has room for some hundred lines, and leaves out what isn't important.
+        // Bypass the daemon's log, which has a small queue and filters by level.
         if destination == "journal" { return LogOutput.write(lines, to: STDERR_FILENO) ? nil : errorMessage(errno) }
-        // Opened anew each time: other programs move it away when it gets long.
+        // Reopen the file each time, because other programs may rotate it.
         let file = open(destination, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK, 0o640)
         guard file >= 0 else { return errorMessage(errno) }
         defer { close(file) }
@@ -100,7 +101,7 @@ final class AccessLog: ThreadService {
         return nil
     }
 
-    /// At this size a new file is begun; the one before is kept.
+    /// The size in bytes at which the file is rotated. One old file is kept.
     private static let maxFileSize = 32 << 20
 
     private func errorMessage(_ code: Int32) -> String {

@@ -3,7 +3,7 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// A request as a line of a log.
+/// Formats a request as a line of the access log.
 struct AccessLogFormatter {
     let format: Configuration.HTTP.LogFormat
     let anonymizesAddresses: Bool
@@ -12,7 +12,7 @@ struct AccessLogFormatter {
         let time: String
         let address: String?
         let host: String
-        /// Left out if there is none.
+        /// Omitted if there is no user.
         let user: String?
         let request: String
         let status: UInt16
@@ -40,17 +40,17 @@ struct AccessLogFormatter {
         }
     }
 
-    /// What is left of an address tells where somebody is, and not who.
+    /// Truncates an address to its network prefix, which shows where a client is but not who.
     private static func network(of address: IPAddress) -> IPAddress {
         IPNetwork(address, prefix: address.isIPv4 ? 24 : 48).networkAddress
     }
 
-    /// A name that stands without quotes: a blank in it would begin the next field.
+    /// Escapes a value for an unquoted field, where a space would start the next field.
     private static func unquotedField(_ name: String) -> String {
         name.isEmpty ? "-" : String(quoted(name).dropFirst().dropLast()).replacing(" ", with: "\\x20")
     }
 
-    /// As Apache writes it: whatever a stranger sends stays within its quotes, and is seen.
+    /// Quotes and escapes text as Apache does, so that client input stays visible and inside its quotes.
     private static func quoted(_ text: String) -> String {
         if text.isEmpty { return "\"-\"" }
         var quoted: [UInt8] = [UInt8(ascii: "\"")]

@@ -2,20 +2,20 @@ internal import Logging
 internal import Settings
 internal import Synchronization
 
-/// The least important level that the daemon writes, for all its parts at once: a reload may change it.
+/// The minimum log level, shared by all of the daemon's loggers so that a reload can change it.
 final class LogThreshold: Sendable {
     private let current = Mutex(Logger.Level.info)
 
-    /// The level now.
+    /// The current minimum level.
     var level: Logger.Level { current.withLock { $0 } }
 
-    /// Sets the level that the configuration names.
+    /// Sets the configured level.
     func set(_ level: Configuration.Log.Level) {
         current.withLock { $0 = Logger.Level(rawValue: level.rawValue) ?? .info }
     }
 }
 
-/// The daemon's log. A logger may have a level of its own; without one the threshold's holds.
+/// The daemon's log backend. A logger without its own level uses the shared `LogThreshold`.
 struct DaemonLogHandler: LogHandler {
     private let threshold: LogThreshold
     private let writer: LogWriter

@@ -5,18 +5,16 @@ internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// Writes the log on a thread of its own, so that whoever has something to say never waits: a journal or a pipe that
-/// takes nothing must not stall the node thread.
+/// Writes the log on its own thread, so that a blocked journal or pipe can't stall callers such as the node thread.
 ///
-/// Lines are written in the order in which they came. While the queue is full further ones are left out, and a line in
-/// their place says how many.
+/// Lines are written in order. While the queue is full, new lines are dropped and replaced by one that says how many.
 final class LogWriter: Sendable {
-    /// One line, before it is put into words.
+    /// A log entry before formatting.
     struct Entry: Sendable {
         var level: Logger.Level
         var message: String
         var metadata: Logger.Metadata = [:]
-        /// The wall clock's seconds, which are for people alone.
+        /// The Unix time in seconds, for display only.
         var time = Glibc.time(nil)
     }
 
@@ -26,9 +24,9 @@ final class LogWriter: Sendable {
         var isStopping = false
     }
 
-    /// How many lines may wait: minutes of a talkative cluster, in a few hundred kilobytes.
+    /// The default queue size: minutes of a busy cluster's log, in a few hundred kilobytes.
     static let defaultCapacity = 1000
-    /// How long the last lines may take.
+    /// How long `finish` waits by default for the last lines.
     static let flushTimeout = Duration.seconds(1)
 
     private let queue = Mutex(Queue())
@@ -37,7 +35,7 @@ final class LogWriter: Sendable {
     private let wakeUp: EventFD
     private let stopped: EventFD
 
-    /// Starts the thread, which writes to a descriptor that stays the caller's.
+    /// Starts the thread. The caller keeps ownership of the descriptor.
     init(descriptor: Int32 = STDERR_FILENO, capacity: Int = defaultCapacity) throws(SystemError) {
         self.capacity = capacity
         self.descriptor = descriptor
@@ -46,10 +44,10 @@ final class LogWriter: Sendable {
         _ = try NamedThread(name: "bramble-log") { [self] in threadMain() }
     }
 
-    /// Has a line written soon. Never blocks.
+    /// Queues an entry. Never blocks.
     func add(_ entry: Entry) {
         queue.withLock { queue in
-            // Once some are left out, all are until the queue has been taken: what is missing is missing in one place.
+            // After one drop, drop all entries until the queue is emptied, so that the log has a single gap.
             if queue.entries.count < capacity, queue.droppedCount == 0 {
                 queue.entries.append(entry)
             } else {
@@ -59,7 +57,7 @@ final class LogWriter: Sendable {
         wakeUp.signal()
     }
 
-    /// Waits until everything is written, but no longer than `patience`; the thread ends with it.
+    /// Flushes the queue and stops the thread, waiting at most `timeout`.
     func finish(within timeout: Duration = flushTimeout) {
         queue.withLock { $0.isStopping = true }
         wakeUp.signal()
@@ -78,7 +76,7 @@ final class LogWriter: Sendable {
                 defer { (queue.entries, queue.droppedCount) = ([], 0) }
                 return queue
             }
-            // In pieces, so that a disk that is full loses no more lines than it must.
+            // Write line by line, so that a full disk loses as few lines as possible.
             for entry in batch.entries {
                 if lost > 0, write(Self.droppedLinesEntry(count: lost)) { lost = 0 }
                 if lost > 0 || !write(entry) { lost += 1 }
@@ -90,20 +88,20 @@ final class LogWriter: Sendable {
         stopped.signal()
     }
 
-    /// What stands in the place of lines that are missing.
+    /// Returns the entry that replaces dropped lines.
     static func droppedLinesEntry(count lost: Int) -> Entry {
         let lines = lost == 1 ? "1 line is" : "\(lost) lines are"
         return Entry(level: .warning, message: "\(lines) missing here: the log couldn't be written fast enough")
     }
 
-    /// The time, the level, what happened, and what belongs to it: one line, and nothing that a terminal obeys, for names
-    /// in it may be a stranger's.
+    /// Formats an entry as one line: time, level, message and metadata. Terminal control characters are neutralized,
+    /// because the text may contain untrusted names.
     static func format(_ entry: Entry) -> String {
         let details = entry.metadata.sorted { $0.key < $1.key }.map { " \($0.key)=\($0.value)" }.joined()
         return
             "\(LogOutput.timestamp(of: entry.time, "%Y-%m-%dT%H:%M:%S%z") ?? "?") \(entry.level) \(TerminalText.escape("\(entry.message)\(details)"))\n"
     }
 
-    /// Says whether it could be written.
+    /// Writes an entry and returns whether that succeeded.
     private func write(_ entry: Entry) -> Bool { LogOutput.write(Self.format(entry), to: descriptor) }
 }

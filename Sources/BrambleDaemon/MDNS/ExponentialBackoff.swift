@@ -1,7 +1,7 @@
 internal import Wire
 
-/// Pauses that grow: each twice as long as the one before, up to a longest one, and up to twice of that by chance, so that two
-/// who meet once do not meet again and again.
+/// Exponential backoff with jitter. The delay doubles up to `maxDelay`, and a random 0 to 100% is added so that two
+/// parties do not collide repeatedly.
 struct ExponentialBackoff: Hashable, Sendable {
     let initialDelay: Duration
     let maxDelay: Duration
@@ -12,18 +12,18 @@ struct ExponentialBackoff: Hashable, Sendable {
         self.maxDelay = maxDelay
     }
 
-    /// The next pause.
+    /// Counts an attempt and returns the delay after it.
     mutating func nextDelay(_ random: inout SeededGenerator) -> Duration {
         attempts = min(attempts + 1, 30)
         return currentDelay(&random)
     }
 
-    /// A pause as long as the last one, or the first.
+    /// The delay at the current level, with fresh jitter.
     func currentDelay(_ random: inout SeededGenerator) -> Duration {
         let base = min(maxDelay, initialDelay * (1 << max(0, attempts - 1)))
         return base + .nanoseconds(Int64.random(in: 0...base.wholeNanoseconds, using: &random))
     }
 
-    /// Begins again with the first.
+    /// Returns to the initial delay.
     mutating func reset() { attempts = 0 }
 }

@@ -3,7 +3,7 @@ internal import LinuxPlatform
 internal import Logging
 internal import Wire
 
-/// Carries out what a keeper of a name decides, with a connection to the bus, and logs how it goes.
+/// Executes the steps of an `MDNSStateMachine` over a D-Bus connection to Avahi, and logs status changes.
 struct MDNSDriver {
     private static let busToken = Poller.Token(1)
 
@@ -12,9 +12,8 @@ struct MDNSDriver {
     private var client: AvahiClient?
     private var interest = Poller.Interest.readable
     private let logger: Logger
-    /// When there was nothing left to do.
+    /// When the state machine last had no step to execute.
     private var lastPolledAt = Instant.zero
-    /// What the log was told last.
     private var lastLoggedStatus: MDNSStatus?
 
     init(_ stateMachine: MDNSStateMachine, poller: Poller, logger: Logger) {
@@ -23,7 +22,7 @@ struct MDNSDriver {
         self.logger = logger
     }
 
-    /// Hears the news, and does what follows until nothing is left to do.
+    /// Processes pending Avahi events, then executes steps until none is left.
     mutating func reconcile(_ desired: MDNSDesiredState) {
         stateMachine.setDesiredState(desired)
         receiveEvents()
@@ -36,7 +35,7 @@ struct MDNSDriver {
         logStatus(stateMachine.status)
     }
 
-    /// When the next turn is due though nothing has happened; has the poller watch the bus for what may happen.
+    /// Updates the poller's interest in the D-Bus socket, and returns when `reconcile` is due if no event arrives.
     mutating func prepareToWait() throws(SystemError) -> Instant? {
         if let client, client.interest != interest {
             interest = client.interest
@@ -92,7 +91,7 @@ struct MDNSDriver {
             }
         } catch {
             guard error == .notRunning else { throw error }
-            // The bus tells when it comes.
+            // D-Bus sends a signal when avahi-daemon appears.
             stateMachine.connectionFailed(.avahiNotRunning, at: MonotonicClock.now())
         }
     }
@@ -108,7 +107,7 @@ struct MDNSDriver {
         stateMachine.connectionFailed(problem, at: MonotonicClock.now())
     }
 
-    /// Ends the connection: whatever Avahi did for us, or may still do, ends with it.
+    /// Closes the D-Bus connection, which makes Avahi drop this client's records and browsers.
     private mutating func closeConnection() {
         client = nil
         interest = .readable

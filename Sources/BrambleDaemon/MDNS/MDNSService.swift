@@ -3,10 +3,10 @@ internal import Logging
 internal import Synchronization
 internal import Wire
 
-/// Has Avahi publish the cluster's name on the LAN, on a thread of its own that may wait for it: the node thread only
-/// leaves its wishes here.
+/// Publishes the cluster's `.local` name through Avahi. It runs on its own thread, so that the node thread never blocks
+/// on D-Bus.
 ///
-/// Whatever is wrong with the bus or with Avahi, the node goes on without a name, and tries again.
+/// If D-Bus or Avahi fails, the node runs without the name and retries.
 final class MDNSService: ThreadService {
     private struct Inputs {
         var label: String?
@@ -20,7 +20,7 @@ final class MDNSService: ThreadService {
     private let inputs: Mutex<Inputs>
     private let wakeUp: EventFD
 
-    /// A service for the name `label`.local, or for none yet; the site is at `port`.
+    /// Creates a service that publishes `label`.local with a website on `port`. A nil label publishes nothing.
     init(label: String?, port: UInt16, daemonState: DaemonState, logger: Logger) throws(SystemError) {
         self.port = port
         self.daemonState = daemonState
@@ -29,7 +29,7 @@ final class MDNSService: ThreadService {
         wakeUp = try EventFD()
     }
 
-    /// Notes what is to be published from now on; never blocks.
+    /// Sets the addresses to publish. Never blocks.
     func setDesiredState(_ desired: MDNSDesiredState) {
         let isNew = inputs.withLock { inputs in
             defer { inputs.desired = desired }
@@ -38,7 +38,7 @@ final class MDNSService: ThreadService {
         if isNew { wakeUp.signal() }
     }
 
-    /// Takes another name from now on, or none.
+    /// Changes the published name; nil withdraws it.
     func setLabel(_ label: String?) {
         inputs.withLock { $0.label = label }
         wakeUp.signal()
@@ -59,7 +59,7 @@ final class MDNSService: ThreadService {
             while true {
                 wakeUp.clear()
                 let inputs = inputs.withLock { $0 }
-                // Avahi takes everything back when the connection ends.
+                // Avahi withdraws all records when the connection closes.
                 if inputs.isStopping { return }
                 if driver?.stateMachine.label != inputs.label { driver = inputs.label.map { makeDriver($0, poller) } }
                 driver?.reconcile(inputs.desired)

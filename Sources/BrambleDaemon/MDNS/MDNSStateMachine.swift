@@ -1,47 +1,48 @@
 internal import LinuxPlatform
 internal import Wire
 
-/// What the node thread wants published: the addresses that this node holds, each with the interface in whose network it
-/// is, and all that are the cluster's.
+/// The addresses that the node thread wants advertised over mDNS, and the context needed to detect name conflicts.
 struct MDNSDesiredState: Hashable, Sendable {
     struct HeldAddress: Hashable, Sendable {
         var ip: IPAddress
         var interface: UInt32
     }
 
+    /// The floating addresses that this node holds, each with the interface of its network.
     var held: [HeldAddress] = []
+    /// All floating addresses of the cluster.
     var floating: Set<IPAddress> = []
-    /// The interfaces in whose networks those are: in others the name may be anyone's.
+    /// The interfaces on the networks of the floating addresses. On other interfaces, anyone may use the name.
     var interfaces: Set<UInt32> = []
-    /// Those of them in whose networks an IPv4 address is not to be said in its IPv6 form, too: one of the cluster's addresses
-    /// there is an IPv6 one that the name leads to, or a member would not understand it.
+    /// The interfaces on which IPv4 addresses are not also advertised as IPv4-mapped IPv6 addresses: either the name
+    /// has a real IPv6 address there, or a member would not understand the mapped form.
     var unmappedInterfaces: Set<UInt32> = []
 }
 
-/// Decides what of the cluster's name is published now, and when to try again: pure, of what was heard and the time.
+/// Decides which mDNS records to publish for the cluster's name, and when to retry. It does no I/O.
 ///
-/// Every node watches who says the name, so that a take-over publishes it at once; the holder of a floating address says
-/// it, unless a stranger does. `nextStep` is the one thing to do next, until there is none.
+/// Every node browses for the name, so that it can publish at once after a failover. The holder of a floating address
+/// publishes the name unless a foreign host uses it. Call `nextStep` until it returns nil.
 struct MDNSStateMachine: Sendable {
-    /// Something to do.
+    /// An operation for the driver to execute.
     enum Step: Hashable, Sendable {
-        /// Reach avahi-daemon, and watch over `watched`: `joined` or `missed` tells what came of it.
+        /// Connect to avahi-daemon and browse for `watchedKeys`, then call `didConnect` or `connectionFailed`.
         case connect
-        /// Have these records said: `published` or `refused` tells what came of it.
+        /// Publish the records, then call `didPublish` or `publishFailed`.
         case publish(RecordGroup)
-        /// Have them said no more.
+        /// Withdraw the records, then call `didWithdraw`.
         case withdraw(AvahiClient.EntryGroup)
     }
 
-    /// What is published and withdrawn together.
+    /// Records that are published and withdrawn together.
     enum RecordGroup: Hashable, Sendable {
-        /// That the name has this address.
+        /// An A or AAAA record for the name.
         case address(IPAddress, interface: UInt32)
-        /// That there is a website, for those who browse.
+        /// The DNS-SD records of the website (`_http._tcp`).
         case httpService(interface: UInt32)
     }
 
-    /// The way to avahi-daemon.
+    /// The state of the connection to avahi-daemon.
     private enum ConnectionState: Hashable, Sendable {
         case disconnected(MDNSProblem?, nextAttempt: Instant?)
         case connected(AvahiClient.ServerState)
@@ -52,28 +53,28 @@ struct MDNSStateMachine: Sendable {
     private let port: UInt16
     private var random: SeededGenerator
     private var desired = MDNSDesiredState()
-    /// The addresses that were the cluster's at any time of this run: caches remember them for a while.
+    /// Every floating address that the cluster has had since startup. Old ones stay in mDNS caches for a while.
     private var clusterAddresses: Set<IPAddress> = []
     private var connection = ConnectionState.disconnected(nil, nextAttempt: .zero)
     private var reconnectBackoff = ExponentialBackoff(initialDelay: .seconds(1), maxDelay: .seconds(60))
-    /// Nobody tells when there is a bus again, and to look for it costs next to nothing.
+    /// A constant delay: no signal announces that D-Bus is back, and trying to connect is cheap.
     private static let noBusBackoff = ExponentialBackoff(initialDelay: .seconds(2), maxDelay: .seconds(2))
     private var conflictBackoff = ExponentialBackoff(initialDelay: .seconds(1), maxDelay: .seconds(300))
     private var completedLookups: Set<MulticastRecordKey> = []
     private var observedRecords: Set<DiscoveredRecord> = []
     private var connectedAt: Instant?
-    /// No publishing before.
+    /// Nothing is published before this time.
     private var holdOffUntil = Instant.zero
     private var published: [RecordGroup: AvahiClient.EntryGroup] = [:]
     private var publishedSince: Instant?
-    /// Why Avahi did not publish an address.
+    /// The reason why Avahi did not publish an address.
     private var publishProblem: MDNSProblem?
-    /// A website that it did not: it can do without, until Avahi begins anew.
+    /// Service records that Avahi rejected. They are optional, and not retried until the next connection.
     private var rejectedServices: Set<RecordGroup> = []
 
-    /// Pauses start afresh after a time without a dispute, or with Avahi.
+    /// The backoffs are reset after this long without a conflict, and after this long connected to Avahi.
     private static let (conflictResetTime, reconnectResetTime) = (Duration.seconds(600), Duration.seconds(60))
-    /// Many times what one machine says of its name. Anyone on the LAN can say more, and is not remembered with it.
+    /// Far more records than one host has for a name. The limit bounds memory, because anyone on the LAN can send more.
     private static let maxObservedRecords = 64
 
     init(label: String, port: UInt16, random: SeededGenerator) {
@@ -82,10 +83,10 @@ struct MDNSStateMachine: Sendable {
         self.random = random
     }
 
-    /// The whole name.
+    /// The fully qualified name.
     var name: String { "\(label).local" }
 
-    /// The records that are watched over.
+    /// The records to browse for in order to detect conflicts.
     var watchedKeys: [MulticastRecordKey] {
         [
             MulticastRecordKey(name, .a), MulticastRecordKey(name, .aaaa),
@@ -100,20 +101,21 @@ struct MDNSStateMachine: Sendable {
         }
     }
 
-    // MARK: - What happens
+    // MARK: - Events
 
     mutating func setDesiredState(_ desired: MDNSDesiredState) {
         self.desired = desired
         clusterAddresses.formUnion(desired.floating)
     }
 
-    /// avahi-daemon was reached.
+    /// Records a successful connection to avahi-daemon.
     mutating func didConnect(_ state: AvahiClient.ServerState, at now: Instant) {
         transition(.connected(state))
         connectedAt = now
     }
 
-    /// It was not, or is no more. While it is not on the bus, its coming is told: no need to ask often.
+    /// Records a failed or lost connection and schedules a retry. Backing off is safe, because D-Bus signals when
+    /// avahi-daemon appears.
     mutating func connectionFailed(_ problem: MDNSProblem, at now: Instant) {
         if let since = connectedAt, since.duration(to: now) >= Self.reconnectResetTime { reconnectBackoff.reset() }
         connectedAt = nil
@@ -150,7 +152,7 @@ struct MDNSStateMachine: Sendable {
         if published.isEmpty { publishedSince = nil }
     }
 
-    /// Avahi did not publish something, or does not any more.
+    /// Records that Avahi has rejected or withdrawn a record group.
     mutating func publishFailed(_ group: RecordGroup, _ problem: MDNSProblem, at now: Instant) {
         guard case .address = group else {
             rejectedServices.insert(group)
@@ -170,7 +172,7 @@ struct MDNSStateMachine: Sendable {
         guard observedRecords.count < Self.maxObservedRecords else { return }
         let hadConflict = hasNameConflict
         observedRecords.insert(record)
-        // Both of two that began at once give way; the pauses after it differ.
+        // If two clusters publish at the same time, both withdraw. Jitter separates their retries.
         if !hadConflict, hasNameConflict, publishedSince != nil { backOffAfterConflict(at: now) }
     }
 
@@ -186,9 +188,9 @@ struct MDNSStateMachine: Sendable {
         holdOffUntil = now.advanced(by: conflictBackoff.nextDelay(&random))
     }
 
-    // MARK: - What follows
+    // MARK: - Decisions
 
-    /// Whether the name has an address that is none of the cluster's, by others' word.
+    /// Whether an observed record maps the name to an address that is not the cluster's.
     private var hasNameConflict: Bool {
         relevantRecords.contains { $0.address.map { !clusterAddresses.contains($0) } ?? false }
     }
@@ -197,19 +199,20 @@ struct MDNSStateMachine: Sendable {
         Set(relevantRecords.compactMap(\.address).filter(isIncluded)).sorted { $0.description < $1.description }
     }
 
+    /// The observed records on the networks of the floating addresses.
     private var relevantRecords: [DiscoveredRecord] {
         observedRecords.filter { desired.interfaces.contains(UInt32(truncatingIfNeeded: $0.interface)) }
     }
 
-    /// Whether others have a service of this name.
+    /// Whether another host advertises a service with the same instance name.
     private var hasServiceConflict: Bool { relevantRecords.contains { $0.key.kind == .srv && !$0.points(to: name) } }
 
-    /// What is to be published, in order.
+    /// The record groups that should be published now, in order.
     private func desiredGroups(at now: Instant) -> [RecordGroup] {
         guard case .connected(let state) = connection, !hasNameConflict, holdOffUntil <= now else { return [] }
         var all: [RecordGroup] = desired.held.map { .address($0.ip, interface: $0.interface) }
-        // Many ask for both kinds of address, and wait for seconds if one has no answer. That there is none can't be said with
-        // Avahi (RFC 6762 §6.1), but the same address can, as an IPv6 one.
+        // Many resolvers query A and AAAA together, and wait for seconds if one is unanswered. Avahi cannot send a
+        // negative response (RFC 6762 §6.1), so publish the IPv4-mapped address as the AAAA record.
         for held in desired.held where held.ip.isIPv4 && !desired.unmappedInterfaces.contains(held.interface) {
             all.append(.address(held.ip.mapped, interface: held.interface))
         }
@@ -217,12 +220,12 @@ struct MDNSStateMachine: Sendable {
             let service = RecordGroup.httpService(interface: held.interface)
             if !all.contains(service), !rejectedServices.contains(service) { all.append(service) }
         }
-        // While Avahi looks for a name for its own machine, and before it has looked for strangers, nothing is added.
+        // Add nothing while Avahi is registering its own host name, or before the conflict lookups are complete.
         let isReady = state == .running && completedLookups.isSuperset(of: watchedKeys)
         return isReady ? all : all.filter { published[$0] != nil }
     }
 
-    /// The one thing to do next; nil if there is nothing before something happens or `nextDeadline` comes.
+    /// The next step to execute; nil if there is none until an event arrives or `nextDeadline` is reached.
     func nextStep(at now: Instant) -> Step? {
         if case .disconnected(_, let attempt) = connection {
             guard let attempt, attempt <= now else { return nil }
@@ -233,7 +236,7 @@ struct MDNSStateMachine: Sendable {
         return groups.first { published[$0] == nil }.map { .publish($0) }
     }
 
-    /// When to ask for the next step though nothing has happened since there was none at `now`.
+    /// When to call `nextStep` again if no event arrives, given that it returned nil at `now`.
     func nextDeadline(after now: Instant) -> Instant? {
         switch connection {
         case .disconnected(_, let attempt): attempt
@@ -241,12 +244,12 @@ struct MDNSStateMachine: Sendable {
         }
     }
 
-    /// Whether avahi-daemon is reached, as far as is known here.
+    /// Whether avahi-daemon is connected, as far as the state machine knows.
     var isConnected: Bool { if case .connected = connection { true } else { false } }
 
-    // MARK: - For people
+    // MARK: - Status
 
-    /// How it stands.
+    /// The status for logs and reports.
     var status: MDNSStatus {
         switch connection {
         case .disconnected(let problem?, _): return .unavailable(problem)

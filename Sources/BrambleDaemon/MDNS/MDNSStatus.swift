@@ -1,35 +1,35 @@
 internal import Wire
 
-/// Why the name can't be published just now.
+/// The reason why the mDNS name cannot be published at the moment.
 enum MDNSProblem: Hashable, Sendable {
-    /// The system has no message bus, or it can't be reached.
+    /// The system D-Bus is missing or unreachable.
     case noBus(String)
     /// avahi-daemon is not on the bus.
     case avahiNotRunning
-    /// It sets its machine's own name right.
+    /// Avahi is still resolving a problem with the machine's own host name.
     case avahiBusy
-    /// It refused, and said why.
+    /// Avahi has reported this error.
     case failed(String)
 }
 
-/// How it stands with the cluster's name on the LAN, as one node sees it.
+/// The status of the cluster's mDNS name, as one node sees it.
 enum MDNSStatus: Hashable, Sendable {
-    /// It is being looked for.
+    /// The node is connecting to Avahi or checking for conflicts.
     case starting
-    /// This node says it, for these addresses of its own.
+    /// This node publishes the name for these addresses.
     case published([IPAddress])
-    /// This node holds no floating address; by others' word the name has these of the cluster's.
+    /// This node holds no floating address. Other nodes publish the name for these addresses.
     case watching([IPAddress])
-    /// A stranger has it, at these addresses.
+    /// A foreign host uses the name for these addresses.
     case conflict(with: [IPAddress])
-    /// It can't be said from here.
+    /// This node cannot publish the name.
     case unavailable(MDNSProblem)
 
-    /// Whether people are to be told of it, who were told of `last`.
+    /// Whether this status is worth logging when `last` was logged before.
     func shouldLog(after last: MDNSStatus?) -> Bool {
         switch (self, last) {
         case (.starting, _): false
-        // Who says it is the holder's to tell, and a stranger's addresses come to be known one by one.
+        // The holder logs who publishes the name, and a foreign host's addresses are discovered one by one.
         case (.watching, .watching?), (.conflict, .conflict?): false
         default: self != last
         }

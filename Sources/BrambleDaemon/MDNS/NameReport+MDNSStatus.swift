@@ -3,7 +3,7 @@ internal import Settings
 internal import Wire
 
 extension MDNSReport {
-    /// What a node says that runs on a machine with this host name.
+    /// Creates the report for an mDNS status. `hostName` reveals a conflict with this machine's own name.
     init(_ name: String, _ status: MDNSStatus, hostName: String = ConfigurationFile.hostName) {
         switch status {
         case .starting: self.init(name: name, state: .starting)

@@ -5,12 +5,13 @@ internal import NodeCore
 internal import Publishing
 internal import Wire
 
-/// Drafts: all nodes get them, and only those see them who have the address.
+/// Drafts: releases that are replicated to all nodes, but served only under a secret URL.
 extension ClusterPublisher {
-    /// How long nothing may happen before the person need wait no longer: a large draft takes its time on each node.
+    /// How long the command waits without progress, on top of the transfer time: a large draft is slow to reach each
+    /// node.
     private static let draftStallTimeout = Duration.seconds(20)
 
-    /// Makes a draft of a release in the store, and waits until every node has it.
+    /// Turns a stored release into a draft, and waits until every node has it or progress stalls.
     func publishDraft(_ release: PublishedRelease, reportProgress: @Sendable (PublishProgress) -> Bool)
         -> PublishOutcome
     {

@@ -8,12 +8,12 @@ internal import Releases
 internal import Settings
 internal import Wire
 
-/// Sites of hosts beside the main one.
+/// Publishing the sites of virtual hosts.
 extension ClusterPublisher {
-    /// How long nothing may happen after the last node should have had it.
+    /// How long the command waits for activation, on top of the transfer time.
     private static let hostActivationTimeout = Duration.seconds(40)
 
-    /// Publishes what came in by a command as the site of a host, and waits until it is live.
+    /// Publishes an imported site for a virtual host, and waits until it is live.
     func publish(
         _ site: ImportedSite, _ request: PublishOptions, at host: HostName,
         reportProgress: @Sendable (PublishProgress) -> Bool
@@ -34,7 +34,7 @@ extension ClusterPublisher {
         let current = report.hosts.first { $0.site == host }?.current?.edition
         do throws(StoreError) {
             try releaseManager.store.save(site.manifest)
-            // A file of it may have been damaged, and has just come again.
+            // The import may have restored a damaged object.
             releaseManager.markRepaired(by: id)
             mailbox.post(.updateSite { $0.prefetchCompleted(id, at: $1) })
         } catch {
@@ -71,6 +71,7 @@ extension ClusterPublisher {
         return outcome
     }
 
+    /// Starts replicating a host's release, and polls until it is live, superseded or timed out.
     private func rollOut(
         _ release: PublishedRelease, after previous: Edition?, reportProgress: @Sendable (PublishProgress) -> Bool
     ) -> PublishOutcome {
@@ -107,6 +108,6 @@ extension ClusterPublisher {
 }
 
 extension SiteReport {
-    /// How many nodes have all files of a release.
+    /// The number of nodes that have all files of a release.
     fileprivate func replicaCount(of release: ReleaseID) -> Int { nodes.count { $0.holds(release) } }
 }

@@ -8,7 +8,8 @@ internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// Hands releases that are whole in this node's store to the cluster, by way of the node thread.
+/// Publishes releases from the local object store to the cluster, through the node thread. Folder, socket and HTTP
+/// publishing all end here.
 struct ClusterPublisher: Sendable {
     let releaseManager: ReleaseManager
     let activator: ReleaseActivator
@@ -16,24 +17,25 @@ struct ClusterPublisher: Sendable {
     let daemonState: DaemonState
     let httpPort: UInt16
 
-    /// How often is looked how far a release is.
+    /// The interval at which a release's progress is polled.
     static let pollInterval = Duration.milliseconds(50)
-    /// How long a node may be behind that most have left behind, before the person need wait no longer.
+    /// How long `publish` waits for slow nodes once the release is live, and before it gives up on a release that is no
+    /// longer the target.
     private static let gracePeriod = Duration.seconds(3)
     static let invalidHostMessage = "The site must be the name of a host, such as blog.example.org."
     static let clientGoneMessage = "Nobody waits for the answer any more."
 
-    /// The node's own folder holds this: it is served as long as nobody has published.
+    /// Offers the contents of this node's site folder, which are served until something is published.
     func offerLocalSite(_ manifest: Manifest) {
         let site = LocalSite(
             Self.makeRelease(manifest, origin: ""), isPackaged: PackagedSite.isEntireContent(of: manifest))
         mailbox.post(.updateSite { $0.setLocalSite(site, at: $1) })
     }
 
-    /// The files of what this node should serve are damaged.
+    /// Reports that the release this node should serve is damaged.
     func reportLost(_ release: ReleaseID) { mailbox.post(.updateSite { $0.releaseLost(release, at: $1) }) }
 
-    /// The node's folder is as it should be with this release.
+    /// Records the release that the site folder corresponds to. Later changes to the folder are compared with it.
     func setFolderBaseline(_ release: ReleaseID) {
         mailbox.post(
             .updateSite { replication, _ in
@@ -42,16 +44,17 @@ struct ClusterPublisher: Sendable {
             })
     }
 
-    /// Publishes a release on all nodes.
+    /// Publishes a release on all nodes, without waiting for the result.
     func publish(_ manifest: Manifest, origin: String) {
         releaseManager.pin(manifest.id)
-        // What is wrong shows when it is to be served.
+        // An error here surfaces again at activation.
         try? releaseManager.stage(manifest)
         let release = Self.makeRelease(manifest, origin: origin)
         mailbox.post(.updateSite { $0.publish(release, at: $1).actions })
     }
 
-    /// Publishes what came in by a command, and waits until it is live. `tell` says whether anybody still listens.
+    /// Publishes an imported site and waits until it is live. `reportProgress` returns whether the client is still
+    /// connected.
     func publish(
         _ site: ImportedSite, _ request: PublishOptions, isSiteFolder: Bool,
         reportProgress: @Sendable (PublishProgress) -> Bool
@@ -71,7 +74,8 @@ struct ClusterPublisher: Sendable {
         } catch {
             return reject(manifest.id, error)
         }
-        // From here on the nodes go on by themselves, and the command says so if it is stopped. Before, nothing is published.
+        // The last chance to cancel. After this, the nodes continue even if the command is interrupted, and the command
+        // says so.
         guard reportProgress(.staged(nodes: 1, of: daemonState.snapshot.node?.site.nodes.count ?? 1)) else {
             return reject(manifest.id, Self.clientGoneMessage)
         }
@@ -95,7 +99,7 @@ struct ClusterPublisher: Sendable {
             ?? releaseManager.firstSiteRejectionReason(for: manifest)
     }
 
-    /// The store can't take it.
+    /// Rejects a release because of a store error.
     func reject(_ release: ReleaseID, _ error: StoreError) -> PublishOutcome {
         let advice = if case .noSpace = error { releaseManager.freeSpaceAdvice() } else { nil as String? }
         var outcome = reject(release, "\(error)" + (advice.map { " " + $0 } ?? ""))
@@ -103,7 +107,7 @@ struct ClusterPublisher: Sendable {
         return outcome
     }
 
-    /// Nobody wants the files of what is refused.
+    /// Rejects a release and schedules its files for garbage collection.
     func reject(_ release: ReleaseID, _ reason: String) -> PublishOutcome {
         releaseManager.unpin(release)
         activator.scheduleGarbageCollection([])
@@ -124,7 +128,7 @@ struct ClusterPublisher: Sendable {
         while true {
             usleep(UInt32(Self.pollInterval.wholeNanoseconds / 1000))
             guard let edition = result.value?.edition, let node = daemonState.snapshot.node else {
-                // The node thread may have ended before it took the release.
+                // The node thread may have stopped before it received the release.
                 guard reportProgress(.staged(nodes: 1, of: 1)) else { return .rejected(Self.clientGoneMessage) }
                 continue
             }
@@ -146,7 +150,7 @@ struct ClusterPublisher: Sendable {
                     number: edition.number, release: edition.release, nodes: site.liveCount,
                     missing: LaggingNodes.list(notServing: edition, in: node))
             }
-            // What is known here may be a moment old.
+            // The snapshot may be slightly stale, so allow a grace period.
             supersededSince = site.target?.edition == edition ? nil : supersededSince ?? now
             if let supersededSince, supersededSince.advanced(by: Self.gracePeriod) <= now {
                 return .rejected(Self.failureReason(for: edition, in: site))
@@ -159,7 +163,7 @@ struct ClusterPublisher: Sendable {
         }
     }
 
-    /// Why a release isn't live, and isn't going to be.
+    /// The message for a release that will not go live.
     private static func failureReason(for edition: Edition, in site: SiteReport) -> String {
         if let later = [site.served, site.target?.edition].compactMap({ $0 }).max(), later > edition {
             return
@@ -171,8 +175,8 @@ struct ClusterPublisher: Sendable {
             + "shows what is. Publish it again."
     }
 
-    /// Why the node's own folder had better not be published: it would take back what others have published since, or it is
-    /// half a site.
+    /// The reason not to publish the site folder: it would revert what others have published since, or it looks
+    /// incomplete. Nil if there is none.
     func folderRejectionReason(for folder: Manifest) -> String? {
         let report = daemonState.snapshot.node?.site
         if let base = report?.folderRelease, let current = report?.served?.release,
@@ -194,6 +198,7 @@ struct ClusterPublisher: Sendable {
             + "folder exactly as it is, run `bramble publish --force`."
     }
 
+    /// Describes a manifest as a release that has no number or publisher yet.
     static func makeRelease(_ manifest: Manifest, origin: String) -> PublishedRelease {
         PublishedRelease(
             Edition(number: 0, publisher: NodeID(high: 0, low: 0), release: manifest.id),
@@ -203,7 +208,7 @@ struct ClusterPublisher: Sendable {
     }
 }
 
-/// A value that another thread gives.
+/// An optional value behind a mutex, which one thread sets and another polls.
 final class LockedOptional<Value: Sendable>: Sendable {
     private let storage = Mutex<Value?>(nil)
 

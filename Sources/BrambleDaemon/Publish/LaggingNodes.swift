@@ -4,9 +4,9 @@ internal import Publishing
 internal import Releases
 internal import Wire
 
-/// The nodes that don't serve a release although it is live, and why: whoever published it should know.
+/// Lists the nodes that lag behind a release, with the reason, for the output of `bramble publish`.
 enum LaggingNodes {
-    /// Each by its name, with the reason.
+    /// The nodes that do not serve `edition`, as "name (reason)".
     static func list(notServing edition: Edition, in node: NodeSnapshot) -> [String] {
         node.members.compactMap { member in
             let state = node.site.nodes.first { $0.node == member.id }
@@ -15,7 +15,7 @@ enum LaggingNodes {
         }
     }
 
-    /// Those that don't have a draft yet.
+    /// The nodes that do not have the files of `release` yet, as "name (reason)".
     static func list(lacking release: ReleaseID, in node: NodeSnapshot) -> [String] {
         node.members.compactMap { member in
             let state = node.site.nodes.first { $0.node == member.id }
@@ -34,7 +34,7 @@ enum LaggingNodes {
         return state?.problem?.text ?? stillFetchingMessage
     }
 
-    /// Why a member can't get any release now.
+    /// The reason why a member cannot fetch any release now; nil if it can.
     private static func reason(_ member: Member) -> String? {
         guard member.state.isPresent else { return "it's off or can't be reached, and gets the release when it's back" }
         return member.info.replicatesSite ? nil : "its version of Bramble can't get it. Update Bramble there"

@@ -3,9 +3,10 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// Where people find the site.
+/// Builds the site's URL for messages to the user.
 enum SiteURL {
-    /// `http://bramble.local` where the cluster's name leads to it; else a floating address, or this node's own.
+    /// The base URL: with the mDNS name (`http://bramble.local`) if that is published, else with a floating address or
+    /// this node's address.
     static func make(_ state: DaemonState.Snapshot, port: UInt16) -> String {
         "http://\(host(state))\(port == 80 ? "" : ":\(port)")"
     }

@@ -2,12 +2,13 @@ internal import Publishing
 internal import Releases
 internal import Wire
 
-/// What a node has published before nodes shared their sites: the store has it, and no list of releases does.
+/// Releases from a version of Bramble without site replication. They are in the store, but on no release list.
 enum LegacyReleases {
-    /// The latest of these releases that are a person's, as many as the list takes without a number.
+    /// The newest releases in `history`, except the welcome page, up to the release list's limit for unnumbered
+    /// entries.
     static func list(_ history: [ReleaseID], in store: ObjectStore) -> [PublishedRelease] {
         let releases = history.lazy.compactMap { id -> PublishedRelease? in
-            // One whose list of files is damaged or gone can't be served again.
+            // A release whose manifest is damaged or missing cannot be served again.
             guard let manifest = try? store.manifest(id), !PackagedSite.isEntireContent(of: manifest) else {
                 return nil
             }

@@ -4,15 +4,18 @@ internal import Publishing
 internal import Releases
 internal import Wire
 
-/// Changes over to the releases that the cluster agrees on, on a thread of its own: to read a large folder takes minutes, and a
-/// card may take a second to sync, for which neither visitors nor the node thread can wait.
+/// Stages and activates the releases that the cluster agrees on, and garbage-collects old ones.
+///
+/// It has its own thread: an import can take minutes and a disk sync a second, and neither clients nor the node thread
+/// can wait that long.
 final class ReleaseActivator: ThreadService {
     private struct PendingWork: Sendable {
         var releaseToActivate: PublishedRelease?
-        /// What has come from other nodes.
+        /// A release that was fetched from other nodes.
         var manifestToStage: Manifest?
         var drafts: [SiteDraft]?
         var hosts: [HostedSite]?
+        /// Releases that were removed from the release list.
         var unlisted: [ReleaseID] = []
         var needsGarbageCollection = false
         var isStopping = false
@@ -26,14 +29,15 @@ final class ReleaseActivator: ThreadService {
 
     let threadName = "bramble-site"
 
-    /// How long after a change old files are removed: the next change should not have to wait for that.
+    /// The delay between a change and garbage collection, so that a quick second change does not wait for it.
     private static let gcDelay = Duration.seconds(3)
-    /// How often it is done without a change: a site that broke off on its way in leaves files, too.
+    /// The interval of garbage collection without changes: aborted imports leave files behind, too.
     private static let gcInterval = Duration.seconds(3600)
-    /// How long to wait while a site is being read.
+    /// The delay before garbage collection is retried while an import is running.
     private static let gcRetryDelay = Duration.seconds(30)
 
-    /// `former`: what was served before nodes shared their sites, the latest first; empty for a node that shares its own.
+    /// - Parameter legacyHistory: The releases served before site replication existed, newest first; empty for a node
+    ///   that already replicates.
     init(_ releaseManager: ReleaseManager, legacyHistory: [ReleaseID], mailbox: Mailbox, logger: Logger)
         throws(SystemError)
     {
@@ -44,19 +48,19 @@ final class ReleaseActivator: ThreadService {
         self.logger = logger
     }
 
-    /// Has this release served, in place of one that may be waiting.
+    /// Queues a release for activation, replacing any that is still queued.
     func activate(_ release: PublishedRelease) { inbox.post { $0.releaseToActivate = release } }
 
-    /// Makes ready what has come from other nodes, and tells the node that it can be served.
+    /// Queues a fetched release for staging. The node thread is notified when the release is ready to activate.
     func stage(_ manifest: Manifest) { inbox.post { $0.manifestToStage = manifest } }
 
-    /// Shows these drafts, and no others, to those who have their keys.
+    /// Queues the complete set of drafts to serve.
     func serveDrafts(_ drafts: [SiteDraft]) { inbox.post { $0.drafts = drafts } }
 
-    /// Serves these sites at their hosts, and no others.
+    /// Queues the complete set of virtual host sites to serve.
     func serveHosts(_ hosts: [HostedSite]) { inbox.post { $0.hosts = hosts } }
 
-    /// Removes the files of these releases, which are not kept any more.
+    /// Schedules a garbage collection, which also deletes these unlisted releases.
     func scheduleGarbageCollection(_ releases: [ReleaseID]) {
         inbox.post {
             $0.unlisted += releases
@@ -64,7 +68,7 @@ final class ReleaseActivator: ThreadService {
         }
     }
 
-    /// A dying card may hold a read for minutes, and a store that is left at any instant is whole.
+    /// Shutdown waits only briefly: a failing SD card can block a read for minutes, and the store is crash-safe.
     func run() async throws { try await runThread(stopTimeout: .seconds(3)) }
 
     func requestStop() { inbox.post { $0.isStopping = true } }
@@ -75,7 +79,7 @@ final class ReleaseActivator: ThreadService {
         }
         adoptLegacyReleases()
         reportIntactReleases()
-        // At first for what an earlier run has left.
+        // The first collection cleans up after the previous run.
         var (nextGCAt, unlisted): (Instant, [ReleaseID]) = (MonotonicClock.now().advanced(by: Self.gcDelay), [])
         while (try? poller.wait(until: nextGCAt)) != nil {
             if nextGCAt <= MonotonicClock.now() {
@@ -117,7 +121,8 @@ final class ReleaseActivator: ThreadService {
         }
     }
 
-    /// Before anything is cleared: what is on no list goes.
+    /// Adds legacy releases to the release list. Must run before the first garbage collection, which deletes unlisted
+    /// releases.
     private func adoptLegacyReleases() {
         let releases = LegacyReleases.list(legacyHistory, in: releaseManager.store)
         guard !releases.isEmpty else { return }
@@ -148,7 +153,7 @@ final class ReleaseActivator: ThreadService {
 }
 
 extension SiteProblem {
-    /// What an error of the store comes to.
+    /// Maps a store error to the problem that is reported to other nodes.
     init(_ error: StoreError) {
         switch error {
         case .noSpace: self = .noSpace

@@ -9,14 +9,15 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// Gets releases from other nodes, and gives them those that this node has.
+/// Fetches releases from other nodes, and serves this node's releases to them.
 final class ReleaseFetcher: Service {
     private struct FetchRequest: Sendable {
-        /// Nil: nothing is to come any more.
+        /// Nil only cancels the current fetch.
         let release: PublishedRelease?
-        /// Whether it is to be served next; others are only to be there.
+        /// Whether the release is to be activated next. Otherwise it is only stored.
         let isForActivation: Bool
         let sources: [Peer]
+        /// The other nodes that are fetching the same release.
         let receivers: [Peer]
     }
 
@@ -29,10 +30,11 @@ final class ReleaseFetcher: Service {
     private let requests: AsyncStream<FetchRequest>
     private let requestContinuation: AsyncStream<FetchRequest>.Continuation
 
-    /// How long to wait before the port is tried again.
+    /// The delay before binding the port is retried.
     private static let listenRetryDelay = Duration.seconds(5)
 
-    /// `port`: that of gossip. Releases travel over the TCP port after it. `keys` are those of the start.
+    /// `port` is the gossip port; releases use the next TCP port. `keys` are used until the node has published its key
+    /// ring.
     init(
         port: UInt16, keys: SealingKeys, activator: ReleaseActivator, apps: AppRegistry, mailbox: Mailbox,
         daemonState: DaemonState,
@@ -53,17 +55,17 @@ final class ReleaseFetcher: Service {
         (requests, requestContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
 
-    /// Gets the release that is to be served next, in place of whatever may be on its way.
+    /// Fetches the release to activate next, and cancels any fetch in progress.
     func fetch(_ release: PublishedRelease, from sources: [SitePeer], with receivers: [SitePeer]) {
         enqueue(release, isForActivation: true, sources, receivers)
     }
 
-    /// Gets another release, so that this node has it, too.
+    /// Fetches a release only to store a replica of it.
     func fetchInBackground(_ release: PublishedRelease, from sources: [SitePeer], with receivers: [SitePeer]) {
         enqueue(release, isForActivation: false, sources, receivers)
     }
 
-    /// Another release is not wanted any more, or not now.
+    /// Cancels the background fetch.
     func cancelBackgroundFetch() { enqueue(nil, isForActivation: false, [], []) }
 
     private func enqueue(
@@ -87,7 +89,7 @@ final class ReleaseFetcher: Service {
                 var current: Task<Void, Never>?
                 for await request in wishes {
                     current?.cancel()
-                    // The one before lets go first: both write to one disk.
+                    // Wait for the previous fetch to stop, because both write to the same disk.
                     await current?.value
                     current = request.release.map { release in Task { await self.execute(request, release) } }
                 }
@@ -97,7 +99,7 @@ final class ReleaseFetcher: Service {
         }
     }
 
-    /// Gives others what they ask for, for as long as the port can be had.
+    /// Serves releases to peers, and retries while the port cannot be bound.
     private func listen() async {
         var hasLogged = false
         while !Task.isCancelled {
@@ -116,7 +118,7 @@ final class ReleaseFetcher: Service {
 
     private func execute(_ request: FetchRequest, _ release: PublishedRelease) async {
         let id = release.edition.release
-        // The latest first: it is most like the new one.
+        // Newest first, because the newest release is most similar to the one being fetched.
         let stored = Set((try? releaseManager.store.releases) ?? [])
         let listed = daemonState.snapshot.node?.site.allReleases.map(\.edition.release) ?? []
         let known = listed.filter { $0 != id && stored.contains($0) }
@@ -124,7 +126,7 @@ final class ReleaseFetcher: Service {
         do throws(FetchError) {
             let manifest = try await exchange.fetch(
                 id, from: request.sources, with: request.receivers, known: known,
-                // What doesn't fit is not even begun: each trial would wear out the card.
+                // Do not start a fetch that cannot fit: every attempt wears out the SD card.
                 atMost: request.isForActivation
                     ? Directory.freeBytes(in: releaseManager.store.path) ?? .max
                     : releaseManager.fetchBudget(for: release)
@@ -148,7 +150,7 @@ final class ReleaseFetcher: Service {
             activator.stage(manifest)
         } catch {
             guard let problem = SiteProblem(error) else {
-                // What has come of a release that has left the list goes as well.
+                // Delete the partial download of a release that is no longer listed.
                 let isListed = daemonState.snapshot.node?.site.allReleases.contains { $0.edition.release == id } ?? true
                 if !request.isForActivation, !isListed { activator.scheduleGarbageCollection([]) }
                 return
@@ -171,7 +173,7 @@ final class ReleaseFetcher: Service {
 }
 
 extension SiteProblem {
-    /// What a fetch that failed comes to; nil for one that nobody wants any more.
+    /// Maps a fetch error to a problem; nil if the fetch was cancelled.
     init?(_ error: FetchError) {
         switch error {
         case .cancelled: return nil

@@ -3,18 +3,18 @@ internal import Releases
 internal import Settings
 internal import Wire
 
-/// Finds the release that a person means.
+/// The result of resolving a release name that a user has typed.
 enum ReleaseLookup: Hashable, Sendable {
     case found(PublishedRelease)
-    /// Why there is none, or more than one.
+    /// No release matches, or several do. The payload is the error message.
     case failed(String)
 
-    /// By its number, or the first digits of its ID; nil means the one before the current.
+    /// Finds a release by its number or by a prefix of its ID. A nil name selects the release before the current one.
     static func find(_ name: String?, in site: SiteReport, of host: HostName? = nil) -> ReleaseLookup {
         let list = site.releases(of: host)
         let current = host == nil ? site.current : site.hosts.first { $0.site == host }?.current?.edition
         guard let name else {
-            // Who changes their mind before a release is live wants the one that still is.
+            // A rollback during a rollout targets the release that is still live.
             if host == nil, site.isChanging, let live = list.first(where: { $0.edition == current }) {
                 return .found(live)
             }
@@ -23,7 +23,7 @@ enum ReleaseLookup: Hashable, Sendable {
                     && current.map { release.edition < $0 && release.edition.release != $0.release } ?? true
             }
             if let earlier { return .found(earlier) }
-            // The first that was published has none but the site from before.
+            // Before the first numbered release, there are only unnumbered ones.
             let others = list.filter {
                 $0.edition.number == 0 && !$0.isDraft && $0.edition.release != current?.release
             }
@@ -46,7 +46,8 @@ enum ReleaseLookup: Hashable, Sendable {
         return .found(first)
     }
 
-    /// What nodes have brought along has no place in the order of releases, so a person has to choose.
+    /// The message when no earlier numbered release exists. Unnumbered releases have no order, so the user must choose
+    /// one.
     private static func noEarlierReleaseMessage(among others: [PublishedRelease], _ host: HostName?) -> String {
         guard let other = others.first else {
             return "there is no earlier release to go back to. `\(host.listReleasesCommand)` shows those that there are"
@@ -58,20 +59,20 @@ enum ReleaseLookup: Hashable, Sendable {
 }
 
 extension HostName? {
-    /// What a command needs to be about this host's site, with a blank before it.
+    /// The `--site` option for this host, with a leading space; empty for the main site.
     var siteOption: String { map { " --site \($0)" } ?? "" }
     /// The command that lists the releases of this host's site, or of an app's program.
     var listReleasesCommand: String {
         flatMap(AppSite.app).map { "bramble app releases \($0)" } ?? "bramble releases\(siteOption)"
     }
-    /// The same for the command that goes back to one of them.
+    /// The command that rolls back this host's site, or an app's program.
     var rollbackCommand: String {
         flatMap(AppSite.app).map { "bramble app rollback \($0)" } ?? "bramble rollback\(siteOption)"
     }
 }
 
 extension PublishedRelease {
-    /// What people write after `bramble rollback`, with a blank before it.
+    /// The command-line arguments that select this release, with a leading space.
     var commandArguments: String {
         site.siteOption + " " + (edition.number > 0 ? "\(edition.number)" : edition.release.short)
     }

@@ -4,10 +4,10 @@ internal import Publishing
 internal import Releases
 internal import Settings
 
-/// Room on the disk: older releases give way to new ones.
+/// Disk space management: older releases are evicted to make space for new ones.
 extension ReleaseManager {
-    /// The releases on the list, once each, that this disk has although nobody sees them: drafts first, for somebody waits for those,
-    /// then the newest.
+    /// The stored, listed releases that are not required, without duplicates. Ordered by priority: drafts, which
+    /// someone is waiting for, then newest first.
     private func evictableReleases(in site: SiteReport) -> [PublishedRelease] {
         let present = Set((try? store.releases) ?? [])
         var seen = Set(requiredReleases(in: site))
@@ -18,7 +18,7 @@ extension ReleaseManager {
         }
     }
 
-    /// What this node needs, however little room there is.
+    /// The releases that this node keeps even when the disk is full.
     func requiredReleases(in site: SiteReport) -> [ReleaseID] {
         let hosts = site.hosts.flatMap { list -> [PublishedRelease] in
             [list.current].compactMap { $0 } + list.releases.filter { $0.edition.number == 0 && !$0.isDraft }
@@ -27,12 +27,12 @@ extension ReleaseManager {
             + hosts.map(\.edition.release)
     }
 
-    /// The older releases for which there is no room, and at least so many of the oldest.
+    /// The older releases that exceed the disk budget, and in any case the `count` oldest.
     func releasesToEvict(in site: SiteReport, atLeast count: Int) -> [PublishedRelease] {
         let older = evictableReleases(in: site)
         guard let free = Directory.freeBytes(in: store.path), !older.isEmpty else { return [] }
         var kept = older.count
-        // Most disks have so much room that nobody need look at each file.
+        // Skip measuring every file if even the upper bound fits, as it does on most disks.
         if ReleaseRetention.saturatingSum(older.map(\.maxDiskUsage)) > free {
             let sizes = store.diskUsage(of: older.map(\.edition.release), excluding: requiredReleases(in: site))
             kept = ReleaseRetention.retainedCount(sizes: sizes, free: free)
@@ -40,12 +40,12 @@ extension ReleaseManager {
         return Array(older.dropFirst(min(kept, max(0, older.count - count))))
     }
 
-    /// How many bytes of another older release may come onto the disk.
+    /// The number of bytes that a background fetch of `release` may write.
     func fetchBudget(for release: PublishedRelease) -> UInt64 {
         guard let site = daemonState.snapshot.node?.site, let free = Directory.freeBytes(in: store.path) else {
             return 0
         }
-        // A damaged file of what is served comes again, whatever that takes.
+        // Repairing a required release has no limit.
         if requiredReleases(in: site).contains(release.edition.release) { return .max }
         let older = evictableReleases(in: site)
         let minBudget = ReleaseRetention.fetchLimit(
@@ -55,20 +55,21 @@ extension ReleaseManager {
         return ReleaseRetention.fetchLimit(used: ReleaseRetention.saturatingSum(sizes), free: free)
     }
 
-    /// Removes the files of the oldest release, for the one that is to be served next needs the room. False if there is none.
+    /// Deletes the oldest evictable release to make space for the next one. Returns false if nothing was evicted.
     func evictOldestRelease() -> Bool {
         guard let site = daemonState.snapshot.node?.site else { return false }
         let before = evictableReleases(in: site).count
         return before > 0 && collectGarbage([], evictingAtLeast: 1) && evictableReleases(in: site).count < before
     }
 
-    /// What to remove so that a new version has room, for people; nil if older releases take none that is worth it.
+    /// A message that suggests which releases to remove from a full disk; nil if that would free too little.
     func freeSpaceAdvice() -> String? {
         guard let site = daemonState.snapshot.node?.site else { return nil }
         let (older, needed) = (evictableReleases(in: site), requiredReleases(in: site))
         let sizes = store.diskUsage(of: older.map(\.edition.release), excluding: needed)
         let target = max(ReleaseRetention.saturatingSum(sizes) / 4, 1 << 20)
-        // The oldest that come to so much, and of them those alone that matter, if the others don't have the same files.
+        // Pick the oldest releases that add up to the target. Suggest only the large ones, unless the small ones share
+        // their files.
         var first = older.count
         while first > 0, ReleaseRetention.saturatingSum(sizes[first...]) < target { first -= 1 }
         let oldest = Array(older[first...])
@@ -86,6 +87,6 @@ extension ReleaseManager {
 }
 
 extension PublishedRelease {
-    /// No disk needs more for it.
+    /// An upper bound on the disk space that the release needs.
     fileprivate var maxDiskUsage: UInt64 { ReleaseRetention.saturatingSum([bytes, UInt64(files) * 4096]) }
 }

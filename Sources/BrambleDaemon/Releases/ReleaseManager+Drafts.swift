@@ -2,9 +2,9 @@ internal import Publishing
 internal import Releases
 internal import WebServer
 
-/// What those see who have the address of a draft.
+/// Serving drafts under their secret URLs.
 extension ReleaseManager {
-    /// Shows these drafts, and no others.
+    /// Replaces the set of served drafts.
     func serveDrafts(_ drafts: [SiteDraft]) {
         site.setDrafts(
             drafts.compactMap { draft in

@@ -4,10 +4,11 @@ internal import Publishing
 internal import Releases
 internal import WebServer
 
-/// What visitors of hosts get that have a site of their own.
+/// Serving the sites of virtual hosts.
 extension ReleaseManager {
-    /// Serves these sites, and no others.
-    /// - Returns: false if one is damaged: visitors miss what it has lost until that comes from another node.
+    /// Replaces the set of served virtual host sites.
+    /// - Returns: False if a release is damaged. Its lost files are unavailable until they are fetched from another
+    ///   node.
     func serveHosts(_ hosts: [HostedSite]) -> Bool {
         var isIntact = true
         for hosted in hosts {

@@ -4,25 +4,25 @@ internal import Publishing
 internal import Releases
 internal import Wire
 
-/// Releases of which files are damaged or gone on this node's disk.
+/// Tracking releases that have damaged or missing objects on this node.
 extension ReleaseManager {
-    /// The releases that are whole on this node's disk.
+    /// The stored releases that have no known missing objects.
     var intactReleases: [ReleaseID] {
         let missingObjects = daemonState.snapshot.incompleteReleases
         return ((try? store.releases) ?? []).filter { missingObjects[$0] == nil }
     }
 
-    /// Whether another node that can be reached serves the same release.
+    /// Whether another reachable node serves the same release.
     var hasReplica: Bool {
         guard let node = daemonState.snapshot.node, let served = node.site.served else { return false }
         return node.site.nodes.contains { $0.node != node.session.node && $0.served == served }
     }
 
-    /// Looks which releases lack files. True if there are others than before.
+    /// Scans all stored releases for missing objects. Returns whether the set of affected releases has changed.
     func scanForMissingObjects() -> Bool {
         var missingObjects: [ReleaseID: String] = [:]
         for release in (try? store.releases) ?? [] {
-            // One whose list of files is damaged is removed by `clear`.
+            // A release with a damaged manifest is removed by `collectGarbage`.
             if let path = try? store.firstMissingPath(in: release) { missingObjects[release] = path }
         }
         let previous = daemonState.snapshot.incompleteReleases
@@ -37,7 +37,7 @@ extension ReleaseManager {
         return true
     }
 
-    /// All files of a release are there, and with them perhaps what others lacked.
+    /// Marks `release` as complete, along with any other release that its objects have repaired.
     func markRepaired(by release: ReleaseID) {
         let damaged = daemonState.snapshot.incompleteReleases
         guard !damaged.isEmpty else { return }

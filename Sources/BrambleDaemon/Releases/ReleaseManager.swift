@@ -8,21 +8,23 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// What this node serves. Two threads change it: one reads the site folder, the other follows the cluster. Once somebody has
-/// published in the cluster, the folder has no say any more.
+/// Owns the release that this node serves, and decides which others stay in the store.
+///
+/// Two threads change the served release: `FolderPublisher` and `ReleaseActivator`. Once anything has been published in
+/// the cluster, the site folder no longer determines it.
 final class ReleaseManager: Sendable {
     private struct State {
-        /// The release that was published, so that all nodes have it; nil while nobody has published.
+        /// The active published release; nil while nothing has been published in the cluster.
         var published: ReleaseID?
-        /// Releases that somebody is about to publish, and when they came.
+        /// Releases that are about to be published and are protected from garbage collection, with the time of pinning.
         var pinned: [ReleaseID: Instant] = [:]
-        /// What the folder has that its release has not.
+        /// The files of the folder that were left out of its release.
         var leftOut: (release: ReleaseID, files: SkipSummary)?
-        /// The release that is to be served next, as soon as all nodes have it.
+        /// The staged release, which is activated as soon as all nodes have it.
         var staged: LoadedRelease?
     }
 
-    /// A release that can be served at once.
+    /// A release that is loaded and can be activated at once.
     struct LoadedRelease {
         let manifest: Manifest
         let site: ServedSite.PreparedRelease
@@ -32,13 +34,13 @@ final class ReleaseManager: Sendable {
     let site: ServedSite
     let daemonState: DaemonState
     let logger: Logger
-    /// Held while the site changes: no other thread waits for it.
+    /// Locked while the served release changes. Only the threads that manage releases wait for it.
     private let state: Mutex<State>
 
-    /// How long a release is kept that somebody wants to publish, and that is not on the list yet.
+    /// How long a pin lasts while its release is not on the release list yet.
     private static let pinTimeout = Duration.seconds(600)
 
-    /// `published`: what was served when the node ran last, if it was published.
+    /// - Parameter published: The published release that was active when the node last ran, if any.
     init(_ store: ObjectStore, site: ServedSite, published: ReleaseID?, daemonState: DaemonState, logger: Logger) {
         self.store = store
         self.site = site
@@ -47,15 +49,16 @@ final class ReleaseManager: Sendable {
         state = Mutex(State(published: published))
     }
 
-    /// Whether somebody has published in this cluster.
+    /// Whether anything has been published in this cluster.
     var isPublished: Bool { state.withLock { $0.published != nil } }
 
-    /// The release that an earlier run served is there at once, whatever else takes its time, and if files of it are damaged, without
-    /// those. If that was published and the list of its files is damaged, its name is given back: the other nodes have it, and without
-    /// others the folder counts again.
+    /// Serves the release that was active before the restart, without waiting for anything else. Damaged files are left
+    /// out.
+    /// - Returns: The ID of the published release if it cannot be loaded. Other nodes can supply it; without them, the
+    ///   site folder is served again.
     func restoreActiveRelease() -> ReleaseID? {
         state.withLock { state in
-            // A later one may have come meanwhile.
+            // A newer release may have been activated in the meantime.
             guard site.release == nil else { return nil }
             do throws(StoreError) {
                 var id = state.published
@@ -78,12 +81,13 @@ final class ReleaseManager: Sendable {
         }
     }
 
-    /// Does all that can fail before a release is served.
+    /// Does all the work that can fail before a release is activated.
     func load(_ manifest: Manifest) throws(StoreError) -> LoadedRelease {
         LoadedRelease(manifest: manifest, site: try site.prepare(manifest, from: store))
     }
 
-    /// Serves what is in this node's own folder, unless somebody has published meanwhile. Says whether it does.
+    /// Serves a release from the site folder, unless something has been published in the meantime. Returns whether it
+    /// is served.
     func serveLocalSite(_ loaded: LoadedRelease, leftOut: SkipSummary) throws(StoreError) -> Bool {
         try state.withLock { state throws(StoreError) in
             state.leftOut = (loaded.manifest.id, leftOut)
@@ -97,12 +101,13 @@ final class ReleaseManager: Sendable {
         }
     }
 
-    /// What the folder or a command brings is not to replace a site by the page that comes with Bramble, nor by half of one.
+    /// The reason not to replace the served site with `new`: it is the welcome page, or looks incomplete. Nil if there
+    /// is none.
     func rejectionReason(for new: Manifest) -> String? {
         rejectionReason(for: new, replacing: site.release)
     }
 
-    /// The same for what a release brings in place of another one.
+    /// The reason not to replace the release `current` with `new`; nil if there is none.
     func rejectionReason(for new: Manifest, replacing current: ReleaseID?) -> String? {
         guard let current = current.flatMap({ try? store.manifest($0) }), !PackagedSite.isEntireContent(of: current)
         else {
@@ -116,19 +121,20 @@ final class ReleaseManager: Sendable {
         return IncompleteSiteReason.detect(in: new, after: current).map { "\($0)" }
     }
 
-    /// Where there was only the page that comes with Bramble, a site without a first page is probably something else.
+    /// The reason not to accept `new` as the first site after the welcome page: without an index page, it is probably
+    /// not a site.
     func firstSiteRejectionReason(for new: Manifest) -> String? {
         firstSiteRejectionReason(for: new, replacing: site.release)
     }
 
-    /// The same for what a release brings in place of another one.
+    /// The same check against the release `current` instead of the served site.
     func firstSiteRejectionReason(for new: Manifest, replacing current: ReleaseID?) -> String? {
         let current = current.flatMap { try? store.manifest($0) }
         guard current.map(PackagedSite.isEntireContent) ?? true else { return nil }
         return IncompleteSiteReason.detect(inFirst: new).map { "\($0)" }
     }
 
-    /// Does what takes time before a release can be served: all nodes change over at the same moment.
+    /// Does the slow part of activation in advance, so that all nodes can switch at the same moment.
     func stage(_ manifest: Manifest) throws(StoreError) {
         let next = try load(manifest)
         markRepaired(by: manifest.id)
@@ -136,7 +142,7 @@ final class ReleaseManager: Sendable {
         state.withLock { $0.staged = next }
     }
 
-    /// Serves what was published. It is on the disk that this is the active release before any visitor gets it.
+    /// Activates a published release. The switch is persisted before any client sees the release.
     func activatePublished(_ release: ReleaseID) throws(StoreError) {
         try state.withLock { state throws(StoreError) in
             if state.staged?.manifest.id != release {
@@ -146,7 +152,7 @@ final class ReleaseManager: Sendable {
             try store.activate(release)
             site.activate(next.site)
             (state.published, state.staged) = (release, nil)
-            // From now on it is kept for being served.
+            // The active release is never collected, so it needs no pin.
             state.pinned[release] = nil
             store.unpin(release)
             let leftOut = state.leftOut.flatMap { $0.release == release ? $0.files : nil }
@@ -154,33 +160,33 @@ final class ReleaseManager: Sendable {
         }
     }
 
-    /// There is nothing to serve, for this reason.
+    /// Reports that there is no site to serve, with the reason.
     func markUnavailable(_ problem: String) {
         daemonState.update { $0.siteProblem = problem }
         site.markUnavailable(reason: problem)
     }
 
-    /// Notes what the folder has that its release has not; people are told as long as that one is served.
+    /// Records the files that were left out of a release. The status shows them while that release is served.
     func recordLeftOut(_ leftOut: SkipSummary, of release: ReleaseID) {
         state.withLock { $0.leftOut = (release, leftOut) }
         daemonState.update { if $0.site?.release == release.description { $0.site?.excludedFiles = leftOut } }
     }
 
-    /// Keeps a release from being removed until it is on the list.
+    /// Protects a release from garbage collection until it is on the release list.
     func pin(_ release: ReleaseID) {
         store.pin(release)
         state.withLock { $0.pinned[release] = MonotonicClock.now() }
     }
 
-    /// Lets a release go that nobody wants to publish any more.
+    /// Allows a release to be garbage-collected again.
     func unpin(_ release: ReleaseID) {
         store.unpin(release)
         state.withLock { $0.pinned[release] = nil }
     }
 
-    /// Removes releases that are neither on the list, nor served, nor about to be published; and these, which have left the list.
-    /// Of older ones, the files go for which there is no room, and those of at least `count` of them. False if that has to wait,
-    /// because a site is being read.
+    /// Deletes the `removed` releases and all that are not listed, served or pinned. Also evicts older releases that
+    /// exceed the disk budget, at least `count` of them.
+    /// - Returns: False if the collection must be retried later, for example because an import is running.
     func collectGarbage(_ removed: [ReleaseID], evictingAtLeast count: Int = 0) -> Bool {
         guard let report = daemonState.snapshot.node?.site else { return false }
         let now = MonotonicClock.now()
@@ -189,13 +195,13 @@ final class ReleaseManager: Sendable {
             for release in expired { state.pinned[release] = nil }
             return (expired, Set(state.pinned.keys))
         }
-        // Some may have come again since they were removed.
+        // A removed release may have been published again since.
         let unlisted = removed.filter { id in
             !pinned.contains(id) && !report.allReleases.contains { $0.edition.release == id }
         }
         for release in expired { store.unpin(release) }
         site.evict(unlisted)
-        // What the node thread tells of the list may be a moment old.
+        // The node thread's snapshot of the release list may be slightly stale.
         let evicted = releasesToEvict(in: report, atLeast: count)
         let unwanted = unlisted + evicted.map(\.edition.release)
         let listed = report.allReleases.map(\.edition.release) + [report.folderRelease].compactMap { $0 }

@@ -4,16 +4,16 @@ internal import Membership
 internal import NodeCore
 internal import Wire
 
-/// Looks now and then whether this node could get releases from the others. A firewall in between would else be noticed when the
-/// next one is published, and the node would drop out.
+/// Periodically probes the release ports of the other nodes. Otherwise a firewall would go unnoticed until the next
+/// publish, when this node would fall behind.
 final class ReleasePortMonitor: ThreadService {
     private let daemonState: DaemonState
     private let mailbox: Mailbox
     private let stopSignal: EventFD
 
-    /// Between two looks at who is there.
+    /// The interval at which the membership is checked for changes.
     private static let pollInterval = Duration.seconds(5)
-    /// Between two knocks at a door that was open.
+    /// The interval between probes while all ports are open.
     private static let probeInterval = Duration.seconds(60)
 
     let threadName = "bramble-ports"
@@ -37,7 +37,7 @@ final class ReleasePortMonitor: ThreadService {
                 continue
             }
             (probed, probedAt) = (addresses, MonotonicClock.now())
-            // A node that has just started, or is about to end, is not behind a firewall.
+            // Require two failures in a row: a node that is starting or stopping is not behind a firewall.
             let unanswered = Set(results.filter { $0.value != .accepted }.keys)
             let previouslyClosed = closed
             (closed, suspected) = (unanswered.intersection(suspected), unanswered)
@@ -52,7 +52,7 @@ final class ReleasePortMonitor: ThreadService {
 }
 
 extension NodeSnapshot {
-    /// The members that this node could get a release from, and where.
+    /// The members that this node could fetch a release from. `door` is the address of a member's release port.
     fileprivate var releaseSources: [(name: String, door: SocketAddress)] {
         members.compactMap { member in
             guard member.id != session.node, member.state == .alive, member.info.replicatesSite,

@@ -6,15 +6,16 @@ internal import Releases
 internal import Settings
 internal import Wire
 
-/// What people are told of how the site comes to all nodes.
+/// Builds the release lists and the replication warnings of the status report.
 enum ReleaseStatusBuilder {
-    /// What else should not stay as it is, as whole sentences.
+    /// Warnings that no node serves the site, or that this node cannot serve releases to its peers.
     static func warnings(_ node: NodeSnapshot, _ exchangeProblem: String?) -> [String] {
         [outageWarning(node), exchangeProblem.map(StatusBuilder.sentence)].compactMap { $0 }
     }
 
-    /// That nodes serve different releases, or that one lacks the newest or can't get the next: whole sentences for the warnings,
-    /// but for why this node itself serves nothing. `closed` are the nodes to whose TCP port of this number it can't connect.
+    /// Warnings about other nodes that serve a different release, lack the newest one or cannot fetch the next. This
+    /// node's own reason for not serving is reported elsewhere. `closed` names the nodes whose TCP `port` this node
+    /// cannot connect to.
     static func replicationWarnings(
         _ node: NodeSnapshot, _ names: [NodeID: String], closed: [String], port: UInt16
     ) -> [String] {
@@ -24,13 +25,13 @@ enum ReleaseStatusBuilder {
             let name = TerminalText.escape(names[other.node] ?? other.node.short)
             return "\(name) isn't serving the site, because it doesn't have the newest release yet\(lagReason(other))."
         }
-        // Of an earlier version, which serves its own folder.
+        // Nodes with an older version of Bramble, which serve their own folder.
         let legacyNodes = node.problems.filter { if case .releaseMismatch = $0.problem { true } else { false } }
             .map { StatusBuilder.sentence($0.text) }
         return others + legacyNodes + firewallWarnings(node, closed, port)
     }
 
-    /// Which files are damaged on this node's disk, and what becomes of them.
+    /// Warnings about damaged files on this node's disk, and how they get repaired.
     static func warnings(of missingObjects: [ReleaseID: String], _ node: NodeSnapshot) -> [String] {
         let site = node.site
         return missingObjects.sorted { $0.key < $1.key }.map { release, path in
@@ -54,8 +55,8 @@ enum ReleaseStatusBuilder {
         return node.missingBytes.map { ": \(HumanFormat.size($0)) left to copy" } ?? ""
     }
 
-    /// Why nobody serves the site at all: who has the newest release is there and can't serve it, and no other node may show an
-    /// older one.
+    /// A warning for a cluster-wide outage: the nodes with the newest release are alive but not serving, and no other
+    /// node may serve an older one.
     private static func outageWarning(_ node: NodeSnapshot) -> String? {
         guard node.siteAccess == .behind, let current = node.site.nodes.compactMap(\.served).max() else { return nil }
         let replicas = node.members.filter { member in
@@ -78,7 +79,7 @@ enum ReleaseStatusBuilder {
         return "No node serves the site: the newest release is on \(title), and \(remedy)\(older ?? "")"
     }
 
-    /// A firewall between this node and others, or one that another node tells of.
+    /// Warnings about blocked release ports, found by this node or reported by others.
     private static func firewallWarnings(_ node: NodeSnapshot, _ closed: [String], _ port: UInt16) -> [String] {
         let others = node.members.filter {
             $0.id != node.session.node && $0.state == .alive && $0.info.cannotFetchReleases
@@ -105,14 +106,14 @@ enum ReleaseStatusBuilder {
 }
 
 extension ReleaseStatusBuilder {
-    /// The sites of hosts that have one of their own; nil if there are none.
+    /// The status of each virtual host that has its own site; nil if there are none.
     static func hosts(_ node: NodeSnapshot) -> [HostSiteStatus]? {
         let hosts = node.site.hosts.compactMap(\.site).filter { AppSite.app(of: $0) == nil }
         return hosts.isEmpty
             ? nil : hosts.map { HostSiteStatus(name: $0.description, releases: releases(node, of: $0)) }
     }
 
-    /// The list of a site's releases; nil stands for the main site.
+    /// The release list of a site. A nil `host` means the main site.
     static func releases(_ node: NodeSnapshot, of host: HostName? = nil) -> [ReleaseStatus] {
         let names = node.names
         let current = host == nil ? node.site.served : node.site.hosts.first { $0.site == host }?.current?.edition

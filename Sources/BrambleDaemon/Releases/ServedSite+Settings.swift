@@ -2,7 +2,7 @@ internal import Settings
 internal import WebServer
 
 extension ServedSite {
-    /// Serves the main site and those of hosts as the settings say.
+    /// Applies the configured options to the main site and the virtual hosts.
     func applySettings(_ configuration: Configuration) {
         options = SiteOptions(configuration.site)
         configureHosts(configuration.hosts.map { ($0.host, $0.aliases, SiteOptions($0.site)) })
@@ -10,7 +10,7 @@ extension ServedSite {
 }
 
 extension SiteOptions {
-    /// What the settings say.
+    /// Creates the options for a configured site.
     fileprivate init(_ site: Configuration.Site) {
         self.init(fallback: site.fallback.isEmpty ? nil : site.fallback, hasListings: site.hasListings)
     }

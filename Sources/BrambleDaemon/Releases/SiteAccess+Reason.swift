@@ -1,7 +1,7 @@
 internal import NodeCore
 
 extension SiteAccess {
-    /// Why visitors get nothing, as it stands behind "not serving:"; nil if they get the site.
+    /// The reason why the site is withheld, phrased to follow "not serving:"; nil if the site is served.
     var unavailableReason: String? {
         switch self {
         case .open: nil
@@ -12,6 +12,6 @@ extension SiteAccess {
         }
     }
 
-    /// The same for visitors.
+    /// The same reason as a full sentence, for clients.
     var unavailableMessage: String? { unavailableReason.map(StatusBuilder.sentence) }
 }

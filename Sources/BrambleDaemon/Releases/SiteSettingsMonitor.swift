@@ -4,7 +4,8 @@ internal import Releases
 internal import ServiceLifecycle
 internal import WebServer
 
-/// Says when the settings name a page that no site has: with a typing mistake under `[[protect]]`, the page that was meant is open.
+/// Warns when the settings name a page that no site has. A typo under `[[protect]]` would leave the intended page
+/// public.
 struct SiteSettingsMonitor: Service {
     private let privatePages: PrivatePages
     private let site: ServedSite
@@ -22,14 +23,14 @@ struct SiteSettingsMonitor: Service {
             var seen: (areas: [PrivateArea], releases: Set<ReleaseID>, options: Set<SiteOptions>) = ([], [], [])
             while true {
                 let now = (self.privatePages.all, self.site.releases, self.site.allOptions)
-                // To look through a large site takes a while.
+                // Check only after a change, because searching a large site is slow.
                 if now != seen, self.updateWarnings() { seen = now }
                 try await Task.sleep(for: Self.pollInterval)
             }
         }
     }
 
-    /// False if that can't be found out now.
+    /// Recomputes the warnings. Returns false if that is not possible at the moment.
     private func updateWarnings() -> Bool {
         guard let paths = privatePages.unusedPaths(in: site), let fallbacks = site.missingFallbacks else {
             return false

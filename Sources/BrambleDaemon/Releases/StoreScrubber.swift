@@ -6,13 +6,13 @@ internal import Releases
 internal import ServiceLifecycle
 internal import Wire
 
-/// Looks for damaged files on this node's disk: through all of them within a day, so slowly that nobody notices, and sooner where a
-/// visitor could not get one. What is damaged comes again from another node.
+/// Scrubs the object store: verifies every object once a day at a throttled rate, and suspect objects at once. Damaged
+/// objects are fetched again from another node.
 final class StoreScrubber: Service {
     private struct PendingWork: Sendable {
-        /// Visitors could not get these.
+        /// Objects that could not be served to a client.
         var broken: [ObjectID] = []
-        /// Visitors got these, and nobody has checked them.
+        /// Objects that were served without verification.
         var unverified: [ObjectID] = []
         var isStopping = false
     }
@@ -22,11 +22,11 @@ final class StoreScrubber: Service {
     private let mailbox: Mailbox
     private let logger: Logger
 
-    /// A 256th of all files is read at once: in a day, all are.
+    /// The interval between two of the store's 256 shards, so that a full pass takes a day.
     private static let shardInterval = Duration.seconds(24 * 3600 / 256)
-    /// After so many bytes, the disk is others' for a while. A file costs something, too.
+    /// After reading `bytes`, the scrubber sleeps for `rest` microseconds. Each object counts as `file` extra bytes.
     private static let throttle = (bytes: 512 << 10, file: 16 << 10, rest: 200_000 as UInt32)
-    /// No more wait to be looked at: whoever asks for files by the thousand should not fill the memory.
+    /// The limit on queued objects, so that a client that requests thousands of files cannot exhaust memory.
     private static let maxPendingObjects = 1000
 
     init(_ releaseManager: ReleaseManager, mailbox: Mailbox, logger: Logger) throws(SystemError) {
@@ -36,7 +36,7 @@ final class StoreScrubber: Service {
         self.logger = logger
     }
 
-    /// A visitor has asked for this file.
+    /// Queues an object that a client has requested for verification. `isBroken` means that serving it failed.
     func scheduleVerification(_ object: ObjectID, isBroken: Bool) {
         inbox.post { work in
             guard work.broken.count + work.unverified.count < Self.maxPendingObjects else { return }
@@ -48,7 +48,7 @@ final class StoreScrubber: Service {
         }
     }
 
-    /// Nobody waits for the thread at the end: a dying card may hold a read for minutes.
+    /// Shutdown does not wait for the thread, because a failing SD card can block a read for minutes.
     func run() async throws {
         _ = try NamedThread(name: "bramble-inspect") { self.runScrubLoop() }
         try? await gracefulShutdown()
@@ -56,12 +56,12 @@ final class StoreScrubber: Service {
     }
 
     private func runScrubLoop() {
-        // Of this thread alone.
+        // On Linux, this lowers the priority of the calling thread only.
         _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 19)
         guard let poller = try? Poller(), (try? poller.add(inbox.wakeUp.descriptor, token: .init(0))) != nil else {
             return
         }
-        // A node that restarts every day gets to all of them, too.
+        // Start at a random shard, so that a node that restarts daily still covers all of them.
         var next = (byte: UInt8.random(in: .min ... .max), at: MonotonicClock.now().advanced(by: Self.shardInterval))
         while (try? poller.wait(until: next.at)) != nil {
             inbox.wakeUp.clear()
@@ -72,11 +72,11 @@ final class StoreScrubber: Service {
             verifyObjects(in: broken)
             verifyObjects(in: unverified)
             if inbox.withLock({ $0.isStopping }) { return }
-            // However many ask for a file that nobody has: the disk has other things to do.
+            // Throttle, so that repeated requests for a lost file cannot monopolize the disk.
             if !broken.isEmpty { usleep(Self.throttle.rest) }
             guard next.at <= MonotonicClock.now() else { continue }
             verifyObjects(in: (try? releaseManager.store.objects(inShard: next.byte)) ?? [])
-            // Files that are gone are in no folder.
+            // Deleted objects do not appear in any shard, so check the manifests once per pass.
             if next.byte == 0 { reportMissingObjects() }
             next = (next.byte &+ 1, MonotonicClock.now().advanced(by: Self.shardInterval))
         }
@@ -110,7 +110,7 @@ final class StoreScrubber: Service {
         }
     }
 
-    /// Finds out which releases are not whole: the node then gets them again.
+    /// Reports releases with missing objects to the node thread, which then fetches them again.
     private func reportMissingObjects() {
         guard releaseManager.scanForMissingObjects() else { return }
         let intact = releaseManager.intactReleases

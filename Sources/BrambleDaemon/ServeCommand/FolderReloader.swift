@@ -5,7 +5,7 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// Has a site served as its folder is, a moment after each change.
+/// Polls a folder for `bramble serve`, and reloads the served site shortly after each change.
 final class FolderReloader: ThreadService {
     let threadName = "folder"
     private let folder: String
@@ -13,13 +13,14 @@ final class FolderReloader: ThreadService {
     private let site: ServedSite
     private let isStopped = Atomic(false)
     private let wakeUp: EventFD
-    /// Signalled when the server listens: nobody is told before.
+    /// Signalled when the server is listening. Nothing is reported before that.
     private let listening: EventFD
     private let onProblems: @Sendable (_ problems: [String], _ isFirst: Bool) -> Void
 
-    /// The shortest time from one look to the next. Looking takes a sixth of the time at most.
+    /// The minimum polling interval. It grows for large folders, so that scanning takes at most a sixth of the time.
     private static let minPollInterval = Duration.milliseconds(250)
-    /// A file that has changed so lately may change again and look the same: clocks of file systems tick slowly.
+    /// The delay before a changed folder is read a second time. File timestamps are coarse, so a quick second change
+    /// can look like none.
     private static let rereadDelay = Duration.milliseconds(3500)
 
     init(
@@ -44,7 +45,7 @@ final class FolderReloader: ThreadService {
         var rereadAt: Instant?
         while isRunning {
             let start = MonotonicClock.now()
-            // What can't be looked at can't be read either, and that says why.
+            // If the scan fails, the import fails too and reports the reason.
             let survey = try? SiteScan(of: folder)
             let scannedAt = MonotonicClock.now()
             if survey == nil || survey != loadedSurvey || rereadAt.map({ $0 <= start }) ?? false {
@@ -64,7 +65,8 @@ final class FolderReloader: ThreadService {
         }
     }
 
-    /// Serves the folder as it is now. What people should know of it, and whether nothing has to be read again.
+    /// Imports and serves the folder. Returns the problems to report, and whether the import was complete and need not
+    /// be repeated.
     private func reload() -> (problems: [String], isWhole: Bool) {
         var prepared: ServedSite.PreparedRelease?
         do throws(ImportError) {

@@ -7,26 +7,26 @@ internal import UnixSignals
 internal import WebServer
 internal import Wire
 
-/// Serves one folder as it is at any moment, without a cluster, a key or settings: what `bramble serve` does.
+/// The server behind `bramble serve`: it serves the live contents of one folder, without a cluster, a key or settings.
 public struct FolderServer: Sendable {
-    /// What people are told while it runs.
+    /// A status update for the user.
     public enum Event: Sendable {
-        /// The site is at these addresses, with these problems.
+        /// The server is listening at these URLs, and the site has these problems.
         case ready(at: [String], [String])
-        /// It has changed, and these are its problems now.
+        /// The site's problems have changed to these.
         case changed([String])
     }
 
-    /// Why it can't serve.
+    /// The reason why the server cannot start.
     public struct Failure: Error, Sendable, CustomStringConvertible {
-        /// What is wrong, and what to do.
+        /// The problem and its remedy.
         public let description: String
     }
 
     /// The port that is tried first.
     public static let defaultPort: UInt16 = 8000
     private static let defaultHTTPSPort: UInt16 = 8443
-    /// So many ports are tried, one after the other.
+    /// The number of consecutive ports to try.
     private static let maxPortAttempts: UInt16 = 100
 
     private let folder: String
@@ -34,8 +34,8 @@ public struct FolderServer: Sendable {
     private let options: SiteOptions
     private let configuration: HTTPServer.Configuration
 
-    /// Finds a port for this folder. Without `port` it is 8000, or the next one that is free. `fallback` and `hasListings` are what a
-    /// node's settings say of its site.
+    /// Validates the arguments and picks a port: `port`, or else the first free one from 8000. `fallback` and
+    /// `hasListings` correspond to a node's site settings.
     public init(
         _ folder: String, port: UInt16?, address: String, usesHTTPS: Bool, fallback: String? = nil,
         hasListings: Bool = false
@@ -57,7 +57,7 @@ public struct FolderServer: Sendable {
         configuration.port = try await Self.findFreePort(port, from: Self.defaultPort, configuration)
         configuration.compressesOnDemand = true
         if usesHTTPS {
-            // The other port isn't taken yet.
+            // The HTTP port is not bound yet, so skip it explicitly.
             let first = configuration.port == Self.defaultHTTPSPort ? Self.defaultHTTPSPort + 1 : Self.defaultHTTPSPort
             let port = try await Self.findFreePort(nil, from: first, configuration)
             configuration.https = HTTPServer.HTTPSConfiguration(port: port, certificates: try Self.makeCertificates())
@@ -65,7 +65,7 @@ public struct FolderServer: Sendable {
         (self.folder, self.configuration, isPortExplicit) = (folder, configuration, port != nil)
     }
 
-    /// Where browsers find it.
+    /// The URLs of the site.
     private static func urls(_ configuration: HTTPServer.Configuration) -> [String] {
         let address = configuration.addresses[0]
         let isAny = address == .v4(0) || address == .v6(0, 0)
@@ -74,7 +74,7 @@ public struct FolderServer: Sendable {
             + (configuration.https.map { ["https://\(host):\($0.port)/"] } ?? [])
     }
 
-    /// Serves until it is told to stop, by Ctrl-C for one. Leaves nothing behind.
+    /// Serves until a termination signal such as Ctrl-C arrives, then removes its temporary files.
     public func run(_ onEvent: @escaping @Sendable (Event) -> Void) async throws {
         let temporary = try TemporaryFolder("bramble-serve")
         defer { temporary.remove() }
@@ -87,7 +87,7 @@ public struct FolderServer: Sendable {
             } catch BindError.portInUse
                 where !isPortExplicit && configuration.port < Self.defaultPort + Self.maxPortAttempts
             {
-                // Somebody has taken it since it was found.
+                // Another process has bound the port since it was picked.
                 configuration.port += 1
             } catch let error as BindError {
                 throw Self.failure(error)
@@ -99,7 +99,7 @@ public struct FolderServer: Sendable {
         _ configuration: HTTPServer.Configuration, from store: ObjectStore, logger: Logger,
         _ onEvent: @escaping @Sendable (Event) -> Void
     ) async throws {
-        // Files are read when they are asked for: the next change may come first.
+        // Preload no files, because the folder may change before they are requested.
         let site = ServedSite(memory: .init(preloadedBytes: 0, onDemandBytes: 64 << 20))
         site.options = options
         let listening = try EventFD()
@@ -148,7 +148,7 @@ public struct FolderServer: Sendable {
         return Failure(description: text)
     }
 
-    /// Whether somebody could come to this address. One that isn't here could be listened on, too.
+    /// Whether this machine has the address. Binding is no proof, because it also succeeds for non-local addresses.
     private static func isLocalAddress(_ address: IPAddress) -> Bool {
         if address == .v4(0) || address == .v6(0, 0) { return true }
         if case .v4(let number) = address, number >> 24 == 127 { return true }
@@ -170,7 +170,7 @@ public struct FolderServer: Sendable {
         }
     }
 
-    /// There is no node, so there is little to tell below `/.bramble/`.
+    /// Stub endpoints for `/.bramble/`, because there is no node.
     private static var endpoints: NodeEndpoints {
         NodeEndpoints(
             nodeName: "bramble-serve", isTrustedClient: { $0.isThisNode }, health: { (true, "serving") },

@@ -1,13 +1,13 @@
 internal import Glibc
 internal import LinuxPlatform
 
-/// A temporary folder of this process. It's in `/var/tmp`, because `/tmp` is often in memory.
+/// A temporary folder of this process, in `TMPDIR` or `/var/tmp`, because `/tmp` is often in memory.
 ///
-/// It is removed at the end. If the process is killed, the next one removes it.
+/// The owner removes it on exit. If the process is killed, the next process removes it.
 struct TemporaryFolder: Sendable {
     let path: String
 
-    /// Makes one whose name begins so.
+    /// Creates a folder whose name starts with `name`.
     init(_ name: String) throws(SystemError) {
         let parent = getenv("TMPDIR").map { String(cString: $0) } ?? "/var/tmp"
         Self.removeStaleFolders(parent, name)
@@ -21,7 +21,7 @@ struct TemporaryFolder: Sendable {
 
     func remove() { Self.remove(path) }
 
-    /// Removes the folders of this user's processes that are no more.
+    /// Removes this user's folders whose process no longer exists.
     private static func removeStaleFolders(_ parent: String, _ name: String) {
         for entry in listEntries(in: parent) {
             let parts = entry.dropFirst(name.utf8.count).split(separator: "-")
@@ -36,7 +36,7 @@ struct TemporaryFolder: Sendable {
         }
     }
 
-    /// From the bottom up, and along no link.
+    /// Removes a tree recursively, without following symlinks.
     private static func remove(_ path: String) {
         guard unlink(path) != 0, errno == EISDIR || errno == EPERM else { return }
         for name in listEntries(in: path) { remove("\(path)/\(name)") }

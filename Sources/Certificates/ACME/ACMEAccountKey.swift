@@ -1,9 +1,10 @@
 internal import Crypto
 internal import FoundationEssentials
 
-/// The key of an account with an issuer. It signs each request (RFC 7515, with ES256).
+/// The key of an ACME account, which signs each request as a JWS (RFC 7515, ES256).
 struct ACMEAccountKey: Sendable {
-    /// Whom a signature is of: a key that the issuer may not know, or an account by its address.
+    /// How a JWS identifies its signer: by the public key (`jwk`), which the server may not know yet, or by the account
+    /// URL (`kid`).
     enum Signer: Sendable {
         case publicKey
         case account(String)
@@ -30,7 +31,7 @@ struct ACMEAccountKey: Sendable {
         let url: String
     }
 
-    /// A JWS in its flattened JSON form.
+    /// A JWS in the flattened JSON serialization.
     struct JWS: Encodable {
         let protected: String
         let payload: String
@@ -39,7 +40,7 @@ struct ACMEAccountKey: Sendable {
 
     private let key: P256.Signing.PrivateKey
 
-    /// Nil for what is no key.
+    /// Decodes a raw P-256 private key; nil if it is invalid.
     init?(_ bytes: [UInt8]) {
         guard let key = try? P256.Signing.PrivateKey(rawRepresentation: bytes) else { return nil }
         self.key = key
@@ -50,12 +51,12 @@ struct ACMEAccountKey: Sendable {
         return JWK(x: Base64URL.encode(point.prefix(32)), y: Base64URL.encode(point.suffix(32)))
     }
 
-    /// What stands for the key in the answers to challenges (RFC 7638).
+    /// The JWK thumbprint (RFC 7638), which is part of every key authorization.
     var thumbprint: String {
         get throws { Base64URL.encode(Array(SHA256.hash(data: try Self.canonicalJSON(jwk)))) }
     }
 
-    /// The body of a request to this address.
+    /// Signs a payload, and returns the JWS to post to `url`.
     func sign(_ payload: [UInt8], for url: String, nonce: String, as signer: Signer) throws -> [UInt8] {
         var account: String?
         if case .account(let accountURL) = signer { account = accountURL }
@@ -68,7 +69,7 @@ struct ACMEAccountKey: Sendable {
         )
     }
 
-    /// Proves that this key belongs to an account from the issuer's website (RFC 8555 §7.3.4).
+    /// The JWS that binds this key to an external account (RFC 8555 §7.3.4).
     func externalAccountBinding(to external: ACMEAccountOptions.ExternalAccount, for url: String) throws -> JWS {
         let protected = Base64URL.encode(try Self.canonicalJSON(BindingHeader(kid: external.keyID, url: url)))
         let payload = Base64URL.encode(try Self.canonicalJSON(jwk))
@@ -77,7 +78,7 @@ struct ACMEAccountKey: Sendable {
         return JWS(protected: protected, payload: payload, signature: Base64URL.encode(Array(code)))
     }
 
-    /// Names in their order, and no blanks: a thumbprint needs both.
+    /// Encodes JSON with sorted keys and no whitespace, as a thumbprint requires.
     static func canonicalJSON(_ value: some Encodable) throws -> [UInt8] {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -85,7 +86,7 @@ struct ACMEAccountKey: Sendable {
     }
 }
 
-/// Base64 for addresses (RFC 4648 §5), without padding.
+/// The URL-safe Base64 encoding (RFC 4648 §5), without padding.
 enum Base64URL {
     static func encode(_ bytes: some Sequence<UInt8>) -> String {
         var text = ""
@@ -100,7 +101,7 @@ enum Base64URL {
         return text
     }
 
-    /// Whether a text has nothing but the characters of this alphabet.
+    /// Whether `text` is non-empty and contains only base64url characters.
     static func isValid(_ text: String) -> Bool {
         !text.isEmpty
             && text.utf8.allSatisfy {

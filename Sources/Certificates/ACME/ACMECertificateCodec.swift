@@ -4,12 +4,12 @@ internal import Publishing
 internal import SwiftASN1
 internal import X509
 
-/// What is sent to an issuer to get a certificate, and what comes back.
+/// Encodes the CSR that finalizes an order, and decodes the certificate chain that comes back.
 enum ACMECertificateCodec {
-    /// Some certificates lead to one that browsers know; more than these would only fill the records.
+    /// A chain needs only a few certificates. More would waste space in the replicated records.
     private static let maxChainLength = 8
 
-    /// The request for a certificate, signed with its key (RFC 2986).
+    /// The DER certificate signing request (RFC 2986), signed with the order's key.
     static func makeCSR(for order: Issuance.Order) throws -> [UInt8] {
         let extensions = try Certificate.Extensions {
             SubjectAlternativeNames(order.names.map { .dnsName($0) })
@@ -23,7 +23,7 @@ enum ACMECertificateCodec {
         return serializer.serializedBytes
     }
 
-    /// The certificate that an issuer has sent, if it is the one that was ordered.
+    /// Parses a PEM chain, and checks that its leaf matches the order's key and names.
     static func parseChain(_ pem: [UInt8], for order: Issuance.Order) throws(ACMEError) -> Issuance.IssuedCertificate {
         do {
             let documents = try PEMDocument.parseMultiple(pemString: String(decoding: pem, as: UTF8.self))

@@ -4,34 +4,34 @@ public import Publishing
 internal import SwiftASN1
 internal import X509
 
-/// Gets certificates for public names from an issuer (ACME, RFC 8555), which asks each name's web server for a page.
+/// An ACME client (RFC 8555) that obtains certificates for public names with HTTP-01 challenges.
 public struct ACMEClient: Sendable {
-    /// Lets time pass.
+    /// Suspends the task for a duration.
     public typealias SleepFunction = @Sendable (Duration) async -> Void
 
-    /// The account as the issuer has it.
+    /// The account, including its URL once it is registered.
     public private(set) var account: Issuance.Account
     private var session: ACMESession
     private let accountOptions: ACMEAccountOptions
     private let sleep: SleepFunction
-    /// The challenges that the issuer was told to validate. Each is posted once.
+    /// The URLs of the challenges that this client has responded to. Each is posted only once.
     private var answeredChallenges: Set<String> = []
 
-    /// For so long an issuer may look at the names, and then make the certificate.
+    /// How long the server may take to validate the names and issue the certificate.
     private static let orderTimeoutSeconds: Int64 = 300
-    /// How many seconds to wait for the other names after one has failed.
+    /// How long to wait for the other authorizations after one has failed.
     private static let validationTimeoutSeconds: Int64 = 90
     private static let maxTokenLength = 200
 
-    /// A key that nothing else has.
+    /// Generates a P-256 private key, in its raw representation.
     public static func generateKey() -> [UInt8] { Array(P256.Signing.PrivateKey().rawRepresentation) }
 
-    /// A key as web servers read it; nil for what is none.
+    /// Converts a raw private key to PEM; nil if the key is invalid.
     public static func pem(ofKey key: [UInt8]) -> [UInt8]? {
         (try? P256.Signing.PrivateKey(rawRepresentation: key)).map { Array($0.pemRepresentation.utf8) }
     }
 
-    /// Asks the issuer of this account where it takes requests.
+    /// Creates a client, and fetches the directory of the account's ACME server.
     public init(
         _ account: Issuance.Account, accountOptions: ACMEAccountOptions = ACMEAccountOptions(),
         transport send: @escaping ACMETransport,
@@ -42,7 +42,8 @@ public struct ACMEClient: Sendable {
         session = try await ACMESession(account.directoryURL, key, send, sleep)
     }
 
-    /// Has the issuer know the account. One that it knows already stays the same.
+    /// Registers the account (`newAccount`). For a key that is already registered, the server returns the existing
+    /// account.
     public mutating func registerAccount() async throws(ACMEError) {
         let url = session.directory.newAccount
         var request = ACMEMessage.NewAccount(contact: accountOptions.email.map { ["mailto:" + $0] })
@@ -58,10 +59,12 @@ public struct ACMEClient: Sendable {
         account.url = accountURL
     }
 
-    // MARK: - An order
+    // MARK: - Orders
 
-    /// Orders a certificate for these names, or all of `wish`. The answers to its tokens must be there before it is collected.
-    /// - Parameter previous: the certificate that it replaces. Let's Encrypt exempts such orders from its limits.
+    /// Creates an order (`newOrder`) for `names`, or for all names of `desired`. The key authorizations for its tokens
+    /// must be served before `completeOrder` is called.
+    /// - Parameter previous: The certificate that the order replaces. Let's Encrypt exempts such orders from its rate
+    ///   limits.
     public mutating func createOrder(
         _ desired: CertificateSpec, names: [String]? = nil, replacing previous: Issuance.IssuedCertificate? = nil
     ) async throws(ACMEError) -> Issuance.Order {
@@ -94,20 +97,21 @@ public struct ACMEClient: Sendable {
         do throws(ACMEError) {
             return try await post(request, to: session.directory.newOrder)
         } catch {
-            // It has forgotten the account, or somebody has removed it there.
+            // The server has lost the account, or someone has removed it there.
             if error.problemType == "accountDoesNotExist", mayRegister {
                 try await registerAccount()
                 return try await postNewOrder(request, mayRegister: false)
             }
             let failure = error.attributingNames(among: request.identifiers.map(\.value))
             guard request.replaces != nil, failure.invalidatesOrder, failure.failedNames.isEmpty else { throw failure }
-            // Another order may have replaced it already, or it belongs to an earlier account.
+            // Retry without `replaces`: the certificate may already have been replaced, or belong to an earlier
+            // account.
             return try await postNewOrder(
                 ACMEMessage.NewOrder(identifiers: request.identifiers), mayRegister: mayRegister)
         }
     }
 
-    /// Whoever asks for a token gets to see it, so it must be nothing but one.
+    /// The HTTP-01 token of an authorization. It is validated strictly, because it is served to anyone who requests it.
     private static func challengeToken(of authorization: ACMEMessage.Authorization) throws(ACMEError) -> String {
         guard let challenge = authorization.http01Challenge else {
             throw ACMEError(.refused, "the issuer doesn't check names over HTTP", invalidatesOrder: true)
@@ -118,14 +122,15 @@ public struct ACMEClient: Sendable {
         return token
     }
 
-    /// Has the issuer look at the names, and gets the certificate. It goes on wherever the order is, also if another node began it.
+    /// Responds to the challenges, finalizes the order and downloads the certificate. Resumes from any order status,
+    /// even if another node created the order.
     public mutating func completeOrder(_ order: Issuance.Order) async throws(ACMEError) -> Issuance.IssuedCertificate {
         var waited: Int64 = 0
         while true {
             let (resource, retryAfter) = try await postAsGet(ACMEMessage.Order.self, at: order.url)
             switch resource.status {
             case "pending":
-                // Some issuers keep a failed challenge open, and try it again (RFC 8555 §8.2).
+                // Some servers keep a failed challenge open and retry it (RFC 8555 §8.2).
                 let failure = Self.orderError(of: resource, try await respondToChallenges(resource))
                 if waited >= Self.validationTimeoutSeconds, !failure.failedNames.isEmpty { throw failure }
             case "ready": try await finalize(resource, order)
@@ -137,7 +142,8 @@ public struct ACMEClient: Sendable {
                 let response = try await session.post([], to: certificateURL, as: .account(account.url))
                 return try ACMECertificateCodec.parseChain(response.body, for: order)
             default:
-                // One name that fails ends the order. The others are still being validated, and need their tokens.
+                // One failed name invalidates the order, but the others are still being validated and need their tokens
+                // served.
                 let authorizations = try await respondToChallenges(resource)
                 guard authorizations.contains(where: { $0.status == "pending" }), waited < Self.validationTimeoutSeconds
                 else {
@@ -153,7 +159,7 @@ public struct ACMEClient: Sendable {
         }
     }
 
-    /// Reads an order's authorizations, and has the issuer validate those that it hasn't begun with.
+    /// Fetches an order's authorizations, and responds to each pending challenge that has not been answered yet.
     private mutating func respondToChallenges(
         _ resource: ACMEMessage.Order
     ) async throws(ACMEError) -> [ACMEMessage.Authorization] {
@@ -168,7 +174,7 @@ public struct ACMEClient: Sendable {
             do throws(ACMEError) {
                 _ = try await post([String: String](), to: challenge.url)
             } catch {
-                // Another node, or this one before a restart, was first.
+                // Another node, or this node before a restart, has already responded.
                 guard error.isChallengeAlreadyAnswered else { throw error }
             }
         }
@@ -187,12 +193,13 @@ public struct ACMEClient: Sendable {
         do throws(ACMEError) {
             _ = try await post(request, to: resource.finalize)
         } catch {
-            // Another node was a moment faster.
+            // Another node has just finalized the order.
             guard error.problemType == "orderNotReady" else { throw error.attributingNames(among: order.names) }
         }
     }
 
-    /// Why nothing came of an order: what the issuer says of a name is more use than what it says of the whole.
+    /// The error for a failed order. Challenge errors are preferred, because they are more specific than the order's
+    /// error.
     private static func orderError(
         of resource: ACMEMessage.Order, _ authorizations: [ACMEMessage.Authorization]
     ) -> ACMEError {

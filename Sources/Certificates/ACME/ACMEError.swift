@@ -1,43 +1,44 @@
 internal import FoundationEssentials
 public import Publishing
 
-/// Why an issuer has given no certificate.
+/// A failed ACME operation.
 public struct ACMEError: Error, Sendable {
-    /// What people can do about it.
+    /// The category of the failure, which determines the advice to the user.
     public var reason: IssuanceFailure
-    /// What the issuer or the system says of it, made fit for people.
+    /// The message from the server or the system, sanitized for display.
     public var detail: String
-    /// For how many seconds the issuer wants to be left alone, if it says so.
+    /// The server's `Retry-After` value in seconds, if it sent one.
     public var retryAfter: Int64?
-    /// Whether nothing can come of the order any more.
+    /// Whether the order can no longer succeed.
     public var invalidatesOrder = false
-    /// The names that are the cause. An order without them may succeed.
+    /// The names that caused the failure. An order without them may succeed.
     public var failedNames: [FailedName] = []
-    /// Whether the issuer has deactivated the account, so that only a new one helps.
+    /// Whether the server has deactivated the account, so that a new one is needed.
     public var isAccountDeactivated = false
-    /// What the issuer has sent.
+    /// The problem document from the server.
     private var problem: ACMEMessage.Problem?
-    /// The last part of the issuer's name for the problem.
+    /// The last component of the problem's type URN, such as `badNonce`.
     var problemType = ""
 
     init(_ reason: IssuanceFailure, _ detail: String = "", invalidatesOrder: Bool = false) {
         (self.reason, self.detail, self.invalidatesOrder) = (reason, Self.sanitize(detail), invalidatesOrder)
     }
 
-    /// What an issuer's answer says that is no success.
+    /// Creates an error from an unsuccessful response.
     init(_ response: ACMEResponse) {
         let problem = try? JSONDecoder().decode(ACMEMessage.Problem.self, from: Data(response.body))
         self.init(problem, isValidationError: false)
         if detail.isEmpty { detail = "status \(response.status)" }
         if response.status == 429 { reason = .rateLimited }
         retryAfter = response.retryAfter
-        // It may be better after a while.
+        // Rate limits, bad nonces and server errors are temporary.
         invalidatesOrder = reason != .rateLimited && problemType != "badNonce" && response.status < 500
     }
 
-    /// A problem that an issuer tells. `isValidationError`: whether it was found when the issuer looked for a name.
+    /// Creates an error from a problem document. `isValidationError` says whether it arose while the server validated a
+    /// name.
     init(_ problem: ACMEMessage.Problem?, isValidationError: Bool) {
-        // Of several names, the first that is no good.
+        // If several names have failed, report the first.
         let first = problem?.subproblems?.first
         let type = first?.type ?? problem?.type ?? ""
         problemType = type.split(separator: ":").last.map(String.init) ?? ""
@@ -55,19 +56,20 @@ public struct ACMEError: Error, Sendable {
         isAccountDeactivated = problemType == "unauthorized" && !isValidationError && detail.contains("deactivated")
     }
 
-    /// Whether a challenge was answered before: Boulder's is `pending` while it validates, and refuses a second request.
+    /// Whether the challenge was already answered. Boulder keeps a challenge `pending` while validating it, and rejects
+    /// a second POST.
     var isChallengeAlreadyAnswered: Bool {
         problemType == "conflict"
             || problemType == "malformed" && (detail.contains("pending") || detail.contains("processing"))
     }
 
-    /// The same as the failure of one name.
+    /// This error as the failure of a single name.
     func asFailedName(_ name: String) -> FailedName {
         FailedName(name, reason, detail: detail.contains(name) ? detail : "\(name): \(detail)")
     }
 
-    /// The same with those of the `ordered` names that the issuer blames. Boulder lists several as subproblems, and a single one only
-    /// in its text.
+    /// A copy whose `failedNames` include the `ordered` names that the server blames. Boulder lists several names as
+    /// subproblems, but a single one only in the detail text.
     func attributingNames(among ordered: [String]) -> ACMEError {
         var failure = self
         for problem in problem?.subproblems ?? [] {
@@ -86,7 +88,7 @@ public struct ACMEError: Error, Sendable {
 
     private static let maxDetailLength = 300
 
-    /// A text from outside, without anything that a terminal might obey.
+    /// Truncates untrusted text, and replaces control characters that a terminal might interpret.
     private static func sanitize(_ text: String) -> String {
         var sanitized = ""
         for scalar in text.unicodeScalars.prefix(maxDetailLength) {

@@ -7,19 +7,19 @@ internal import NIOPosix
 internal import NIOSSL
 internal import Publishing
 
-/// Connections to an issuer over HTTPS, for as long as one visit takes.
+/// Provides a short-lived `ACMETransport` over HTTPS.
 public enum ACMEHTTPTransport {
     private static let maxResponseSize = 256 << 10
 
-    /// Does some work with connections that end with it.
+    /// Runs `body` with a transport, and closes its connections afterwards.
     /// - Parameters:
-    ///   - agent: the program's name and version (RFC 8555 §6.1).
-    ///   - trusted: a file with the certificates that an issuer's server may have; nil for those that the system knows.
+    /// - userAgent: The program's name and version (RFC 8555 §6.1).
+    /// - trustRootsFile: A file of root certificates for verifying the ACME server; nil for the system's.
     public static func withTransport<Result: Sendable>(
         as userAgent: String, trusting trustRootsFile: String?,
         _ body: (@escaping ACMETransport) async throws(ACMEError) -> Result
     ) async throws(ACMEError) -> Result {
-        // Threads of its own: they end with the visit, and there is hardly ever one.
+        // ACME requests are rare, so use a temporary event loop instead of keeping a thread.
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         var configuration = HTTPClient.Configuration()
         configuration.redirectConfiguration = .disallow
@@ -69,7 +69,7 @@ public enum ACMEHTTPTransport {
         }
     }
 
-    /// Why there was no answer, as people say it.
+    /// Describes a transport error for the user.
     private static func userMessage(for error: any Error) -> String {
         switch error {
         case let error as NIOConnectionError:

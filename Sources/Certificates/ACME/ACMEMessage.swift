@@ -1,4 +1,4 @@
-/// What an issuer says (RFC 8555 §7.1), as far as it matters here.
+/// The JSON objects of ACME (RFC 8555 §7.1), with only the fields that Bramble uses.
 enum ACMEMessage {
     struct Directory: Decodable {
         let newNonce: String
@@ -20,7 +20,7 @@ enum ACMEMessage {
         let identifier: Identifier
         let challenges: [Challenge]
 
-        /// The challenge that asks a name's web server for a page.
+        /// The HTTP-01 challenge, if the server offers one.
         var http01Challenge: Challenge? { challenges.first { $0.type == "http-01" } }
     }
 
@@ -37,7 +37,7 @@ enum ACMEMessage {
         var error: Problem?
     }
 
-    /// Why something went wrong (RFC 7807).
+    /// A problem document (RFC 7807).
     struct Problem: Decodable {
         var type: String?
         var detail: String?

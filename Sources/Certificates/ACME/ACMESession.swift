@@ -1,28 +1,28 @@
 internal import FoundationEssentials
 internal import Publishing
 
-/// A request to an issuer.
+/// An HTTP request to an ACME server.
 public struct ACMERequest: Hashable, Sendable {
-    /// Where it goes.
+    /// The request URL.
     public var url: String
-    /// What is sent there; nil to read only.
+    /// The JWS to POST; nil for a GET request.
     public var body: [UInt8]?
 }
 
-/// An issuer's answer.
+/// An HTTP response from an ACME server.
 public struct ACMEResponse: Hashable, Sendable {
-    /// The HTTP status.
+    /// The HTTP status code.
     public var status: Int
-    /// What the next request has to repeat.
+    /// The `Replay-Nonce` header, for use in the next request.
     public var nonce: String?
-    /// Where that is which was made.
+    /// The `Location` header: the URL of the created resource.
     public var location: String?
-    /// For how many seconds the issuer wants to be left alone, if it says so.
+    /// The `Retry-After` header, in seconds.
     public var retryAfter: Int64?
-    /// Its content.
+    /// The response body.
     public var body: [UInt8]
 
-    /// An answer.
+    /// Creates a response.
     public init(
         status: Int, nonce: String? = nil, location: String? = nil, retryAfter: Int64? = nil, body: [UInt8] = []
     ) {
@@ -31,10 +31,10 @@ public struct ACMEResponse: Hashable, Sendable {
     }
 }
 
-/// Carries a request to an issuer, and its answer back.
+/// Sends a request to an ACME server and returns the response.
 public typealias ACMETransport = @Sendable (ACMERequest) async throws(ACMEError) -> ACMEResponse
 
-/// Signed requests to one issuer, each with the nonce that it wants.
+/// Sends signed requests to one ACME server, and manages the nonces and retries.
 struct ACMESession: Sendable {
     let key: ACMEAccountKey
     private let send: ACMETransport
@@ -42,11 +42,12 @@ struct ACMESession: Sendable {
     private var nonce: String?
     private(set) var directory: ACMEMessage.Directory
 
-    /// An issuer may refuse any nonce (RFC 8555 §6.5), and always gives a new one with that.
+    /// A server may reject any nonce (RFC 8555 §6.5), and always sends a new one with the error.
     private static let maxNonceAttempts = 10
     private static let maxURLLength = 1000
 
-    /// Let's Encrypt sheds load with 503, and says when to come back. Longer waits are left to the next attempt.
+    /// Let's Encrypt sheds load with 503 and `Retry-After`. Waits are in seconds; longer ones are left to the next
+    /// attempt.
     private static let overloadPolicy = (maxRetries: 3, maxWait: Int64(60), usualWait: Int64(5))
 
     init(
@@ -67,7 +68,7 @@ struct ACMESession: Sendable {
         return directory
     }
 
-    /// Whatever it is that an issuer names, nodes only go where nobody can read along.
+    /// Checks a URL from the server: it must use HTTPS, and be printable ASCII of limited length.
     static func validateURL(_ url: String) throws(ACMEError) {
         guard url.hasPrefix("https://"), url.utf8.count <= maxURLLength,
             url.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
@@ -85,7 +86,7 @@ struct ACMESession: Sendable {
         }
     }
 
-    /// Reads what is at an address.
+    /// Fetches a resource with POST-as-GET (RFC 8555 §6.3). `pause` is the `Retry-After` value, in seconds.
     mutating func postAsGet<Value: Decodable>(
         _ type: Value.Type, at url: String, as account: String
     ) async throws(ACMEError) -> (value: Value, pause: Int64?) {

@@ -3,14 +3,15 @@ public import Publishing
 internal import SwiftASN1
 internal import X509
 
-/// When an issuer wants a certificate renewed (ARI, RFC 9773). For a revoked one, the window is in the past.
+/// The period in which the CA suggests renewing a certificate (ARI, RFC 9773). For a revoked certificate, it is in the
+/// past.
 public struct RenewalWindow: Hashable, Sendable {
-    /// In seconds since 1970; nil if the issuer has no ARI.
+    /// The window in Unix seconds; nil if the server does not support ARI.
     public var period: Range<Int64>?
-    /// After how many seconds to ask again, if the issuer says so.
+    /// The number of seconds until the window should be fetched again, if the server specifies one.
     public var retryAfter: Int64?
 
-    /// Asks the issuer of a certificate. It needs no account.
+    /// Fetches the renewal window of a certificate. No account is needed.
     public init(of issued: Issuance.IssuedCertificate, transport send: ACMETransport) async throws(ACMEError) {
         let directory = try await ACMESession.fetchDirectory(at: issued.spec.directoryURL, send)
         guard let base = directory.renewalInfo, let identifier = Self.certificateID(of: issued) else { return }
@@ -26,19 +27,20 @@ public struct RenewalWindow: Hashable, Sendable {
         (period, retryAfter) = (start..<end, response.retryAfter)
     }
 
-    /// The authority key identifier and the serial number (§4.1); nil if the certificate lacks the first.
+    /// The ARI certificate ID (§4.1): the authority key identifier and the serial number. Nil if the certificate has no
+    /// such identifier.
     static func certificateID(of issued: Issuance.IssuedCertificate) -> String? {
         let documents = try? PEMDocument.parseMultiple(pemString: String(decoding: issued.chain, as: UTF8.self))
         guard let certificate = documents?.first.flatMap({ try? Certificate(pemDocument: $0) }),
             let authority = try? certificate.extensions.authorityKeyIdentifier?.keyIdentifier
         else { return nil }
-        // As DER has it: a positive number with its highest bit set gets a zero in front.
+        // DER prefixes a zero byte to a positive integer whose highest bit is set.
         let serial = certificate.serialNumber.bytes
         let padding: [UInt8] = serial.first.map { $0 < 0x80 } == true ? [] : [0]
         return Base64URL.encode(authority) + "." + Base64URL.encode(padding + serial)
     }
 
-    /// An RFC 3339 time. Boulder writes nanoseconds.
+    /// Parses an RFC 3339 timestamp into Unix seconds. Drops the fraction, because Boulder writes nanoseconds.
     private static func parseTimestamp(_ text: String) -> Int64? {
         let whole = text.prefix(19) + text.dropFirst(19).drop { $0 == "." || $0.isNumber }
         guard let seconds = (try? Date(String(whole), strategy: .iso8601))?.timeIntervalSince1970, abs(seconds) < 1e12

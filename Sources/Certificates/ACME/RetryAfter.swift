@@ -1,8 +1,8 @@
-/// How long a server wants to be left alone (RFC 9110 §10.2.3): a number of seconds, or a date.
+/// Parses the `Retry-After` header (RFC 9110 §10.2.3): a number of seconds or an HTTP date.
 enum RetryAfter {
     private static let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
 
-    /// `now` is in seconds since 1970. Nil for what is neither.
+    /// The delay in seconds from `now`, which is a Unix time; nil if `text` is invalid.
     static func seconds(_ text: String, now: Int64) -> Int64? {
         if let seconds = Int64(text) { return seconds < 0 ? nil : seconds }
         let words = text.split { $0 == " " || $0 == ":" }
@@ -11,7 +11,7 @@ enum RetryAfter {
             let minute = Int64(words[5]), let second = Int64(words[6]), (1970...9999).contains(year),
             (1...31).contains(day), (0...23).contains(hour), (0...59).contains(minute), (0...60).contains(second)
         else { return nil }
-        // Years that begin in March have their odd day at the end.
+        // Count years from March, so that the leap day comes last.
         let (march, shifted) = ((Int64(month) + 10) % 12, month < 2 ? year - 1 : year)
         let days = 365 * shifted + shifted / 4 - shifted / 100 + shifted / 400 + (153 * march + 2) / 5 + day - 719_469
         return max(0, days * 86400 + hour * 3600 + minute * 60 + second - now)

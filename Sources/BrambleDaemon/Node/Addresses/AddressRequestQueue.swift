@@ -1,32 +1,32 @@
 internal import LinuxPlatform
 internal import Wire
 
-/// A floating address on an interface, which has this index.
+/// A floating address together with the index of the interface that it is assigned to.
 struct AddressBinding: Hashable, Sendable {
     let ip: IPAddress
     let interface: UInt32
 }
 
-/// What is to become of floating addresses and is not done yet: of each on each interface the latest wish alone.
+/// Pending changes to floating addresses, coalesced to the latest request per address and interface.
 ///
-/// The kernel may keep a change waiting for as long as others hold its lock. What is wished meanwhile must not pile up:
-/// renewals become one, and a release takes back what was to be done before it.
+/// The kernel may block a change while others hold its lock. Requests must not pile up meanwhile: renewals merge, and a
+/// release cancels earlier requests.
 struct AddressRequestQueue: Sendable {
-    /// The next thing to do.
+    /// One operation for the worker thread to execute.
     enum Step: Hashable, Sendable {
-        /// Put the address there, or renew its lease.
+        /// Add the address to the interface, or renew its lifetime.
         case claim(AddressBinding, Claim)
-        /// Tell the LAN where it is, if it is there.
+        /// Announce the address to the LAN, if it is on the interface.
         case announce(AddressBinding, on: Interface)
-        /// Take it off.
+        /// Remove the address from the interface.
         case release(AddressBinding)
     }
 
-    /// A lease that is wanted.
+    /// A request to add an address or renew its lifetime.
     struct Claim: Hashable, Sendable {
-        /// When it was wanted last: one that nobody has repeated for as long as it lasts is void.
+        /// When the claim was last requested. It expires unless it is repeated within the address's lifetime.
         var requestedAt: Instant
-        /// Whether the node wants to know that the address is there. That it is refused, it is told in any case.
+        /// Whether the node thread wants to be notified of success. Failure is always reported.
         var needsConfirmation: Bool
     }
 
@@ -37,10 +37,9 @@ struct AddressRequestQueue: Sendable {
 
     private var pending: [(place: AddressBinding, wish: Request)] = []
 
-    /// Whether all is done.
     var isEmpty: Bool { pending.isEmpty }
 
-    /// Wants an address there. What waits to be announced is announced after that.
+    /// Requests that an address be added or renewed. A pending announcement is sent after that.
     mutating func claim(_ binding: AddressBinding, _ claim: Claim) {
         guard let index = index(of: binding) else { return pending.append((binding, .hold(claim, announcement: nil))) }
         switch pending[index].wish {
@@ -48,12 +47,12 @@ struct AddressRequestQueue: Sendable {
             var claim = claim
             if before?.needsConfirmation == true { claim.needsConfirmation = true }
             pending[index].wish = .hold(claim, announcement: announcement)
-        // It is there still, or may be: its lease begins anew.
+        // The address may still be on the interface; the claim restarts its lifetime.
         case .release: pending[index].wish = .hold(claim, announcement: nil)
         }
     }
 
-    /// Wants the LAN told, unless the address is to go.
+    /// Requests an announcement, unless the address is about to be released.
     mutating func announce(_ binding: AddressBinding, on interface: Interface) {
         guard let index = index(of: binding) else {
             return pending.append((binding, .hold(nil, announcement: interface)))
@@ -63,7 +62,7 @@ struct AddressRequestQueue: Sendable {
         }
     }
 
-    /// Wants the address gone from there.
+    /// Requests that the address be removed.
     mutating func release(_ binding: AddressBinding) {
         if let index = index(of: binding) {
             pending[index].wish = .release
@@ -72,7 +71,7 @@ struct AddressRequestQueue: Sendable {
         }
     }
 
-    /// Whether it is still to be put there or taken off; to be announced is nothing new.
+    /// Whether a claim or a release is pending. An announcement alone doesn't count.
     func isPending(_ binding: AddressBinding) -> Bool {
         switch index(of: binding).map({ pending[$0].wish }) {
         case nil, .hold(nil, _): false
@@ -80,7 +79,7 @@ struct AddressRequestQueue: Sendable {
         }
     }
 
-    /// Takes out what is to be done next; nil if there is nothing. Between a claim and its announcement a release may come.
+    /// Dequeues the next step; nil if there is none. A release can still arrive between a claim and its announcement.
     mutating func next() -> Step? {
         guard let (binding, request) = pending.first else { return nil }
         switch request {

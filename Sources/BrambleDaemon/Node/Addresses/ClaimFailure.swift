@@ -1,22 +1,22 @@
 internal import Wire
 
-/// A floating address that the kernel refused to add, or did not add in time. Others shall have it, until this node tries again.
+/// A failure or timeout in adding a floating address. The node leaves the address to others until it retries.
 struct ClaimFailure: Sendable {
-    /// What the kernel said.
+    /// The error message.
     let message: String
-    /// Whether it said nothing, and may still do it.
+    /// Whether the kernel didn't respond in time, and so may still add the address.
     let isTimeout: Bool
-    /// The interface on which it was tried, if there was one.
+    /// The index of the interface that was tried, if there was one.
     let interface: UInt32?
-    /// How long this node leaves the address to others; longer each time that the same comes back.
+    /// How long this node leaves the address to others. It doubles each time the same error recurs.
     let backoff: Duration
-    /// When this node may run for it again; nil while it does.
+    /// When this node may stand for election again; nil once that time has passed.
     var retryAt: Instant?
 
     static let minBackoff = Duration.seconds(10)
     static let maxBackoff = Duration.seconds(300)
 
-    /// A refusal at `now`; `before` is the one before it, if none of the claims since was granted.
+    /// Creates a failure at `now`. `previous` is the last failure, if no claim has succeeded since.
     init(
         _ message: String, isTimeout: Bool = false, on interface: UInt32?, after previous: ClaimFailure?,
         at now: Instant
@@ -25,7 +25,7 @@ struct ClaimFailure: Sendable {
         self.isTimeout = isTimeout
         self.interface = interface
         if let previous, previous.message == message {
-            // Told twice in one stay: the pause has begun already.
+            // A second report of the same attempt doesn't double the backoff, which is already running.
             backoff = previous.retryAt == nil ? min(previous.backoff * 2, Self.maxBackoff) : previous.backoff
         } else {
             backoff = Self.minBackoff

@@ -2,14 +2,15 @@ internal import LinuxPlatform
 internal import NodeCore
 internal import Wire
 
-/// Finds out whether somebody else on the LAN has a floating address: asks before this node claims it for the first time
-/// on a link (RFC 5227 §2.1.1; for IPv6 as in RFC 4862 §5.4), goes on asking while a stranger has it, and hears who
-/// claims it at any time (RFC 5227 §2.4).
+/// Address conflict detection for the floating addresses.
 ///
-/// A member that holds the address answers and claims too. Who is a stranger is the node's to tell, when the members
-/// have been heard.
+/// It probes before this node first claims an address on a link (RFC 5227 §2.1.1; RFC 4862 §5.4 for IPv6), keeps
+/// probing while a foreign device has the address, and listens for claims at all times (RFC 5227 §2.4).
+///
+/// A member that holds the address also replies and claims it. The node decides which hosts are foreign, once it has
+/// heard from the members.
 struct ConflictProbe {
-    /// Someone who has, or says to have, a floating address.
+    /// A host that has, or claims to have, a floating address.
     struct Claim: Hashable {
         let address: IPAddress
         let owner: MACAddress
@@ -17,24 +18,24 @@ struct ConflictProbe {
     }
 
     private let arp: ARPWatcher
-    /// The IPv4 addresses that are listened for; they change when a DHCP server gives one.
+    /// The IPv4 addresses being monitored. They change when a DHCP server leases one.
     private var monitoredIPv4: [UInt32] = []
     private let neighbours: NeighbourWatcher?
-    /// Marks this cluster's questions among those of others who are about to take an IPv6 address.
+    /// The nonce that distinguishes this cluster's IPv6 probes from those of other hosts.
     private var nonce: [UInt8] = []
-    /// The marks of members that have not taken the newest key yet, or that ask as they did before they had it.
+    /// The nonces of all known keys, because members may still probe with an older key's nonce.
     private var clusterNonces: [[UInt8]] = []
-    /// The addresses that are asked for, sorted.
+    /// The addresses being probed, sorted.
     private var targets: [ConflictProbeTarget] = []
-    /// The links on which the question has been asked, by address.
+    /// The index of the interface on which each address was probed.
     private var probedInterfaces: [IPAddress: UInt32] = [:]
     private var claims: Set<Claim> = []
 
-    /// A member's node ID would do as a mark, but is not known to others before they have met.
+    /// Nonces derive from the key ring rather than a node ID, which other members don't know until they have met.
     init(for addresses: [IPAddress], of ring: KeyRing, poller: Poller, token: Poller.Token) throws(SystemError) {
         let ipv6 = addresses.filter { !$0.isIPv4 }
         arp = try ARPWatcher()
-        // Where IPv6 is off, no address of it is held, and nobody can have it.
+        // With IPv6 disabled, no IPv6 address is held, so none can conflict.
         neighbours = ipv6.isEmpty ? nil : try? NeighbourWatcher(for: ipv6)
         monitoredIPv4 = Self.ipv4Addresses(addresses)
         updateNonces(ring)
@@ -47,15 +48,15 @@ struct ConflictProbe {
         addresses.compactMap { if case .v4(let ip) = $0 { ip } else { nil } }
     }
 
-    /// Marks its questions by the newest of these keys, and knows those of members by any of them.
+    /// Derives the nonces from the keys: the newest for sending, all of them for recognizing members' probes.
     mutating func updateNonces(_ ring: KeyRing) {
         let fingerprints = ring.entries.map(\.key.fingerprint) + ring.dropped.map(\.fingerprint)
         clusterNonces = fingerprints.map { Array(($0.utf8 + Array(repeating: 0, count: 14)).prefix(14)) }
         nonce = clusterNonces.first ?? []
     }
 
-    /// Listens for these IPv4 addresses from now on; those of IPv6 stay as they were at the start. Another may take an
-    /// address that is none of them: it is asked for anew when it comes again.
+    /// Sets the monitored IPv4 addresses; the IPv6 ones are fixed at creation. A removed address is probed again if it
+    /// returns, because another host may have taken it.
     mutating func monitor(_ addresses: [IPAddress]) throws(SystemError) {
         probedInterfaces = probedInterfaces.filter { addresses.contains($0.key) }
         targets.removeAll { !addresses.contains($0.ip) }
@@ -68,10 +69,10 @@ struct ConflictProbe {
     /// When `advance` is to be called.
     var nextDeadline: Instant? { targets.map(\.nextDeadline).min() }
 
-    /// Whether it is not known yet who has this address.
+    /// Whether the initial probing of this address is still undecided.
     func isProbing(for address: IPAddress) -> Bool { targets.contains { $0.ip == address && $0.isUndecided } }
 
-    /// Asks for an address if it has come to a link on which nobody was asked for it.
+    /// Starts probing an address, unless it has already been probed on this interface.
     mutating func probeIfNeeded(for ip: IPAddress, on interface: Interface?, at now: Instant) {
         guard let interface, interface.isRunning else {
             probedInterfaces[ip] = nil
@@ -84,10 +85,10 @@ struct ConflictProbe {
         add(ConflictProbeTarget(ip, on: interface, at: now))
     }
 
-    /// Asks for every address anew at the next `look`.
+    /// Makes the next `probeIfNeeded` probe every address again.
     mutating func reset() { probedInterfaces = [:] }
 
-    /// Goes on asking for the addresses that a stranger is believed to have, and ends the watch over the others.
+    /// Keeps probing the addresses that a foreign device is believed to have, and stops watching the others.
     mutating func watch(over conflicted: [IPAddress], at now: Instant, baseInterface: (IPAddress) -> Interface?) {
         guard !targets.isEmpty || !conflicted.isEmpty else { return }
         targets.removeAll { !$0.isUndecided && !conflicted.contains($0.ip) }
@@ -100,11 +101,11 @@ struct ConflictProbe {
     private mutating func add(_ target: ConflictProbeTarget) {
         neighbours?.join(target.ip, on: target.interface.index)
         targets.append(target)
-        // One order, whatever the order of the configuration.
+        // Keep the order independent of the configuration's order.
         targets.sort { "\($0.ip)" < "\($1.ip)" }
     }
 
-    /// Notes who answers and who claims: what has come in.
+    /// Reads the received ARP and NDP packets and records replies and claims.
     mutating func receive() {
         for received in arp.drain().packets {
             record(.v4(received.packet.senderIP), received.packet.senderMAC, on: received.interface, isProbe: false)
@@ -117,25 +118,25 @@ struct ConflictProbe {
 
     private mutating func record(_ ip: IPAddress, _ owner: MACAddress, on interface: UInt32, isProbe: Bool) {
         for index in targets.indices { targets[index].recordReply(ip, from: owner, on: interface) }
-        // Who asks for an address in use is answered by the kernel of its holder.
+        // A probe is not a claim: if the address is in use, its holder's kernel replies.
         if !isProbe { claims.insert(Claim(address: ip, owner: owner, interface: interface)) }
     }
 
-    /// The claims that have been heard since this was last asked.
+    /// Returns and clears the claims received since the last call.
     mutating func takeClaims() -> Set<Claim> {
         guard !claims.isEmpty else { return [] }
         defer { claims = [] }
         return claims
     }
 
-    /// Sends the probes that are due, and ends the rounds that are over.
-    /// - Parameter isMembers: whether a member is heard to hold an address.
-    /// - Returns: who answered; nil when no round has ended.
+    /// Sends the probes that are due and finishes completed rounds.
+    /// - Parameter isHeldByMember: whether a member is known to hold an address.
+    /// - Returns: the hosts that replied; nil if no round has finished.
     mutating func advance(
         at now: Instant, announcer: AddressAnnouncer, isHeldByMember: (IPAddress) -> Bool
     ) -> [Claim]? {
         guard let due = nextDeadline, due <= now else { return nil }
-        // Also what came before the first question, which is no answer to it.
+        // Also drains packets from before the first probe, which must not count as replies.
         receive()
         var replies: [Claim] = []
         var hasEnded = false
@@ -159,7 +160,7 @@ struct ConflictProbe {
         return hasEnded ? replies : nil
     }
 
-    /// A question that cannot be sent is as good as lost on the way; three more follow.
+    /// Sends one probe. A failed send counts as packet loss, since each round has four probes.
     private func sendProbe(_ target: ConflictProbeTarget, with announcer: AddressAnnouncer) {
         switch target.ip {
         case .v4(let ip): _ = announcer.probe(ip, on: target.interface)

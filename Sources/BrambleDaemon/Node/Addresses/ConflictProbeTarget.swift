@@ -1,21 +1,21 @@
 internal import LinuxPlatform
 internal import Wire
 
-/// A floating address for which the LAN is asked, on one link.
+/// The state of conflict probing for one floating address on one link.
 ///
-/// One round of questions with no answer makes it free. An answer to the first round may come from the kernel of a
-/// holder that has just died, for its lease lasts a second longer; so only who answers in a second round is reported.
-/// After that the address is watched: a stranger that goes away does not say so.
+/// The address is free after one round of probes without a reply. A reply in the first round may come from the kernel
+/// of a holder that has just died, whose address lives a second longer, so only a reply in the second round is
+/// reported. After that, probing continues, because a foreign device leaves without notice.
 struct ConflictProbeTarget: Sendable {
-    /// What to do now.
+    /// The action for the caller to take.
     enum Step: Hashable, Sendable {
-        /// Ask, and call again at `nextDeadline`.
+        /// Send a probe, and call again at `nextDeadline`.
         case sendProbe
-        /// The round has ended, and another begins at `nextDeadline`.
+        /// The round has ended; another starts at `nextDeadline`.
         case wait
-        /// The round has ended: this one has the address. Another round begins at `nextDeadline`.
+        /// The round has ended, and this host has the address. Another round starts at `nextDeadline`.
         case reportConflict(MACAddress)
-        /// Nobody has the address, or a member: there is nothing more to ask.
+        /// The address is free or held by a member, so probing is finished.
         case done
     }
 
@@ -29,37 +29,38 @@ struct ConflictProbeTarget: Sendable {
     private var probesSent = 0
     private var owner: MACAddress?
 
-    /// RFC 5227 §1.1 asks three times over seconds. A node is to lead within one, and asks oftener in less.
+    /// RFC 5227 §1.1 sends three probes over several seconds. A node must lead within one second, so it sends more,
+    /// faster.
     static let probesPerRound = 4
     private static let probeInterval = Duration.milliseconds(80)
-    /// Longer than the lease of a holder that has died.
+    /// Longer than the lifetime of a dead holder's address.
     private static let secondRoundDelay = Duration.milliseconds(1300)
-    /// Between two rounds while a stranger has the address.
+    /// The interval between rounds while a foreign device has the address.
     private static let watchInterval = Duration.seconds(1)
 
-    /// An address that this node would claim.
+    /// Starts probing an address that this node wants to claim.
     init(_ ip: IPAddress, on interface: Interface, at now: Instant) {
         self.ip = ip
         self.interface = interface
         nextDeadline = now
     }
 
-    /// An address that a stranger is known to have.
+    /// Starts watching an address that a foreign device is known to have.
     init(watching ip: IPAddress, on interface: Interface, at now: Instant) {
         self.init(ip, on: interface, at: now)
         phase = .watching
     }
 
-    /// Whether it is not known yet who has the address: until then it is not claimed.
+    /// Whether the first two rounds are still running. The address isn't claimed until they finish.
     var isUndecided: Bool { phase != .watching }
 
-    /// Somebody on `link` says that `address` is theirs. It counts as an answer only to a question.
+    /// Records that a host on `link` claims `address`. This counts as a reply only after a probe was sent.
     mutating func recordReply(_ address: IPAddress, from mac: MACAddress, on link: UInt32) {
         guard probesSent > 0, address == ip, link == interface.index, mac != interface.mac else { return }
         owner = mac
     }
 
-    /// `nextDeadline` has come. `isHeldByMember`: whether a member is heard to hold the address.
+    /// Takes the next step at `nextDeadline`. `isHeldByMember` says whether a member is known to hold the address.
     mutating func advance(at now: Instant, isHeldByMember: Bool) -> Step {
         guard probesSent == Self.probesPerRound else {
             probesSent += 1

@@ -3,16 +3,16 @@ internal import LinuxPlatform
 public import Settings
 internal import Wire
 
-/// What a daemon that was killed has left: on the interfaces, and lights that are lit.
+/// Removes what a killed daemon has left behind: floating addresses, virtual interfaces, sharing rules and lit lights.
 ///
-/// The kernel ends the lease of an address by itself, but not before a node that starts again could have told the LAN two
-/// stories; an interface with a virtual MAC address has no such end.
+/// The kernel expires an address by itself, but a restarted node could send the LAN conflicting information before
+/// that. An interface with a virtual MAC address never expires.
 public enum CrashCleanup {
-    /// Why nothing was removed.
+    /// Why the cleanup was refused.
     public enum CleanupError: Error, Hashable, Sendable, CustomStringConvertible {
-        /// The daemon has them in use.
+        /// The daemon is running and still uses the addresses.
         case daemonRunning
-        /// Which addresses float is not known.
+        /// The configuration is invalid, so the floating addresses are unknown.
         case invalidConfiguration([ConfigurationProblem])
 
         /// What happened, what is unaffected, and what to do.
@@ -29,13 +29,13 @@ public enum CrashCleanup {
         }
     }
 
-    /// An address that may have been left, on the interface where it is.
+    /// A floating address that may have been left behind, and its interface.
     struct StaleAddress: Hashable {
         let ip: IPAddress
         let interface: Interface
     }
 
-    /// Those of these addresses that are on an interface as the daemon puts them there, alone in their network.
+    /// Finds the floating addresses that are on an interface as host addresses, which is how the daemon adds them.
     static func staleAddresses(_ floating: Set<IPAddress>, in present: [Interface]) -> [StaleAddress] {
         present.flatMap { interface in
             interface.addresses.filter { $0.isHostAddress && floating.contains($0.ip) }
@@ -43,12 +43,12 @@ public enum CrashCleanup {
         }
     }
 
-    /// Removes what is left, after the end of the daemon that has this configuration file. Answers a line for each thing
-    /// that was removed, or could not be.
+    /// Cleans up after the daemon with this configuration file has exited. Returns a message for each item that was
+    /// removed, or couldn't be.
     public static func run(using file: ConfigurationFile) throws -> [String] {
         let readResult = file.read()
         let effective = readResult.effectiveConfiguration()
-        // A file that is no good does not say where a daemon listens that goes by an older one.
+        // If the file is invalid, a daemon may be running with an older configuration and another socket path.
         let sockets: Set = [readResult.controlSocket, effective?.node.controlSocket ?? readResult.controlSocket]
         guard sockets.allSatisfy(hasNoListener) else { throw CleanupError.daemonRunning }
         let lights = turnOffLights(effective ?? readResult.partial ?? Configuration(nodeName: ""))
@@ -60,8 +60,8 @@ public enum CrashCleanup {
         return try lights + shared + removeAddresses(floating, present) + removeVirtualMACs(present)
     }
 
-    /// Ends what a node did for an address that another one holds. Until that one notices that the daemon is gone, it leads new
-    /// connections here, and the rules lead them on: so they stay a little longer.
+    /// Removes the load sharing rules and routes, after a short delay. Until the holder notices that the daemon is
+    /// gone, it still sends new connections here, and the rules forward them.
     private static func removeSharingRules(_ configuration: Configuration, _ floating: Set<IPAddress>) throws
         -> [String]
     {
@@ -78,8 +78,8 @@ public enum CrashCleanup {
         return areInstalled ? ["removed the rules by which this node answered together with others"] : []
     }
 
-    /// Dark means dead. A kernel may keep the level of a line whose process has ended: taken once more and given back, it
-    /// is low.
+    /// Turns the lights off, which signals a dead node. The kernel may keep a GPIO line's level after its process
+    /// exits; acquiring and releasing the line sets it low.
     private static func turnOffLights(_ configuration: Configuration) -> [String] {
         switch configuration.lights.output {
         case .auto: _ = try? GPIOLights(.names)
@@ -94,7 +94,8 @@ public enum CrashCleanup {
         }
     }
 
-    /// Whether nobody listens at a control socket. One that listens and does not answer may be busy, and have an address.
+    /// Whether nothing listens on the control socket. A listener that doesn't respond may just be busy and still hold
+    /// an address.
     private static func hasNoListener(_ path: String) -> Bool {
         do throws(SystemError) {
             _ = try UnixClient(path: path, timeout: .seconds(1))

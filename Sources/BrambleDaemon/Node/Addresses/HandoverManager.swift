@@ -2,24 +2,24 @@ internal import LinuxPlatform
 internal import Logging
 internal import Wire
 
-/// Has the packet filter follow planned moves of addresses (`HandoverRules`), on a thread of its own: the node thread
-/// may not wait for it. What came of a job goes to the mailbox.
+/// Updates the packet filter for planned address moves (`HandoverRules`), on its own thread so that the node thread
+/// never waits. Results are posted to the mailbox.
 ///
-/// Without the packet filter every job is answered at once, as one that cannot be done.
+/// Without a packet filter, every job is immediately reported as not done.
 final class HandoverManager: Sendable {
     enum Job: Sendable {
-        /// Lead the connections of an address that were made at `holder` there, for a time; but not those to `shared` ports.
+        /// Temporarily forward the address's existing connections to its former holder, except those to `shared` ports.
         case adopt(IPAddress, on: HandoverRules.Link, from: IPAddress, shared: [UInt16])
-        /// Answer no questions for an address, and say again and again how many connections to it are under way.
+        /// Stop replying to ARP and NDP for the address, and periodically report its number of open connections.
         case suppressARP(IPAddress, on: HandoverRules.Link)
-        /// End that.
+        /// Undo `suppressARP`.
         case resumeARP(IPAddress)
         case stop
     }
 
     fileprivate let inbox: Inbox<[Job]>
 
-    /// Starts the thread. `port` is that of gossip, `longest` how long connections may stay at a former holder.
+    /// Starts the thread. `port` is the gossip port; `maxDuration` limits how long connections stay at a former holder.
     init(port: UInt16, maxDuration: Duration, mailbox: Mailbox, daemonState: DaemonState, logger: Logger)
         throws(SystemError)
     {
@@ -44,29 +44,28 @@ final class HandoverManager: Sendable {
     }
 }
 
-/// What the thread does. Belongs to it.
+/// Executes the jobs of `HandoverManager`. Confined to its thread.
 private final class HandoverWorker {
     private let manager: HandoverManager
     private let maxDuration: Duration
     private let mailbox: Mailbox
     private let logger: Logger
     private let filter: Nftables?
-    /// What is in force.
+    /// The rules currently installed.
     private var rules: HandoverRules
     private let emptyRules: HandoverRules
     private var adoptionDeadlines: [IPAddress: Instant] = [:]
     private var suppressed: Set<IPAddress> = []
     private var nextCountAt: Instant?
-    /// Whether people know that connections can't be counted here.
+    /// Whether the failure to count connections has been logged.
     private var hasLoggedCountFailure = false
 
-    /// The node thread waits for an answer for a quarter of a second only. Where this priority is refused, connections
-    /// may be cut off on a busy machine.
+    /// The node thread waits only 250 ms for a result. Without this priority, a busy machine may cut off connections.
     private static let realTimePriority: Int32 = 18
-    /// How often the connections of silent addresses are counted.
+    /// The minimum interval between counts of the connections to suppressed addresses.
     private static let minCountInterval = Duration.milliseconds(100)
-    /// To count takes long where there are many connections, of whatever kind. Then it is done more rarely: this thread comes before
-    /// most others.
+    /// The interval between counts is at least this multiple of the time that a count took. Counting is slow with many
+    /// connections of any kind, and this thread preempts most others.
     private static let countIntervalFactor = 20
 
     init(
@@ -91,8 +90,8 @@ private final class HandoverWorker {
         }
     }
 
-    /// Tries everything once, on the loopback interface and with an address of nobody's (RFC 5737): then it is known
-    /// whether this kernel can do it, and what it has to load for that is there when it matters.
+    /// Tries all rules once, on loopback with documentation addresses (RFC 5737). This checks for kernel support and
+    /// loads the kernel modules before they are needed.
     private static func makeVerifiedFilter(_ emptyRules: HandoverRules) throws(Nftables.Failure) -> Nftables {
         let filter = try Nftables()
         try filter.run(emptyRules.createTableCommand)
@@ -156,8 +155,8 @@ private final class HandoverWorker {
                 "open connections to \(ip) at \(holder) will be cut off: this node doesn't know that node's MAC address"
             )
         }
-        // Where they can't be listed, they are led to the holder as well. It took the address over from here, and leads them
-        // back for as long.
+        // If local connections can't be listed, they are forwarded to the holder too. It took the address over from
+        // this node, and forwards them back for just as long.
         let local = (try? SocketDiagnostics.activeConnections(to: [ip]))?[ip] ?? []
         suppressed.remove(ip)
         updateRules { $0.adopt(ip, on: link, from: hardware, localClients: local, sharedPorts: shared) }
@@ -200,8 +199,8 @@ private final class HandoverWorker {
         logger.notice("\(text)")
     }
 
-    /// Changes what is in force. If that fails, an interface may have gone and taken its rules along: the others keep
-    /// theirs. If that fails, too, all is made anew.
+    /// Applies a change to the installed rules. On failure, retries without interfaces that have vanished along with
+    /// their rules. If that fails too, recreates all rules.
     private func updateRules(_ edit: (inout HandoverRules) -> Void) {
         guard let filter else { return }
         var wanted = rules

@@ -1,19 +1,19 @@
 internal import LinuxPlatform
 internal import Wire
 
-/// What the node thread knows of the machine's interfaces: `InterfaceManager` lists them.
+/// The node thread's copy of the machine's network interfaces, as listed by `InterfaceManager`.
 struct InterfaceCache {
     var interfaces: [Interface] = []
-    /// Those that have a virtual router's MAC address; nil unless the configuration asks for them.
+    /// The interfaces with a virtual router's MAC address; nil unless they are configured.
     var virtualMACs: VirtualMACInterfaces.State?
-    /// Whether the interfaces have been listed once, or could not be. Before that nothing is concluded from there being none.
+    /// Whether the first listing has finished or failed. Until then, an empty list means nothing.
     var isInitialized = false
-    /// Whether they could be listed the last time.
+    /// Whether the last listing succeeded.
     var lastListingSucceeded = true
-    /// When to list them again, after that failed, or the making of one did.
+    /// When to list the interfaces again, after a failure to list them or to create a virtual one.
     var retryAt: Instant?
-    /// The addresses to gossip at; nil before the first look.
+    /// The local addresses used for gossip; nil before the first listing.
     var gossipAddresses: Set<IPAddress>?
-    /// What people were told of the interfaces last.
+    /// The interface warnings that were last reported.
     var warnings: [String] = []
 }

@@ -4,24 +4,25 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// Has the kernel change and list what interfaces have, on a thread of its own: such a call waits for the kernel's one lock over
-/// all interfaces (RTNL), which others may hold for a tenth of a second, and the node thread has none to give.
+/// Lists interfaces and changes their addresses on its own thread. These calls take the kernel's global RTNL lock,
+/// which others may hold for 100 ms: too long for the node thread to wait.
 ///
-/// What came of it goes to the mailbox. Nothing is done on this thread's own account: a lease ends by itself when the node
+/// Results are posted to the mailbox. This thread never renews an address on its own, so addresses expire if the node
 /// thread hangs.
 final class InterfaceManager: Sendable {
-    /// What is to be done, in this order.
+    /// The pending work, in the order in which it is executed.
     struct PendingRequests: Sendable {
         var addresses = AddressRequestQueue()
-        /// The floating addresses for which the interfaces are to be listed; nil if nobody wants to know.
+        /// The floating addresses for a requested listing of the interfaces; nil if none is requested.
         var refresh: [FloatingAddress]?
         var dhcpSocket: DHCPSocketRequest?
         var isStopping = false
-        /// Nobody waits any more, and another daemon of this process may have begun.
+        /// Whether the wait for the thread has timed out. The thread must then change nothing, because the daemon may
+        /// have restarted in this process.
         var isAbandoned = false
     }
 
-    /// What is to become of the way to the DHCP server.
+    /// A request to open or close the DHCP socket.
     enum DHCPSocketRequest: Sendable {
         case open(on: Interface, as: MACAddress)
         case close
@@ -29,13 +30,13 @@ final class InterfaceManager: Sendable {
 
     private let inbox: Inbox<PendingRequests>
 
-    /// The lease of a floating address in seconds: the shortest that the kernel knows. A holder that dies or hangs
-    /// loses the address by the kernel's own hand within it.
+    /// The lifetime of a floating address in seconds, the shortest that the kernel supports. If the holder dies or
+    /// hangs, the kernel removes the address within this time.
     static let addressLifetime: UInt32 = 1
-    /// How long the end is waited for: by then the kernel has ended the leases by itself.
+    /// How long to wait for the thread to exit. By then the kernel has expired the addresses anyway.
     private static let stopTimeout = Duration.milliseconds(1250)
 
-    /// Starts the thread, which first takes off those of the addresses in `leftovers` that an earlier process left.
+    /// Starts the thread, which first removes any addresses in `leftovers` that an earlier process left behind.
     init(
         _ configuration: Configuration, leftovers: Set<IPAddress>, groups: GossipGroups, announcer: AddressAnnouncer?,
         mailbox: Mailbox, logger: Logger
@@ -51,9 +52,9 @@ final class InterfaceManager: Sendable {
 
     deinit { inbox.post { $0.isStopping = true } }
 
-    /// Has an address put there, or its lease renewed. That it is refused, the mailbox says in any case.
-    /// - Parameter interface: for an address that is not there yet. The LAN is told on it as soon as it is, and so is the mailbox:
-    ///   a take-over waits for nothing in between.
+    /// Requests that an address be added or renewed. A failure is always posted to the mailbox.
+    /// - Parameter interface: set for a new address. As soon as it is added, it is announced there and confirmed to the
+    ///   mailbox, so that a failover needs no extra round trip.
     func claim(_ binding: AddressBinding, announcingOn interface: Interface? = nil, at now: Instant) {
         inbox.post {
             $0.addresses.claim(binding, .init(requestedAt: now, needsConfirmation: interface != nil))
@@ -61,24 +62,26 @@ final class InterfaceManager: Sendable {
         }
     }
 
-    /// Has the LAN told where an address is.
+    /// Requests that an address be announced to the LAN.
     func announce(_ binding: AddressBinding, on interface: Interface) {
         inbox.post { $0.addresses.announce(binding, on: interface) }
     }
 
-    /// Has an address taken off.
+    /// Requests that an address be removed.
     func release(_ binding: AddressBinding) { inbox.post { $0.addresses.release(binding) } }
 
-    /// Has the interfaces listed, with all that was wished before.
+    /// Requests a listing of the interfaces, after all pending address changes.
     func refresh(for floating: [FloatingAddress]) { inbox.post { $0.refresh = floating } }
 
-    /// Has the way to the DHCP server opened, in place of another, or closed. Who has a socket from here lets go of it first.
+    /// Requests that the DHCP socket be opened, replacing any other, or closed. The caller must first drop its
+    /// reference to the old socket.
     func updateDHCPSocket(_ request: DHCPSocketRequest) { inbox.post { $0.dhcpSocket = request } }
 
-    /// This is all: what waits is still done.
+    /// Tells the thread to exit after the pending address changes.
     func stop() { inbox.post { $0.isStopping = true } }
 
-    /// Waits until all is done, after `end`; but not for a lock that others never let go.
+    /// Waits for the thread to exit after `stop`. Gives up after `stopTimeout`, in case the RTNL lock is never
+    /// released.
     func waitUntilStopped() {
         if !inbox.waitForStop(until: MonotonicClock.now().advanced(by: Self.stopTimeout)) {
             inbox.post { $0.isAbandoned = true }
@@ -86,14 +89,13 @@ final class InterfaceManager: Sendable {
     }
 }
 
-/// What the node thread knows of the network: the interfaces at one moment, and those with virtual MAC addresses, if there
-/// are to be any.
+/// The network interfaces at one moment, including those with virtual MAC addresses if they are configured.
 struct InterfaceSnapshot: Sendable {
     let interfaces: [Interface]
     let virtualMACs: VirtualMACInterfaces.State?
 }
 
-/// What the thread does. Belongs to it.
+/// Executes the requests of `InterfaceManager`. Confined to its thread.
 private final class InterfaceWorker {
     private let inbox: Inbox<InterfaceManager.PendingRequests>
     private let configuration: Configuration
@@ -103,12 +105,12 @@ private final class InterfaceWorker {
     private var virtualMACs: VirtualMACInterfaces?
     private let mailbox: Mailbox
     private let logger: Logger
-    /// Where the kernel has put addresses.
+    /// The addresses that the kernel has added.
     private var assigned: Set<AddressBinding> = []
-    /// Kept here so that it is here that it is let go.
+    /// Retained here so that the socket is closed on this thread.
     private var dhcpSocket: DHCPSocket?
 
-    /// A take-over waits for this thread: it comes right after the node thread.
+    /// Just below the node thread's priority, because a failover waits for this thread.
     private static let realTimePriority: Int32 = 19
 
     init(
@@ -157,14 +159,14 @@ private final class InterfaceWorker {
     }
 
     private func execute(_ claim: AddressRequestQueue.Claim, at binding: AddressBinding) {
-        // The process stood still, and its node may not be the leader any more.
+        // The process was stalled, so the node may no longer be the leader.
         guard !isExpired(claim) else { return }
         if let error = addresses.claim(binding.ip, on: binding.interface, validFor: InterfaceManager.addressLifetime) {
             assigned.remove(binding)
             return mailbox.post(.claimFailed(binding.ip, on: binding.interface, "\(error)"))
         }
         assigned.insert(binding)
-        // The kernel kept it waiting, and the node thread has not renewed it meanwhile: it hangs.
+        // The claim expired while the kernel blocked, and the node thread hasn't renewed it, so that thread is hung.
         if isExpired(claim), !inbox.withLock({ $0.addresses.isPending(binding) }) { return release(binding) }
         if claim.needsConfirmation { mailbox.post(.claimConfirmed(binding)) }
     }
@@ -211,8 +213,8 @@ private final class InterfaceWorker {
 
     private var interfaceSelector: InterfaceSelector { InterfaceSelector(configuration) }
 
-    /// Takes off what an earlier process left: its lease would end by itself, but not before this node could have
-    /// told the LAN two stories.
+    /// Removes what an earlier process left behind. The addresses would expire by themselves, but this node could send
+    /// the LAN conflicting information before that.
     private func removeLeftovers(_ leftovers: Set<IPAddress>) {
         guard let present = try? InterfaceList.current() else { return }
         removeVirtualMACs(present)
@@ -222,7 +224,7 @@ private final class InterfaceWorker {
         }
     }
 
-    /// Removes the interfaces with virtual MAC addresses: this run's at its end, an earlier one's at the beginning.
+    /// Removes the interfaces with virtual MAC addresses: an earlier run's at startup, and this run's at shutdown.
     private func removeVirtualMACs(_ present: [Interface]? = nil) {
         guard let present = present ?? (try? InterfaceList.current()),
             present.contains(where: VirtualMACInterfaces.isVirtual)

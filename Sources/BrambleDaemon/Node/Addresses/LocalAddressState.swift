@@ -1,29 +1,29 @@
 internal import LinuxPlatform
 internal import Wire
 
-/// The floating addresses on this node's interfaces, and those that should be there.
+/// The state of the floating addresses that are, or should be, on this node's interfaces.
 struct LocalAddressState {
-    /// Those that this node has, or has asked the kernel for.
+    /// The addresses that this node holds, or has asked the kernel to add.
     var held: [IPAddress: HeldAddress] = [:]
-    /// Those that other nodes answer for, and that are kept here for what is under way.
+    /// The addresses that have moved to another node but stay here until their open connections finish.
     var lingering: [IPAddress: LingeringAddress] = [:]
-    /// Those that the kernel refused.
+    /// The addresses that the kernel failed to add.
     var claimFailures: [IPAddress: ClaimFailure] = [:]
-    /// Those whose interface has lost its network for a moment.
+    /// The addresses whose interface has temporarily lost its network.
     var orphaned = OrphanedAddresses()
-    /// Those that somebody has taken from their interfaces, until the interfaces are listed anew.
+    /// The addresses that another program has removed, kept until the interfaces are listed again.
     var externallyRemoved: [RemovedAddress] = []
 
-    /// When the kernel has taken too long over an address.
+    /// When the next pending claim times out.
     var nextClaimTimeout: Instant? { held.values.compactMap(\.deadline).min() }
-    /// When a refused claim may be tried again.
+    /// When the next failed claim may be retried.
     var nextClaimRetry: Instant? { claimFailures.values.compactMap(\.retryAt).min() }
-    /// When an address that lingers is to be renewed, or let go.
+    /// When the next lingering address must be renewed or released.
     private var nextLingeringDeadline: Instant? {
         lingering.values.map { min($0.deadline, $0.renewAt, $0.suppressionDeadline ?? $0.deadline) }.min()
     }
 
-    /// When something is to be done about one of them.
+    /// The earliest deadline of any address.
     var nextDeadline: Instant? {
         var next = nextClaimTimeout
         func consider(_ deadline: Instant?) { if let deadline { next = min(next ?? deadline, deadline) } }

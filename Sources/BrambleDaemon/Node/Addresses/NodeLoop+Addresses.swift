@@ -2,25 +2,26 @@ internal import LinuxPlatform
 internal import NodeCore
 internal import Wire
 
-/// A floating address that this node has, or has asked the kernel for.
+/// A floating address that this node holds, or has asked the kernel to add.
 struct HeldAddress: Sendable {
     let interface: UInt32
-    /// Since when it is waited for; nil once it is there.
+    /// When the kernel was asked to add the address; nil once it has confirmed.
     var pendingSince: Instant?
 
-    /// How long the kernel may take. The members believe that this node has the address, and somebody else could.
+    /// How long the kernel may take. Meanwhile the members believe that this node has the address, although another
+    /// node could serve it.
     static let claimTimeout = Duration.milliseconds(250)
 
-    /// When it is given up; nil if it is there.
+    /// When the pending claim times out; nil once it is confirmed.
     var deadline: Instant? { pendingSince?.advanced(by: Self.claimTimeout) }
 }
 
-/// Floating addresses on interfaces. The kernel may take long over each change, so another thread asks it (`InterfaceManager`), and
-/// what came of it is in the mailbox a moment later.
+/// Adding and removing floating addresses. The kernel may be slow, so `InterfaceManager` makes the changes on another
+/// thread and posts the results to the mailbox.
 extension NodeLoop {
     func claim(_ address: FloatingAddress, at now: Instant) {
         let interface = targetInterface(of: address)
-        // Its network has moved to another interface: it must not stay on the first one.
+        // The address's network has moved to another interface, so remove it from the old one.
         if let before = addresses.held[address.ip], before.interface != interface?.index { release(address.ip) }
         guard let interface else {
             return setup.mailbox.post(
@@ -33,15 +34,15 @@ extension NodeLoop {
         interfaceManager.claim(binding, announcingOn: held.pendingSince == nil ? nil : interface, at: now)
     }
 
-    /// The kernel has put an address where it was wanted. It may be wanted elsewhere by now, or not at all.
+    /// Handles the confirmation that an address was added. Ignored if the address has since been moved or released.
     func handleClaimConfirmed(_ binding: AddressBinding) {
         guard addresses.held[binding.ip]?.interface == binding.interface else { return }
         addresses.held[binding.ip]?.pendingSince = nil
         addresses.claimFailures[binding.ip] = nil
     }
 
-    /// An address could not be put there, and others shall have it. The members have been told that this node leads: now they
-    /// hear that it gives way.
+    /// Handles a failure to add an address. The members were told that this node leads, so it now steps down for
+    /// another.
     func handleClaimFailed(
         _ ip: IPAddress, on interface: UInt32?, _ problem: String, isTimeout: Bool = false, at now: Instant
     ) {
@@ -53,7 +54,7 @@ extension NodeLoop {
         updateHealth(at: now)
     }
 
-    /// Lets others have the addresses that the kernel does not put there.
+    /// Gives up the addresses that the kernel hasn't added in time, so that other nodes can take them.
     func expirePendingClaims(at now: Instant) {
         guard let next = addresses.nextClaimTimeout, next <= now else { return }
         for (ip, held) in addresses.held {
@@ -61,7 +62,7 @@ extension NodeLoop {
             let problem = "the kernel takes too long to add \(ip) to interface \(held.interface)"
             handleClaimFailed(ip, on: held.interface, problem, isTimeout: true, at: now)
         }
-        // The answer to this comes when all that waits is done: then this node runs for the addresses as before.
+        // The listing arrives once all pending changes are done; the node then stands for election again.
         refreshInterfaces()
     }
 
@@ -70,7 +71,7 @@ extension NodeLoop {
         interfaceManager.release(AddressBinding(ip: ip, interface: held.interface))
     }
 
-    /// Tells the LAN where an address is. One that is on its way there is announced with that.
+    /// Announces an address to the LAN. A pending address is skipped, because its claim announces it.
     func announce(_ address: FloatingAddress) {
         guard let interface = targetInterface(of: address), let held = addresses.held[address.ip],
             held.interface == interface.index,
@@ -79,7 +80,7 @@ extension NodeLoop {
         interfaceManager.announce(AddressBinding(ip: address.ip, interface: interface.index), on: interface)
     }
 
-    /// Lets the node run again after a refusal.
+    /// Lets the node stand for election again once the backoff of a failed claim is over.
     func retryFailedClaims(at now: Instant) {
         guard let next = addresses.nextClaimRetry, next <= now else { return }
         for (ip, failure) in addresses.claimFailures {

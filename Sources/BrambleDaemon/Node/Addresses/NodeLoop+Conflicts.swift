@@ -5,7 +5,7 @@ internal import Settings
 internal import Wire
 
 extension NodeLoop {
-    /// Asks for the floating addresses on links that are new.
+    /// Starts conflict probes for the floating addresses on links where they haven't been probed yet.
     func startConflictProbes(at now: Instant) {
         guard announcer != nil else { return }
         do {
@@ -18,25 +18,25 @@ extension NodeLoop {
         }
     }
 
-    /// Hears who claims the floating addresses, and tells the node of those that this node holds.
+    /// Reads other hosts' address claims, and passes those for addresses held here to the node.
     func receiveAddressClaims(at now: Instant) {
         conflictProbe?.receive()
         for claim in conflictProbe?.takeClaims() ?? [] where addresses.held[claim.address]?.interface == claim.interface
         {
-            // RFC 5227 §2.4: no interface of this machine is meant. Nor is the address that holders of a virtual router
-            // share (RFC 9568 §7.3).
+            // Ignore this machine's own interfaces (RFC 5227 §2.4), and the MAC address that all holders of a virtual
+            // router share (RFC 9568 §7.3).
             let isShared = claim.owner.isVirtualRouter && usesVirtualMACs
             guard !interfaces.contains(where: { $0.mac == claim.owner }), !isShared else { continue }
             perform(node.addressClaimed(claim.address, by: "\(claim.owner)", at: now))
         }
     }
 
-    /// Whether those of the group answer for an address with its virtual router's MAC address, or may.
+    /// Whether other holders of an address may reply with its virtual router's MAC address.
     private var usesVirtualMACs: Bool {
         interfaceCache.virtualMACs != nil || setup.configuration.floating.mode == .standard
     }
 
-    /// Carries the question on; at the end of a round, tells the node who answered.
+    /// Sends the conflict probes that are due, and tells the node who replied when a round ends.
     func advanceConflictProbes(at now: Instant) {
         conflictProbe?.watch(over: withNode { $0.conflictedAddresses }, at: now, baseInterface: baseInterface)
         guard let announcer, let due = conflictProbe?.nextDeadline, due <= now else { return }

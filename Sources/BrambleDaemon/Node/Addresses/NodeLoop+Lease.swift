@@ -5,17 +5,17 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// The way to the DHCP server, open while an answer may come.
+/// The state of the DHCP socket, which is open only while a reply is expected.
 struct DHCPSocketState {
     var socket: DHCPSocket?
-    /// What is to be sent once there is a socket: one is being opened. All of it comes from one Ethernet address.
+    /// Requests to send once the socket has been opened. All have the same source MAC address.
     var pendingRequests: [DHCPRequest] = []
-    /// Why there is no socket, when one was wanted.
+    /// Why the socket couldn't be opened.
     var problem: String?
 }
 
 extension NodeLoop {
-    /// Tells the node where it can ask for an address: on the interface that is named, or on the first that is fit.
+    /// Tells the node which link to use for DHCP: the configured interface, or else the first suitable one.
     func updateLeaseLink(at now: Instant) {
         guard setup.configuration.floating.usesDHCP else { return }
         guard dhcp.problem == nil, let interface = leaseInterface, let own = interface.mac else {
@@ -38,7 +38,7 @@ extension NodeLoop {
         return DHCPInterfaceSelector.choose(named: named, among: named == nil ? gossipInterfaces : interfaces)
     }
 
-    /// Sends a message; has the way opened first, where it is closed or was another client's.
+    /// Sends a DHCP message, first opening the socket if it is closed or bound to another MAC address or interface.
     func sendDHCP(_ request: DHCPRequest) {
         guard let interface = leaseInterface, let mac = MACAddress(bytes: request.hardwareAddress) else { return }
         if let socket = dhcp.socket, socket.hardwareAddress == mac, socket.interface == interface.index {
@@ -50,9 +50,9 @@ extension NodeLoop {
         if !isOpening { interfaceManager.updateDHCPSocket(.open(on: interface, as: mac)) }
     }
 
-    /// The way is open, or cannot be opened.
+    /// Handles the result of opening the DHCP socket, and sends the pending requests.
     func handleDHCPSocketOpened(_ result: Result<DHCPSocket, SystemError>, at now: Instant) {
-        // It was closed again meanwhile, or is wanted for another client, and opened once more.
+        // Ignore a stale result: the socket has since been closed, or is being reopened for another MAC address.
         guard let first = dhcp.pendingRequests.first else { return }
         do throws(SystemError) {
             let socket = try result.get()
@@ -78,16 +78,17 @@ extension NodeLoop {
         if let error { logger.debug("\(error)") }
     }
 
-    /// Hands the node what has come in.
+    /// Passes the received DHCP messages to the node.
     func receiveDHCP() {
         for frame in dhcp.socket?.drain() ?? [] {
             perform(node.receiveDHCP(frame.message, from: frame.source.bytes, at: MonotonicClock.now()))
         }
     }
 
-    /// Closes the way when no answer is waited for: the cluster's Ethernet address belongs to one node at a time.
+    /// Closes the DHCP socket when no reply is expected, because only one node at a time may use the cluster's MAC
+    /// address.
     func closeIdleDHCPSocket() {
-        // What waits is sent first, as that an address is declined, to which nobody answers.
+        // Pending requests are sent first, even those that get no reply, such as DHCPDECLINE.
         if dhcp.socket != nil, !node.isAwaitingDHCP { closeDHCPSocket() }
     }
 

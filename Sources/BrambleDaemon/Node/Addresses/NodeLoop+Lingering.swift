@@ -4,33 +4,34 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// A floating address that another node answers for by now, and that is kept here for what is under way.
+/// A floating address that has moved to another node but stays on this node's interface until its connections finish.
 struct LingeringAddress {
     let interface: UInt32
     let startedAt: Instant
-    /// When it ends, whatever is under way.
+    /// When the address is removed even if connections remain.
     let deadline: Instant
-    /// By when questions for it must go unanswered here; nil when they do.
+    /// The deadline for suppressing ARP and NDP replies; nil once they are suppressed.
     var suppressionDeadline: Instant?
-    /// When its lease is to be renewed.
+    /// When the address's lifetime must be renewed.
     var renewAt: Instant
-    /// How many connections to it there were when they were last counted; nil if that is not known.
+    /// The number of open connections at the last count; nil if unknown.
     var connectionCount: Int?
 
-    /// Clients that have not heard of the move yet come here still; by then the successor has announced the address
-    /// three times.
+    /// The minimum time to linger, for clients that haven't learned of the move. By then the successor has announced
+    /// the address three times.
     static let minDuration = Duration.milliseconds(300)
-    /// The time for silencing it. Two nodes answering is worse than a connection cut off.
+    /// How long suppressing ARP and NDP may take. Two nodes replying is worse than a broken connection.
     static let suppressionTimeout = Duration.milliseconds(250)
     static let renewalInterval = Duration.milliseconds(250)
-    /// The web server cuts off what it has at the end of its own time; its last word needs the address.
+    /// Extra time after the drain timeout, when the web server closes its remaining connections and still needs the
+    /// address.
     static let closeMargin = Duration.milliseconds(200)
 }
 
-/// Planned moves: no connection is cut off at either end (`HandoverRules`).
+/// Planned address moves, which break no connection on either node (`HandoverRules`).
 extension NodeLoop {
     static func makeHandoverManager(_ setup: NodeSetup) -> HandoverManager? {
-        // With a MAC address that moves along, two nodes would send from one: the switch would not know where it is.
+        // With a virtual MAC address, two nodes would send from the same MAC address and confuse the switch.
         let node = setup.nodeConfiguration
         let hasAddresses = !node.floatingAddresses.isEmpty || node.leasedRouterID != nil
         guard hasAddresses, node.mode == .sealed, !setup.configuration.floating.usesVirtualMAC else { return nil }
@@ -47,7 +48,7 @@ extension NodeLoop {
 
     // MARK: - The successor
 
-    /// Prepares to take an address over. The answer comes by the mailbox in any case, in a later turn.
+    /// Prepares to take an address over. The result always arrives through the mailbox, in a later loop iteration.
     func adopt(_ address: FloatingAddress, from holder: SocketAddress) {
         guard let handover, let link = handoverLink(on: targetInterface(of: address)?.index) else {
             return setup.mailbox.post(.adopted(address.ip))
@@ -57,12 +58,12 @@ extension NodeLoop {
 
     func handleAdopted(_ ip: IPAddress, at now: Instant) {
         perform(node.didPrepareTakeover(ip, at: now))
-        // It came to nothing, but the rules speak for this node: back to silence.
+        // The takeover didn't happen, but the new rules let this node reply to ARP, so suppress it again.
         guard let lingering = addresses.lingering[ip], let link = handoverLink(on: lingering.interface) else { return }
         handover?.post(.suppressARP(ip, on: link))
     }
 
-    /// This node wants the address again: it is to speak, and what lingered is its own.
+    /// Takes a lingering address back into use, and resumes ARP and NDP replies for it.
     func reclaimLingering(_ binding: AddressBinding) {
         guard let lingering = addresses.lingering.removeValue(forKey: binding.ip) else { return }
         if lingering.interface != binding.interface {
@@ -74,7 +75,8 @@ extension NodeLoop {
 
     // MARK: - The former holder
 
-    /// Lets an address go that another node answers for: at once, or when what is under way is finished.
+    /// Gives up an address that has moved to another node: once its connections finish, or immediately if handover is
+    /// unavailable.
     func startLingering(_ address: FloatingAddress) {
         guard let handover, let interface = addresses.held[address.ip]?.interface,
             let link = handoverLink(on: interface)
@@ -98,7 +100,7 @@ extension NodeLoop {
         if isSuppressed {
             lingering.suppressionDeadline = nil
             addresses.lingering[ip] = lingering
-            // From here on each response is the last of its connection, whose next one finds the new holder.
+            // From now on each response closes its connection, so that the client reconnects to the new holder.
             updateDrainMode()
         } else {
             stopLingering(ip)
@@ -111,7 +113,7 @@ extension NodeLoop {
         advanceLingering(at: now)
     }
 
-    /// Renews the leases, and lets go of what is finished.
+    /// Renews the lingering addresses, and releases those that are finished or overdue.
     func advanceLingering(at now: Instant) {
         for (ip, lingering) in addresses.lingering {
             let isFinished =
@@ -143,7 +145,7 @@ extension NodeLoop {
         updateDrainMode()
     }
 
-    /// While an address lingers, the web server finishes with its clients.
+    /// Makes the web server drain while the node is out of service or stopping, or while an address lingers.
     func updateDrainMode() {
         let isOutOfService = node.snapshot.isDraining || stopDeadline != nil
         let lingers = addresses.lingering.values.contains { $0.suppressionDeadline == nil }

@@ -10,13 +10,13 @@ extension NodeLoop {
     var floating: [FloatingAddress] { node.floatingAddresses }
     var interfaces: [Interface] { interfaceCache.interfaces }
 
-    /// Has the interfaces listed anew. The kernel may take long over that, and says so by the mailbox.
+    /// Requests a new listing of the interfaces. The kernel may be slow, so the result arrives through the mailbox.
     func refreshInterfaces() {
         interfaceCache.retryAt = nil
         interfaceManager.refresh(for: floating)
     }
 
-    /// The interfaces have been listed anew, or could not be.
+    /// Handles the result of listing the interfaces.
     func handleInterfaceListing(_ result: Result<InterfaceSnapshot, SystemError>, at now: Instant) {
         interfaceCache.isInitialized = true
         switch result {
@@ -25,7 +25,7 @@ extension NodeLoop {
             interfaceCache.virtualMACs = listing.virtualMACs
             interfaceCache.retryAt = listing.virtualMACs?.nextRetry
             interfaceCache.lastListingSucceeded = true
-            // The kernel answers, or answers again.
+            // The kernel is responding, so forget the claims that timed out.
             addresses.claimFailures = addresses.claimFailures.filter { !$0.value.isTimeout }
             reconcileNetwork(at: now)
         case .failure(let error):
@@ -36,19 +36,19 @@ extension NodeLoop {
         reportRemovedAddresses(at: now)
     }
 
-    /// The floating addresses are others from now on.
+    /// Handles a change in the set of floating addresses.
     func handleFloatingAddressChange(at now: Instant) {
         reconcileNetwork(at: now)
-        // Some may need an interface of their own.
+        // New addresses may need a virtual interface.
         if interfaceCache.virtualMACs != nil { refreshInterfaces() }
     }
 
-    /// Draws the conclusions from the interfaces that there are.
+    /// Updates everything that depends on the current interfaces.
     func reconcileNetwork(at now: Instant) {
         let networks = TrustedClients.networks(of: interfaces)
         setup.daemonState.update { $0.trustedClients.networks = networks }
         updateOrphanedAddresses(at: now)
-        // A lease that is lost is another's to have, whatever is under way.
+        // An address whose DHCP lease is lost may go to another host, so release it despite open connections.
         for ip in Array(addresses.lingering.keys) where !isFloating(ip) { stopLingering(ip) }
         gossip.update(
             interfaces: gossipInterfaces, floating: Set(floating.map(\.ip)),
@@ -65,23 +65,24 @@ extension NodeLoop {
         updateHealth(at: now)
     }
 
-    /// The interface that a floating address goes on; nil if it lies in no network of this node.
+    /// Returns the interface whose network contains a floating address; nil if there is none.
     func baseInterface(of ip: IPAddress) -> Interface? {
         if let interface = interfaceSelector.interface(for: ip, in: interfaces) { return interface }
         guard addresses.orphaned.isInGracePeriod(ip), let index = addresses.held[ip]?.interface else { return nil }
         return interfaces.first { $0.index == index && $0.isUp }
     }
 
-    /// The interface that a floating address is put on: its home, or the one with its virtual router's MAC address there.
+    /// Returns the interface to add a floating address to: its base interface, or the virtual MAC interface on top of
+    /// that.
     func targetInterface(of address: FloatingAddress) -> Interface? {
         guard let virtualMACs = interfaceCache.virtualMACs else { return baseInterface(of: address.ip) }
         return baseInterface(of: address.ip) == nil ? nil : virtualMACs.interface(of: address)
     }
 
-    /// Has the cluster's name lead to what is held here: in the network that the address is in, whatever it is put on. Not to
-    /// link-local addresses of IPv6: browsers take none without an interface.
+    /// Points the cluster's mDNS name at the addresses held here, on their base interfaces. IPv6 link-local addresses
+    /// are omitted, because browsers can't use them without an interface.
     func updateMDNSAddresses(of snapshot: NodeSnapshot) {
-        // An earlier version takes the IPv6 form of an address for a stranger's, and gives the name up.
+        // Older versions mistake the IPv6 form of an address for a foreign host's, and give up the name.
         let areAllMembersRecent = snapshot.members.allSatisfy { !$0.state.isPresent || $0.info.answersTCPProbes }
         let baseInterfaces = floating.map { (ip: $0.ip, interface: baseInterface(of: $0.ip)?.index) }
         let candidates = baseInterfaces.compactMap { ip, interface in
@@ -99,7 +100,7 @@ extension NodeLoop {
 
     private var interfaceSelector: InterfaceSelector { InterfaceSelector(setup.configuration) }
 
-    /// What the interfaces mean beside obstacles: a lower priority, and sentences for people.
+    /// Updates the priority penalty and the warnings that follow from the state of the interfaces.
     private func updatePenaltyAndWarnings(at now: Instant) {
         perform(node.setPriorityPenalty(interfaceSelector.priorityPenalty(interfaces), at: now))
         let warnings = interfaceSelector.warnings(interfaces)
@@ -110,23 +111,23 @@ extension NodeLoop {
 
     var gossipInterfaces: [Interface] { interfaceSelector.gossipInterfaces(interfaces) }
 
-    /// Reads what the kernel tells of links and addresses.
+    /// Reads the kernel's notifications of link and address changes.
     func handleNetworkChanges(at now: Instant) {
         let changes = monitor.drain()
         for case .addressRemoved(let ip, let index, let port) in changes where addresses.held[ip]?.interface == index {
-            // What is on its way there has not been taken away, nor has what is there again by now.
+            // Skip addresses whose claim is still pending, and those that have been added again since.
             guard addresses.held[ip]?.pendingSince == nil, !changes.leavesAssigned(ip, on: index) else { continue }
-            // At once: a program that only does this ends in a moment, and has no name any more.
+            // Look up the process name now, because a short-lived program is about to exit.
             addresses.externallyRemoved.append(
                 RemovedAddress(
                     binding: AddressBinding(ip: ip, interface: index), removedBy: NetlinkSender.describe(portID: port)))
         }
-        // Before that is told: an interface that is off loses its IPv6 addresses by the kernel's own hand, and nobody
-        // stripped them.
+        // Refresh before reporting: the kernel itself removes the IPv6 addresses of an interface that goes down, which
+        // isn't another program's doing.
         if changes.contains(where: requiresRefresh) { refreshInterfaces() } else { reportRemovedAddresses(at: now) }
     }
 
-    /// Tells the node of addresses that were taken away and should be there still.
+    /// Tells the node which of its addresses another program has removed, so that it restores them.
     private func reportRemovedAddresses(at now: Instant) {
         defer { addresses.externallyRemoved = [] }
         for removed in addresses.externallyRemoved
@@ -136,7 +137,7 @@ extension NodeLoop {
         }
     }
 
-    /// Whether a change is more than the renewals of our own leases, which are most of what is heard.
+    /// Whether a change is more than the renewal of a floating address, which most notifications are.
     private func requiresRefresh(_ change: NetworkChange) -> Bool {
         switch change {
         case .addressAdded(let address, _): !isFloating(address.ip)
@@ -145,7 +146,7 @@ extension NodeLoop {
         }
     }
 
-    /// Tells the node when there is an address that was not there before: a renewal of one is none.
+    /// Tells the node when a new local address has appeared. A renewed address doesn't count.
     private func updateGossipAddresses(at now: Instant) {
         let usable = gossipInterfaces.flatMap(\.addresses).filter { !$0.isTentative && !isFloating($0.ip) }.map(\.ip)
         let isNew = usable.contains { interfaceCache.gossipAddresses?.contains($0) == false }
@@ -160,7 +161,7 @@ extension NodeLoop {
         }
     }
 
-    /// Gives up the addresses whose network has not come back.
+    /// Gives up the addresses whose network hasn't returned within the grace period.
     func expireOrphanedAddresses(at now: Instant) {
         guard addresses.orphaned.expire(at: now) else { return }
         startConflictProbes(at: now)
@@ -169,7 +170,7 @@ extension NodeLoop {
 
     private func isFloating(_ ip: IPAddress) -> Bool { floating.contains { $0.ip == ip } }
 
-    /// Tells the node what stands against it: what the self-check found, and what this thread sees of the network.
+    /// Tells the node its health, from the last self-check and the state of the network.
     func updateHealth(at now: Instant) {
         guard interfaceCache.isInitialized else { return }
         let actions = node.update(
@@ -182,7 +183,8 @@ extension NodeLoop {
         perform(actions)
     }
 
-    /// What stands against single addresses. One that is badly chosen must not take the others down.
+    /// Returns why this node can't hold each address. Problems are per address, so that one bad address doesn't affect
+    /// the others.
     private func addressProblems(at now: Instant) -> [IPAddress: Health.Reason] {
         var problems: [IPAddress: Health.Reason] = [:]
         for address in floating {
@@ -227,7 +229,7 @@ extension NodeLoop {
             + "network"
     }
 
-    /// What was refused on one interface may be granted on another.
+    /// Forgets the failures of addresses that are gone or have moved to another interface, where a claim may succeed.
     private func pruneClaimFailures() {
         addresses.claimFailures = addresses.claimFailures.filter {
             isFloating($0.key) && baseInterface(of: $0.key)?.index == $0.value.interface
@@ -235,15 +237,15 @@ extension NodeLoop {
     }
 }
 
-/// A floating address that somebody took from its interface.
+/// A floating address that another program has removed from its interface.
 struct RemovedAddress: Sendable {
     let binding: AddressBinding
-    /// Who it was, as far as that is known.
+    /// The name of that program, if known.
     let removedBy: String?
 }
 
 extension [NetworkChange] {
-    /// Whether the last word on an address is that it is on the interface.
+    /// Whether the last change to the address added it to the interface.
     fileprivate func leavesAssigned(_ ip: IPAddress, on index: UInt32) -> Bool {
         for change in reversed() {
             switch change {

@@ -5,9 +5,9 @@ internal import Settings
 internal import VRRP
 internal import Wire
 
-/// Standard mode: advertisements travel as packets of their own, where keepalived or a router hears them.
+/// Standard mode: advertisements are plain VRRP packets, which keepalived or a router can receive.
 extension NodeLoop {
-    /// Opens the way of advertisements if the mode is standard. Without it the node serves, and never leads.
+    /// Opens the VRRP sockets in standard mode. If that fails, the node still serves but never leads.
     static func makeVRRPTransport(_ setup: NodeSetup) -> VRRPTransport? {
         guard setup.configuration.floating.mode == .standard else { return nil }
         do throws(SystemError) {
@@ -21,8 +21,8 @@ extension NodeLoop {
         }
     }
 
-    /// Interfaces or addresses have changed: joins the groups where the floating addresses are now, and tells the node
-    /// which addresses its advertisements leave from.
+    /// Joins the VRRP multicast groups on the floating addresses' current interfaces, and tells the node the source
+    /// addresses of its advertisements. Called when interfaces or addresses change.
     func updateVRRPTransport(at now: Instant) {
         guard vrrpTransport != nil else { return }
         var baseInterfaces: [IPAddress: Interface] = [:]
@@ -33,19 +33,19 @@ extension NodeLoop {
         perform(node.update(primary: vrrpTransport?.primaryAddresses ?? PrimaryAddresses(), at: now))
     }
 
-    /// Hands the node the advertisements that wait.
+    /// Passes the received advertisements to the node.
     func receiveAdvertisements() {
         for (advertisement, source) in vrrpTransport?.receive() ?? [] {
             perform(node.receive(advertisement, from: source, at: MonotonicClock.now()))
         }
     }
 
-    /// A send that fails is no news: networks come and go, and each advertisement is repeated.
+    /// Sends an advertisement. Errors are only traced, because networks come and go and advertisements are repeated.
     func advertise(_ advertisement: Advertisement) {
         for error in vrrpTransport?.send(advertisement) ?? [] { logger.trace("\(error)") }
     }
 
-    /// What stands against holding a floating address because nothing could be said of it in standard mode.
+    /// Returns why this node can't advertise a floating address in standard mode, and so must not hold it.
     func advertisingProblem(of ip: IPAddress, on interface: Interface) -> Health.Reason? {
         guard setup.configuration.floating.mode == .standard else { return nil }
         guard let vrrpTransport else {

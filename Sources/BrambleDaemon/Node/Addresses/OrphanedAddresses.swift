@@ -1,9 +1,9 @@
 internal import Wire
 
-/// Floating addresses on an interface that has lost its own addresses. A DHCP client, or whoever sets an interface up
-/// anew, takes off everything and gives the same back a moment later: that need not cost the leadership.
+/// Tracks a grace period for floating addresses whose interface has lost its own addresses. A DHCP client or network
+/// manager may remove all addresses and restore them a moment later, which shouldn't cost the leadership.
 struct OrphanedAddresses: Sendable {
-    /// How long an interface without its network is waited for: much longer than a lease is renewed in.
+    /// How long to wait for the network to return: much longer than a DHCP renewal takes.
     static let gracePeriod = Duration.seconds(2)
 
     private enum GraceState { case until(Instant), expired }
@@ -16,10 +16,10 @@ struct OrphanedAddresses: Sendable {
             ? nil : states.values.compactMap { if case .until(let end) = $0 { end } else { nil } }.min()
     }
 
-    /// Whether the address may stay where it is.
+    /// Whether the address is in its grace period, and so may stay on its interface.
     func isInGracePeriod(_ ip: IPAddress) -> Bool { if case .until = states[ip] { true } else { false } }
 
-    /// Notes whether an address has a network to belong to.
+    /// Records whether the address still belongs to one of the node's networks.
     mutating func update(_ ip: IPAddress, hasNetwork: Bool, at now: Instant) {
         if hasNetwork {
             states[ip] = nil
@@ -28,7 +28,7 @@ struct OrphanedAddresses: Sendable {
         }
     }
 
-    /// Ends the patience whose time has come; says whether there was any.
+    /// Expires the grace periods that are over. Returns whether there were any.
     mutating func expire(at now: Instant) -> Bool {
         guard let next = nextDeadline, next <= now else { return false }
         for case (let ip, .until(let end)) in states where end <= now { states[ip] = .expired }

@@ -4,10 +4,9 @@ internal import Settings
 internal import VRRP
 internal import Wire
 
-/// The way of advertisements in standard mode: the sockets, the links and addresses that they leave from, and how many
-/// of those that came were left out.
+/// Sends and receives VRRP advertisements in standard mode, and counts dropped packets.
 struct VRRPTransport {
-    /// Where the advertisements of one IP version leave, and from which of the node's own addresses.
+    /// The outgoing interface and source address for one IP version.
     private struct Egress {
         let interface: UInt32
         let source: IPAddress
@@ -15,11 +14,11 @@ struct VRRPTransport {
 
     private let socket: AdvertisementSocket
     private let checksumCoverage: IPv4ChecksumCoverage
-    /// Who gets advertisements in place of the group; nil for the group.
+    /// The unicast recipients of advertisements; nil to use multicast.
     private let unicastPeers: [IPAddress]?
-    /// At most one for each IP version: a virtual router is on one link.
+    /// At most one per IP version, because a virtual router is on one link.
     private var egresses: [Egress] = []
-    /// How many packets were left out, by reason.
+    /// The number of dropped packets, by reason.
     private(set) var drops: [String: UInt64] = [:]
 
     /// Opens the sockets. Needs CAP_NET_RAW.
@@ -31,21 +30,21 @@ struct VRRPTransport {
         unicastPeers = configuration.cluster.unicastOnly ? configuration.cluster.peers.map(\.ip) : nil
     }
 
-    /// To be watched for reading.
+    /// The descriptors to poll for reading.
     var descriptors: [Int32] { socket.descriptors }
 
-    /// The addresses that advertisements leave from now.
+    /// The current source addresses of advertisements.
     var primaryAddresses: PrimaryAddresses {
         PrimaryAddresses(
             ipv4: egresses.first { $0.source.isIPv4 }?.source, ipv6: egresses.first { !$0.source.isIPv4 }?.source)
     }
 
-    /// Interfaces or addresses have changed: `homes` are the interfaces of the `floating` addresses, of those that have
-    /// one. Returns the groups that could not be joined.
+    /// Chooses the outgoing interfaces and joins the multicast groups on them. `baseInterfaces` maps each floating
+    /// address to its interface, if it has one. Returns the errors from joining.
     mutating func update(baseInterfaces: [IPAddress: Interface], floating: Set<IPAddress>) -> [SystemError] {
         egresses = [true, false].compactMap { isIPv4 in
             let addresses = baseInterfaces.filter { $0.key.isIPv4 == isIPv4 }
-            // The lowest address decides should they be on different links: any, but always the same.
+            // If the addresses are on different links, the lowest one decides: arbitrary, but deterministic.
             guard let first = addresses.keys.min(by: { TieBreaker($0) < TieBreaker($1) }),
                 let base = addresses[first], let own = base.sourceAddress(ipv4: isIPv4, except: floating)
             else { return nil }
@@ -58,7 +57,8 @@ struct VRRPTransport {
         return socket.update(interfaces: links.sorted().compactMap { interfaces[$0] })
     }
 
-    /// Sends an advertisement to the group, or to each peer of its IP version. Returns the sendings that failed.
+    /// Sends an advertisement to the multicast group, or to each unicast peer of its IP version. Returns the send
+    /// errors.
     func send(_ advertisement: Advertisement) -> [SystemError] {
         let isIPv4 = advertisement.addresses.first?.isIPv4 == true
         guard let egress = egresses.first(where: { $0.source.isIPv4 == isIPv4 }) else { return [] }
@@ -71,12 +71,12 @@ struct VRRPTransport {
         }
     }
 
-    /// The advertisements that wait and are in order, each with its sender. The others are counted.
+    /// Returns the valid received advertisements with their senders, and counts the invalid ones.
     mutating func receive() -> [(advertisement: Advertisement, source: IPAddress)] {
         let batch = socket.drain()
         if batch.malformedCount > 0 { drops["advertisement_malformed", default: 0] += UInt64(batch.malformedCount) }
         return batch.packets.compactMap { packet in
-            // A virtual router is known on its own link alone (RFC 9568 §7.1).
+            // A virtual router exists only on its own link (RFC 9568 §7.1).
             guard egresses.contains(where: { $0.interface == packet.interface }) else {
                 drops["advertisement_other_link", default: 0] += 1
                 return nil

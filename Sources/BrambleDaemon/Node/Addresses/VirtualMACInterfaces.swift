@@ -2,8 +2,8 @@ internal import LinuxPlatform
 internal import NodeCore
 internal import Wire
 
-/// The interfaces with the MAC addresses of the virtual routers, one for each router and IP version, while
-/// `[floating] virtual_mac` is on. To make one takes the kernel long, so this belongs to `InterfaceManager`.
+/// Manages the interfaces that carry the virtual routers' MAC addresses, one per router and IP version, when
+/// `[floating] virtual_mac` is on. Creating one is slow, so this runs on the `InterfaceManager` thread.
 struct VirtualMACInterfaces {
     fileprivate struct Router: Hashable, Comparable {
         let id: UInt8
@@ -27,29 +27,30 @@ struct VirtualMACInterfaces {
     fileprivate struct Problem {
         let baseIndex: UInt32
         let message: String
-        /// When to try again; nil if that cannot help.
+        /// When to try again; nil if a retry can't help.
         let retryAt: Instant?
     }
 
     private static let prefix = "bramble-v"
-    /// A failure makes and removes an interface, which is news: an attempt at each would go on for ever.
+    /// A failed attempt creates and removes an interface, which triggers a refresh. Without this delay, retries would
+    /// loop forever.
     private static let retryDelay = Duration.seconds(5)
 
-    /// How it stands with them, for those who put addresses there.
+    /// A snapshot of the virtual interfaces and their errors, for the node thread.
     struct State: Sendable {
         fileprivate var created: [Router: CreatedInterface] = [:]
         fileprivate var problems: [Router: Problem] = [:]
 
-        /// The interface that a floating address goes on in place of its home; nil while there is none.
+        /// Returns the virtual interface for a floating address; nil while there is none.
         func interface(of address: FloatingAddress) -> Interface? { created[Router(address)]?.interface }
 
-        /// What stands against holding an address by its virtual MAC address here.
+        /// Returns why this node can't hold the address with its virtual MAC address; nil if it can.
         func unavailableReason(of address: FloatingAddress) -> Health.Reason? {
             if let problem = problems[Router(address)] { return .cannotClaim(problem.message) }
             return interface(of: address) == nil ? .starting : nil
         }
 
-        /// When to look again, though nothing has changed.
+        /// When to retry a failed creation even if nothing has changed.
         var nextRetry: Instant? { problems.values.compactMap(\.retryAt).min() }
     }
 
@@ -68,10 +69,11 @@ struct VirtualMACInterfaces {
 
     init() throws(SystemError) { links = try MacvlanLinks() }
 
-    /// Whether it is one of ours, or was an earlier run's: nothing but its floating address happens on it.
+    /// Whether Bramble created this interface, in this run or an earlier one. It carries only its floating address.
     static func isVirtual(_ interface: Interface) -> Bool { interface.name.hasPrefix(prefix) }
 
-    /// Makes what is missing, and anew what went away with the interface below. `present` is all that there is now.
+    /// Creates the missing virtual interfaces, including those that vanished with their base interface. `present` lists
+    /// all current interfaces.
     mutating func reconcile(
         _ addresses: [FloatingAddress], present: [Interface], at now: Instant, baseInterface: (IPAddress) -> Interface?
     ) {
@@ -110,7 +112,7 @@ struct VirtualMACInterfaces {
             let interface = try InterfaceList.current().first { $0.name == router.name }
             created[router] = interface.map { CreatedInterface(baseIndex: base.index, interface: $0) }
         } catch {
-            // What was made by half would be in the way of the next attempt.
+            // A half-created interface would block the next attempt.
             let present = try? InterfaceList.current()
             if let partial = present?.first(where: { $0.name == router.name }) { _ = links.remove(partial) }
             problems[router] = Problem(
@@ -124,7 +126,7 @@ struct VirtualMACInterfaces {
             + "use a wired interface"
     }
 
-    /// Removes every such interface, also those that an earlier run left.
+    /// Removes all virtual interfaces, including those left by an earlier run.
     mutating func removeAll(_ present: [Interface]) -> [SystemError] {
         created = [:]
         return present.filter(Self.isVirtual).compactMap { links.remove($0) }
@@ -132,7 +134,7 @@ struct VirtualMACInterfaces {
 }
 
 extension Interface {
-    /// Whether an interface of its number and name is among these.
+    /// Whether the list contains an interface with the same index and name.
     fileprivate func exists(in present: [Interface]) -> Bool {
         present.contains { $0.index == index && $0.name == name }
     }

@@ -3,18 +3,18 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// The lights that a node is to have, found or not. The system may give a light to the daemon only after it has started: those
-/// that are not there yet are looked for again, after as long a time as they have been missing.
+/// The node's configured status light outputs, available or not. The system may grant access to one only after the
+/// daemon has started, so missing outputs are retried with exponential backoff.
 struct LightOutputs {
     private var slots: [Slot]
     private let createdAt: Instant
     private static let minRetryDelay = Duration.seconds(1)
-    /// When to look for those that are missing; nil if none is.
+    /// When to retry the missing outputs; nil if none is missing.
     private(set) var retryAt: Instant?
-    /// Why a light that was asked for by name is not there.
+    /// Why an explicitly configured output can't be opened.
     private(set) var problem: String?
 
-    /// One light, and how it is opened.
+    /// One light output and the closure that opens it.
     struct Slot {
         fileprivate let name: String
         fileprivate let open: () throws(SystemError) -> any LightOutput
@@ -26,9 +26,11 @@ struct LightOutputs {
         }
     }
 
-    /// What was asked for. `auto` takes what there is of lamps whose lines an overlay names and the Pi's own light: whether
-    /// anything is wired to the lines that the card image names, no program can see. Pins that nobody has named may carry
-    /// something else; `gpio` takes them by number, too.
+    /// Opens the configured outputs.
+    ///
+    /// `auto` uses the GPIO lines that a device tree overlay names, plus the Pi's ACT LED; software can't tell whether
+    /// anything is wired to those lines. Only `gpio` also takes unnamed pins by number, because they may be wired to
+    /// something else.
     init(_ configured: Configuration.Lights.Output, triggerFile: String, at now: Instant) {
         let act = Slot("act") { () throws(SystemError) in try ActivityLight(triggerFile: triggerFile) }
         let slots: [Slot] =
@@ -42,23 +44,23 @@ struct LightOutputs {
         self.init(slots, at: now)
     }
 
-    /// These, as far as they are there.
+    /// Opens those of the given outputs that are available.
     init(_ slots: [Slot], at now: Instant) {
         self.slots = slots
         (createdAt, retryAt) = (now, now)
         _ = openMissing(at: now)
     }
 
-    /// Whether there is any.
+    /// Whether at least one output is open.
     var isAvailable: Bool { slots.contains { $0.output != nil } }
 
-    /// What they are called: those that are there; the one that should be, if it is not.
+    /// The names of the open outputs, or of the only configured one even if it is missing.
     var name: String {
         let present = slots.filter { $0.output != nil || slots.count == 1 }.map(\.name)
         return present.isEmpty ? "off" : present.joined(separator: ", ")
     }
 
-    /// Looks for those that are missing, when it is time to. Answers whether one was found, or is missing for another reason.
+    /// Retries the missing outputs if that is due. Returns whether one was opened or the error changed.
     mutating func openMissing(at now: Instant) -> Bool {
         guard let due = retryAt, due <= now else { return false }
         let before = (name, problem)
@@ -75,14 +77,14 @@ struct LightOutputs {
         return (name, problem) != before
     }
 
-    /// Lights or darkens each lamp, on all of them. Throws the first error, after which the rest may be as they were.
+    /// Sets the lamps on all outputs. Throws at the first error, leaving the remaining outputs unchanged.
     func set(_ lamps: Lamps<Bool>, act: Bool) throws(SystemError) {
         for slot in slots {
             try slot.output?.set(green: lamps.green, yellow: lamps.yellow, red: lamps.red, act: act)
         }
     }
 
-    /// Gives all of them back, and looks for none any more.
+    /// Releases all outputs and stops retrying.
     mutating func close() {
         slots = []
         retryAt = nil

@@ -5,23 +5,23 @@ internal import Settings
 internal import Wire
 
 extension Configuration.NodeSettings {
-    /// Where it is kept what the ACT light showed before: beside the control socket, in a directory that a restart of the
-    /// machine empties.
+    /// The file that saves the ACT LED's original trigger. It is next to the control socket, in a directory that a
+    /// reboot clears.
     var ledTriggerFile: String { "\(controlSocket.parentDirectory)/act-light" }
 }
 
-/// Drives whatever lights there are by the table of signals. What is to be lit is decided here; `LightsWriter` sets it.
+/// Turns the node's signal into light levels, which `LightsWriter` writes to the hardware.
 struct LightsDriver {
     private var controller: LightController
-    /// Nil where its thread cannot be started.
+    /// Nil if its thread couldn't be started.
     private let writer: LightsWriter?
     private var shownLevels: LightController.Levels?
     private let daemonState: DaemonState
-    /// When to look at the clock again; nil where no hour is quiet.
+    /// When to read the wall clock again; nil without quiet hours.
     private var nextClockCheck: Instant?
-    /// How things stand with quiet hours, as others were told last.
+    /// The quiet hours status last published to `DaemonState`.
     private var publishedQuietHours: (standing: QuietHours.Status, hours: QuietHours?) = (.lit, nil)
-    /// The clock that people see may be set at any moment.
+    /// The wall clock is polled, because it may be set at any moment.
     private static let clockCheckInterval = Duration.seconds(1)
 
     init(configuration: Configuration.Lights, triggerFile: String, daemonState: DaemonState, logger: Logger) {
@@ -31,7 +31,7 @@ struct LightsDriver {
         }
     }
 
-    /// Drives those that `outputs` makes, on another thread.
+    /// Creates a driver for the outputs that `outputs` opens. The closure runs on the writer's thread.
     init(quiet: QuietHours?, daemonState: DaemonState, logger: Logger, outputs: @escaping @Sendable () -> LightOutputs)
     {
         self.daemonState = daemonState
@@ -47,10 +47,10 @@ struct LightsDriver {
         setQuietHours(to: quiet, at: now)
     }
 
-    /// Whether there are any that it drives.
+    /// Whether there is a working light output.
     var isAvailable: Bool { writer?.isAvailable ?? false }
 
-    /// When the lights change next; nil if there are none.
+    /// When the lights change next; nil without a working output.
     var nextDeadline: Instant? {
         isAvailable ? [controller.nextDeadline, nextClockCheck].compactMap { $0 }.min() : nil
     }
@@ -58,13 +58,13 @@ struct LightsDriver {
     /// Shows this signal from now on.
     mutating func show(_ signal: Signal, at now: Instant) { controller.show(signal, at: now) }
 
-    /// Stays dark in these hours from now on; nil for none.
+    /// Sets the hours in which the lights stay off; nil for none.
     mutating func setQuietHours(to hours: QuietHours?, at now: Instant) {
         controller.setQuietHours(to: hours, at: now)
         nextClockCheck = hours == nil ? nil : now
     }
 
-    /// Has the lights set as they should be now.
+    /// Sends the current levels to the writer if they have changed.
     mutating func update(at now: Instant) {
         writer?.reportIfStalled(at: now)
         guard isAvailable else { return }
@@ -80,7 +80,7 @@ struct LightsDriver {
         writer?.show(levels)
     }
 
-    /// Lets others see whether the hour keeps the lights dark.
+    /// Publishes the quiet hours status to `DaemonState` if it has changed.
     private mutating func publishQuietHours() {
         let status = (controller.quietHoursStatus, controller.quietHours)
         guard status != publishedQuietHours else { return }
@@ -88,6 +88,6 @@ struct LightsDriver {
         daemonState.update { $0.quietHours = status }
     }
 
-    /// Dark: this node is about to end.
+    /// Turns the lights off and releases them, at shutdown.
     func stop() { writer?.stop() }
 }

@@ -3,14 +3,14 @@ internal import Logging
 internal import NodeCore
 internal import Wire
 
-/// Sets the lights, on a thread of its own: a write to one may hang, as where the firmware drives it and does not answer.
+/// Writes to the status lights on its own thread, because a write can hang, for example on unresponsive firmware.
 ///
-/// Of the levels that come while it does, the latest alone is shown.
+/// Of the levels that arrive during a write, only the latest is shown.
 final class LightsWriter: Sendable {
     fileprivate struct State: Sendable {
         var desiredLevels: LightController.Levels?
         var isAvailable = false
-        /// Since when the lights are being set, or looked for; nil while they are not.
+        /// When the current write or open started; nil while the thread is idle.
         var busySince: Instant?
         var isStallReported = false
         var isStopping = false
@@ -19,10 +19,10 @@ final class LightsWriter: Sendable {
     private let inbox: Inbox<State>
     private let daemonState: DaemonState
 
-    /// How long the lights may take until people are told, and how long the end waits for them to be dark.
+    /// How long an operation may take before it is reported as stalled, and how long `stop` waits.
     static let timeout = Duration.seconds(1)
 
-    /// Starts the thread, which makes the outputs, for that may take as long.
+    /// Starts the thread. It opens the outputs itself, because opening can hang too.
     init(daemonState: DaemonState, logger: Logger, outputs: @escaping @Sendable () -> LightOutputs) throws(SystemError)
     {
         let inbox = try Inbox(State())
@@ -35,13 +35,13 @@ final class LightsWriter: Sendable {
 
     deinit { inbox.post { $0.isStopping = true } }
 
-    /// Whether there are any lights that work.
+    /// Whether there is a working light output.
     var isAvailable: Bool { inbox.withLock(\.isAvailable) }
 
-    /// Has these levels shown, soon.
+    /// Requests that these levels be shown. Never blocks.
     func show(_ levels: LightController.Levels) { inbox.post { $0.desiredLevels = levels } }
 
-    /// Tells people if the lights hang. When they do no more, the thread says how it stands with them.
+    /// Reports a problem if an operation has stalled. The thread clears the report when the operation finishes.
     func reportIfStalled(at now: Instant) {
         inbox.withLock { state in
             guard !state.isStallReported, let since = state.busySince, since.advanced(by: Self.timeout) <= now else {
@@ -52,14 +52,14 @@ final class LightsWriter: Sendable {
         }
     }
 
-    /// Has all lights go dark and be given back, and waits for it, but not for ever.
+    /// Turns all lights off and releases them, waiting at most `timeout`.
     func stop() {
         inbox.post { $0.isStopping = true }
         inbox.waitForStop(until: MonotonicClock.now().advanced(by: Self.timeout))
     }
 }
 
-/// What the thread does. Belongs to it.
+/// Executes the requests of `LightsWriter`. Confined to its thread.
 private struct LightsWorker {
     private let inbox: Inbox<LightsWriter.State>
     private let daemonState: DaemonState
@@ -84,7 +84,7 @@ private struct LightsWorker {
                 markBusy()
                 if outputs.openMissing(at: MonotonicClock.now()) {
                     reportOutputChange(outputs)
-                    // One that has come is to show what the others show.
+                    // Write the levels again, so that the new output matches the others.
                     shown = nil
                 } else if markIdle() {
                     publishStatus(of: outputs)
@@ -106,7 +106,7 @@ private struct LightsWorker {
         inbox.withLock { $0.busySince = now }
     }
 
-    /// Whether people were told that it took long.
+    /// Marks the operation as finished. Returns whether it was reported as stalled.
     @discardableResult
     private func markIdle() -> Bool {
         inbox.withLock { state in
@@ -115,7 +115,7 @@ private struct LightsWorker {
         }
     }
 
-    /// Says what the lights are on, or why not.
+    /// Publishes and logs a change in the available outputs.
     private func reportOutputChange(_ outputs: LightOutputs) {
         markIdle()
         inbox.withLock { $0.isAvailable = outputs.isAvailable }

@@ -1,20 +1,20 @@
 internal import NodeCore
 
-/// What the node wants done, in order. To do one thing may tell the node something, from which more follows: that comes when
-/// all that was wanted before is done, and never in the middle of it.
+/// A FIFO queue of the node's actions that prevents reentrancy. Executing an action may produce more actions, which run
+/// only after all earlier ones.
 struct ActionQueue {
     private var actions: [Action] = []
     private var nextIndex = 0
     private var isProcessing = false
 
-    /// Puts these at the end. Says whether the caller is to work through all of it, because nobody does yet.
+    /// Appends actions. Returns true if the caller must process the queue, because no outer call is doing so.
     mutating func enqueue(_ newActions: [Action]) -> Bool {
         actions += newActions
         defer { isProcessing = true }
         return !isProcessing
     }
 
-    /// Takes out the next; nil when all is done.
+    /// Removes and returns the next action; nil when the queue is empty.
     mutating func dequeue() -> Action? {
         guard nextIndex < actions.count else {
             (actions, nextIndex, isProcessing) = ([], 0, false)

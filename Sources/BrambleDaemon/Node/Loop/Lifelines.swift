@@ -2,9 +2,10 @@ internal import LinuxPlatform
 internal import NodeCore
 internal import Wire
 
-/// This node's lifelines: those that it holds to Active nodes, and the listener at which others hold theirs to it.
+/// This node's lifelines: its outbound connections to Active nodes, and the listener for inbound ones. A lifeline is an
+/// idle TCP connection whose end shows at once that the peer's daemon may have died.
 struct Lifelines {
-    /// What happened to a lifeline of this node.
+    /// An event on an outbound lifeline.
     struct Change: Hashable {
         var node: NodeID
         var kind: LifelineClient.Event
@@ -16,18 +17,18 @@ struct Lifelines {
         let client: LifelineClient
     }
 
-    /// Below the node thread's own: nothing may delay an advertisement.
+    /// Below the node thread's priority, so that nothing delays an advertisement.
     private static let realTimePriority: Int32 = 19
 
     private var listener: LifelineListener?
     private var outbound: [Connection] = []
     private var nextToken = WakeSource.lifelineTokens.lowerBound
-    /// The floating addresses, which are at neither end of what is called from now on: they move.
+    /// The floating addresses. New lifelines use none of them at either end, because they move.
     var floating: Set<IPAddress>
-    /// Why no one can hold a lifeline to this node, if no one can.
+    /// Why the listener couldn't be opened.
     let problem: String?
 
-    /// Listens at the TCP port with the number of the gossip port.
+    /// Listens on the TCP port with the same number as the gossip port.
     init(port: UInt16, floating: Set<IPAddress>) {
         self.floating = floating
         do throws(SystemError) {
@@ -38,8 +39,7 @@ struct Lifelines {
         }
     }
 
-    /// Holds a lifeline to each of these nodes from now on, and to no other. Those that are held stay; new ones are
-    /// tried at `now`, which `nextDeadline` then is.
+    /// Sets the nodes to keep a lifeline to. Existing lifelines stay; new ones are due to connect at `now`.
     mutating func setPeers(_ peers: [LifelinePeer], at now: Instant) {
         outbound = peers.filter { !floating.contains($0.address.ip) }.map { peer in
             if let connection = outbound.first(where: { $0.node == peer.node && $0.client.address == peer.address }) {
@@ -51,7 +51,7 @@ struct Lifelines {
         }
     }
 
-    /// Deals with what the poller saw.
+    /// Handles a poller event on an outbound lifeline.
     func handle(_ event: Poller.Event, poller: Poller, at now: Instant) -> [Change] {
         guard let connection = outbound.first(where: { $0.token == event.token.rawValue }) else { return [] }
         return connection.client.handleEvent(with: poller, at: now).map { Change(node: connection.node, kind: $0) }
@@ -60,35 +60,35 @@ struct Lifelines {
     /// When `advance` is to be called.
     var nextDeadline: Instant? { outbound.compactMap(\.client.nextDeadline).min() }
 
-    /// Tries what is due, and gives up what did not come about.
+    /// Starts the connection attempts that are due, and abandons those that have timed out.
     func advance(poller: Poller, at now: Instant) -> [Change] {
         outbound.flatMap { connection in
             connection.client.deadlineReached(with: poller, at: now).map { Change(node: connection.node, kind: $0) }
         }
     }
 
-    /// Asks the machine of this node for a sign of life; false if there is no lifeline to it.
+    /// Sends a byte for the node's kernel to acknowledge. Returns false if there is no lifeline to that node.
     func sendLivenessProbe(_ node: NodeID, at now: Instant) -> Bool {
         outbound.first { $0.node == node }?.client.sendProbe(at: now) ?? false
     }
 
-    /// The nodes whose machines have given the sign that was asked for, once each.
+    /// Returns the nodes that have acknowledged a liveness probe, once each.
     func takeLivenessAcks() -> [NodeID] { outbound.filter { $0.client.takeProbeAck() }.map(\.node) }
 
-    /// Says that the node thread goes about its work.
+    /// Tells the listener that the node thread is still making progress.
     func recordHeartbeat() { listener?.recordHeartbeat(at: MonotonicClock.now()) }
 
-    /// Says at which addresses members are known.
+    /// Tells the listener the members' addresses.
     func update(members: Set<IPAddress>) { listener?.update(members: members) }
 
-    /// Lets go of all lifelines, and of the port.
+    /// Closes all lifelines and the listener.
     mutating func close() {
         listener?.close()
         listener = nil
         outbound = []
     }
 
-    /// How it stands with them.
+    /// The current statistics, for status and metrics.
     var stats: LifelineStats {
         let report = listener?.statistics
         return LifelineStats(
@@ -98,21 +98,21 @@ struct Lifelines {
     }
 }
 
-/// What others show of this node's lifelines.
+/// Statistics on this node's lifelines, for status and metrics.
 struct LifelineStats: Hashable, Sendable {
-    /// A lifeline that this node holds, or wants to.
+    /// An outbound lifeline, connected or not.
     struct Connection: Hashable, Sendable {
         var node: NodeID
         var address: SocketAddress
         var state: LifelineClient.Status
     }
 
-    /// Whether others can hold lifelines to this node.
+    /// Whether the node accepts inbound lifelines.
     var isListening = false
-    /// How many others hold, by their addresses.
+    /// The number of inbound lifelines, by remote address.
     var inboundCounts: [IPAddress: Int] = [:]
-    /// How many connections were turned away.
+    /// The number of rejected inbound connections.
     var rejectedCount: UInt64 = 0
-    /// Those of this node, by the node at the other end.
+    /// The outbound lifelines, one per peer.
     var outbound: [Connection] = []
 }

@@ -7,59 +7,61 @@ internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// What other threads ask of the node thread, in order; posting wakes it.
+/// The FIFO queue of messages from other threads to the node thread. Posting a message wakes that thread.
 final class Mailbox: Sendable {
-    /// A request to the node thread.
+    /// A request or result for the node thread.
     enum Message: Sendable {
-        /// The self-check has gone round once more.
+        /// A round of the self-check has finished.
         case selfCheckFinished(SelfCheckResult)
-        /// The configuration names these keys from now on.
+        /// The reloaded configuration contains these cluster keys.
         case setConfiguredKeys(SealingKeys)
-        /// The lights stay dark in these hours from now on.
+        /// The lights stay off during these hours from now on.
         case setQuietHours(QuietHours?)
-        /// The ring is on the disk, or cannot get there.
+        /// Writing the key ring to disk has succeeded (true) or failed.
         case keysStored(KeyRing, Bool)
-        /// The record of pairing is on the disk, or cannot get there.
+        /// Writing the pairing record to disk has succeeded (true) or failed.
         case pairingStored(PairingRecord, Bool)
-        /// The node has a new identity, as it asked for.
+        /// The new identity that the node requested is ready.
         case identityRenewed(RenewedIdentity)
-        /// `HandoverManager` has seen to the connections of an address that are under way elsewhere, or cannot.
+        /// `HandoverManager` has set up forwarding of the address's existing connections to its former holder, or has
+        /// failed to.
         case adopted(IPAddress)
-        /// The node does not answer questions for the address any more; or it cannot be kept from it.
+        /// Suppressing ARP and NDP replies for the address has succeeded (true) or failed.
         case arpSuppressed(IPAddress, Bool)
-        /// How many connections to silent addresses are under way; one that is missing can't be told.
+        /// The number of open connections to each suppressed address. An address is missing if its count is unknown.
         case lingeringConnectionCounts([IPAddress: Int])
-        /// There are these services, and this node has those at these ports.
+        /// The configured services, and the ports of those that are available on this node.
         case services([Configuration.Service], localPorts: [UInt16])
-        /// Whether all nodes can answer for the floating addresses; if not, why.
+        /// The kernel's support for load sharing has been checked: nil if it is supported, or else the reason.
         case sharingSupportChecked(String?)
-        /// By this plan `ShareRuleManager` has the node answer for the floating addresses now; nil if it doesn't.
+        /// `ShareRuleManager` has applied this plan; nil if the node isn't sharing.
         case sharePlanApplied(SharePlan?)
-        /// How many connections to them are under way here, on the way out; nil if that can't be told.
+        /// The number of open connections to the shared addresses during shutdown; nil if unknown.
         case sharedConnectionCount(Int?)
-        /// The kernel has put a floating address where it was wanted, and the node wanted to know.
+        /// The kernel has added a floating address for which the node wanted confirmation.
         case claimConfirmed(AddressBinding)
-        /// A floating address could not be put there, for this reason, or has nowhere to go.
+        /// A floating address couldn't be added, for this reason. The interface is nil if no network contains the
+        /// address.
         case claimFailed(IPAddress, on: UInt32?, String)
-        /// The interfaces were listed anew, or could not be.
+        /// The result of listing the interfaces.
         case interfacesListed(Result<InterfaceSnapshot, SystemError>)
-        /// The way to the DHCP server is open, or cannot be opened.
+        /// The result of opening the DHCP socket.
         case dhcpSocketOpened(Result<DHCPSocket, SystemError>)
-        /// Something has happened to the site, or is wanted of it.
+        /// An event or command to apply to the site replication state.
         case updateSite(@Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action])
-        /// The private pages are others from now on.
+        /// The new fingerprint of the password-protected pages; nil if there are none.
         case setPrivatePagesFingerprint(UInt32?)
-        /// It stands so with this node's copies of the apps.
+        /// The state of this node's app instances.
         case appReports([UpstreamReport])
-        /// The node runs these programs of apps.
+        /// The app programs that this node runs.
         case programReports([ProgramReport])
-        /// They did this in the last hour for this node's visitors.
+        /// The last hour's traffic from this node to the apps' upstreams.
         case trafficReports([UpstreamTraffic])
-        /// Whether no other node's releases can be got from here.
+        /// Whether this node can't download releases from any other node.
         case setReleasesUnreachable(Bool)
-        /// Somebody asks for this at the control socket.
+        /// A request from the control socket, with the callback for its reply.
         case controlRequest(ControlRequest, respond: @Sendable (ControlReply) -> Void)
-        /// Resign, say good-bye, end.
+        /// Resign, leave the cluster and exit.
         case stop
     }
 
@@ -74,7 +76,7 @@ final class Mailbox: Sendable {
         wakeUp.signal()
     }
 
-    /// Takes all messages.
+    /// Removes and returns all messages.
     func takeAll() -> [Message] {
         wakeUp.clear()
         return messages.withLock { waiting in

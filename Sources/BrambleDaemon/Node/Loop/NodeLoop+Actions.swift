@@ -8,8 +8,8 @@ internal import Settings
 internal import Wire
 
 extension NodeLoop {
-    /// Carries out what the node wants. What follows from that comes after it; when this is called in the middle of it, it
-    /// returns at once.
+    /// Executes the node's actions in order, followed by any that they cause. A reentrant call only enqueues its
+    /// actions and returns.
     func perform(_ actions: [Action]) {
         guard actionQueue.enqueue(actions) else { return }
         var needsPublish = false
@@ -67,7 +67,7 @@ extension NodeLoop {
         }
     }
 
-    /// A send that fails is no news: networks come and go, and each message is repeated.
+    /// Sends a gossip datagram. Errors are only traced, because networks come and go and messages are repeated.
     private func send(_ bytes: [UInt8], to destination: Destination) {
         switch destination {
         case .address(let address):
@@ -87,16 +87,16 @@ extension NodeLoop {
         }
     }
 
-    /// The sockets stay, the node becomes another once its new ID is on the disk. Until then the old one, which has let
-    /// go of everything, does nothing.
+    /// Requests a new node ID. The node is replaced once the ID is on disk, keeping the sockets. Until then the old
+    /// node, which has released everything, stays idle.
     private func requestNewIdentity() {
         let mailbox = setup.mailbox
         setup.fileWriter.renewIdentity { mailbox.post(.identityRenewed($0)) }
     }
 
-    /// Starts anew under another ID.
+    /// Replaces the node with one that has the new identity.
     func restartNode(_ identity: RenewedIdentity, at now: Instant) {
-        // The daemon ends.
+        // Don't restart during shutdown.
         guard stopDeadline == nil else { return }
         let wasDraining = node.snapshot.isDraining
         if !setup.pairingSecret.isEmpty { setup.pairingSecret = identity.pairingSecret }
@@ -104,9 +104,9 @@ extension NodeLoop {
         if let record = node.pairingRecord { store(record) }
         logger.notice("this node's ID is now \(identity.session.node)")
         setSharePlan(to: nil)
-        // It is told again which releases are on the disk.
+        // This makes the activator report the releases on disk again.
         setup.activator.scheduleGarbageCollection([])
-        // The new node knows of no conflict, of no leader and of no link.
+        // The new node knows no conflicts, leaders or links yet.
         conflictProbe?.reset()
         lifelines.setPeers([], at: now)
         perform(node.restoreDraining(wasDraining, at: now))
@@ -115,7 +115,7 @@ extension NodeLoop {
 }
 
 extension Action {
-    /// Whether others may want to know at once what has changed with it; what goes on all the time is told now and then.
+    /// Whether the node's state is published right after this action. Routine actions wait for the periodic publish.
     fileprivate var requiresPublish: Bool {
         switch self {
         case .send, .sendFrom, .advertise, .claim, .probeLiveness, .probeTCP, .setUpstreams: false

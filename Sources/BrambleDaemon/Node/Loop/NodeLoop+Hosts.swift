@@ -5,9 +5,9 @@ internal import Releases
 internal import Settings
 internal import Wire
 
-/// Sites of hosts beside the main one: what people ask.
+/// Control requests for the sites of virtual hosts.
 extension NodeLoop {
-    /// Goes back to an earlier release of a host's site on all nodes, as soon as they have it.
+    /// Rolls a host's site back to an earlier release on all nodes, as soon as they have it.
     func rollBack(_ name: String?, forHost host: HostName, at now: Instant) -> ControlReply {
         let site = node.snapshot.site
         guard let list = site.hosts.first(where: { $0.site == host }) else { return Self.unknownHostReply(host) }
@@ -30,7 +30,7 @@ extension NodeLoop {
         return .success("\(what) \(target.edition) of \(AppSite.displayName(host)) on all nodes")
     }
 
-    /// Has a host show the main site again.
+    /// Removes a host's own site, so that the host serves the main site again.
     func removeSite(of host: HostName, at now: Instant) -> ControlReply {
         var isRemoved = false
         perform(

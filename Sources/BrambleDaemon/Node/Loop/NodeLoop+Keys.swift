@@ -6,21 +6,21 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// Changing the cluster's keys.
+/// Cluster key rotation.
 extension NodeLoop {
-    /// Has the ring kept on disk, and tells the node when it is.
+    /// Writes the key ring to disk in the background, and posts the result to the mailbox.
     func store(_ ring: KeyRing) {
         let mailbox = setup.mailbox
         setup.fileWriter.save(ring) { mailbox.post(.keysStored(ring, $0)) }
     }
 
-    /// The ring is on the disk, or cannot get there.
+    /// Handles the result of writing the key ring to disk.
     func handleKeysStored(_ ring: KeyRing, _ isStored: Bool, at now: Instant) {
         perform(isStored ? node.keysStored(ring, at: now) : node.keysNotStored(ring, at: now))
         conflictProbe?.updateNonces(node.keyRing)
     }
 
-    /// The file has been read anew, and names these keys.
+    /// Applies the keys from a reloaded configuration file.
     func applyConfiguredKeys(_ sealingKeys: SealingKeys, at now: Instant) {
         let (ring, keyStatus) = node.keyRing.applying(file: sealingKeys)
         setup.daemonState.update { daemonState in
@@ -42,7 +42,7 @@ extension NodeLoop {
         + "node has moved to the cluster with that key. The old keys are still in [node] data, in a file whose name "
         + "begins with keys.set-aside. If you didn't want this, put the old key back and restart bramble."
 
-    /// Begins a rotation.
+    /// Starts a key rotation.
     func rotateKey(at now: Instant) -> ControlReply {
         let key = ClusterKey.generate()
         do throws(KeyRotationError) {
@@ -75,7 +75,7 @@ extension NodeLoop {
         return reply
     }
 
-    /// A refusal for people: what is in the way, and what to do.
+    /// Returns the user's message for a rejection: the cause and what to do.
     static func errorMessage(_ rejection: KeyRotationError) -> String {
         func list(_ names: [String]) -> String {
             HumanFormat.list(names.sorted(by: NameOrder.isBefore).map(TerminalText.escape))

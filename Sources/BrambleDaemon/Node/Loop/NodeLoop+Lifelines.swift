@@ -5,17 +5,17 @@ internal import NodeCore
 internal import Wire
 
 extension NodeLoop {
-    /// Hears what became of lifelines. What has arrived by gossip is read first: who resigns says so and then ends the
-    /// connection, and an answer may have come before the refusal that it explains.
+    /// Handles poller events on the outbound lifelines. Gossip is read first, because it may explain them: a resigning
+    /// node says so before it closes the connection, and a reply may precede a refused connection.
     func handleLifelineEvents(_ events: [Poller.Event]) {
-        // This is asked for at every turn.
+        // This method runs on every loop iteration, so it also serves as the heartbeat.
         lifelines.recordHeartbeat()
         guard !events.isEmpty else { return }
         let changes = events.flatMap { lifelines.handle($0, poller: poller, at: MonotonicClock.now()) }
         handleLifelineChanges(changes)
     }
 
-    /// Tries lifelines again that are due.
+    /// Retries the lifelines that are due.
     func advanceLifelines(at now: Instant) {
         guard let due = lifelines.nextDeadline, due <= now else { return }
         handleLifelineChanges(lifelines.advance(poller: poller, at: now))
@@ -42,12 +42,14 @@ extension NodeLoop {
         perform(node.livenessProbeUnavailable(holder, at: now))
     }
 
-    /// Before a deadline: who has shown that it lives is waited for.
+    /// Passes liveness acknowledgements to the node. Called before its deadline, so that it keeps waiting for a peer
+    /// that is alive.
     func receiveLivenessAcks() {
         for id in lifelines.takeLivenessAcks() { perform(node.livenessProbeSucceeded(id, at: MonotonicClock.now())) }
     }
 
-    /// Says where members are: the listener keeps places for them, and the gossip socket hears them first.
+    /// Passes on the members' addresses. The lifeline listener reserves slots for them, and the gossip socket gives
+    /// them priority.
     func updateMemberAddresses(of snapshot: NodeSnapshot, at now: Instant) {
         lifelines.update(members: Set(snapshot.members.compactMap(\.address?.ip)))
         gossip.update(members: withNode { $0.peerAddresses }, at: now)

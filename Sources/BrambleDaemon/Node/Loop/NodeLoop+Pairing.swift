@@ -3,9 +3,9 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// Nodes that have no key in common with this one.
+/// Pairing: admitting nodes that share no key with this one.
 extension NodeLoop {
-    /// Has it kept on disk, soon, and tells the node when it is.
+    /// Writes the pairing record to disk in the background, and posts the result to the mailbox.
     func store(_ record: PairingRecord) {
         let mailbox = setup.mailbox
         setup.fileWriter.save(PairingFile(secret: setup.pairingSecret, record: record)) {
@@ -14,12 +14,12 @@ extension NodeLoop {
         conflictProbe?.updateNonces(node.keyRing)
     }
 
-    /// The record is on the disk, or cannot get there.
+    /// Handles the result of writing the pairing record to disk.
     func handlePairingStored(_ record: PairingRecord, _ isStored: Bool, at now: Instant) {
         perform(isStored ? node.pairingStored(record) : node.pairingNotStored(record, at: now))
     }
 
-    /// Lets a node in.
+    /// Admits the node with this fingerprint to the cluster.
     func admit(_ fingerprint: String, at now: Instant) -> ControlReply {
         do throws(PairingError) {
             let (other, actions) = try node.admit(fingerprint, at: now)
@@ -35,7 +35,7 @@ extension NodeLoop {
         }
     }
 
-    /// Opens, closes, or asks.
+    /// Opens or closes pairing, or asks to join another cluster.
     func pair(_ request: ControlRequest.PairingAction, at now: Instant) -> ControlReply {
         do throws(PairingError) {
             switch request {

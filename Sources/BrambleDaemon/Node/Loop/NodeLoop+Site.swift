@@ -7,12 +7,13 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// The site that all nodes serve: what the node decides is done elsewhere.
+/// Executes the node's decisions about the replicated site, by passing them to other threads.
 extension NodeLoop {
-    /// The web server answers visitors with the site, or with nothing.
+    /// Tells the web server whether to serve the site or withhold it.
     func applySiteAccess(_ access: SiteAccess) { setup.site.setSuspensionReason(access.unavailableMessage) }
 
-    /// From now on, none of these hosts shows the main site, though it may take a moment to read their own.
+    /// Activates the hosts' own sites and app programs. These hosts stop showing the main site immediately, although
+    /// loading their own may take a moment.
     func serve(_ hosts: [HostedSite]) {
         let sites = hosts.filter { AppSite.app(of: $0.host) == nil }
         setup.site.setVirtualHosts(sites.map(\.host))
@@ -20,7 +21,7 @@ extension NodeLoop {
         setup.programs.apply(hosts.filter { AppSite.app(of: $0.host) != nil })
     }
 
-    /// Has it kept on disk, soon, and tells the node when it is.
+    /// Writes the site replication state to disk in the background, and posts the result to the mailbox.
     func storeSite(_ bytes: [UInt8], _ number: UInt32) {
         let mailbox = setup.mailbox
         setup.fileWriter.save(site: bytes) { isStored in
@@ -30,9 +31,9 @@ extension NodeLoop {
     }
 }
 
-// What people ask.
+// Control requests for releases.
 extension NodeLoop {
-    /// Goes back to an earlier release on all nodes.
+    /// Rolls back to an earlier release on all nodes.
     func rollBack(_ name: String?, of host: HostName?, at now: Instant) -> ControlReply {
         if let host { return rollBack(name, forHost: host, at: now) }
         let site = node.snapshot.site
@@ -63,7 +64,7 @@ extension NodeLoop {
         return reply
     }
 
-    /// Removes a release, with the files that no other has, on all nodes.
+    /// Removes a release from all nodes, along with the files that no other release uses.
     func removeRelease(_ name: String, of host: HostName?, at now: Instant) -> ControlReply {
         let release: PublishedRelease
         let site = node.snapshot.site
@@ -90,7 +91,7 @@ extension NodeLoop {
 }
 
 extension NodeLoop {
-    /// A rollback gives a release a second number.
+    /// Names a release at the start of a reply. After a rollback, one release has several numbers.
     private static func releaseSubject(of release: ReleaseID, in releases: [PublishedRelease]) -> String {
         let all = releases.filter { $0.edition.release == release }.map(\.edition)
         guard all.count > 1 else { return "release \(all.first.map { "\($0)" } ?? release.short) is" }

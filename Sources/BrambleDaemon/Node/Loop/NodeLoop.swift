@@ -6,66 +6,65 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// The node thread: it hands the node what happens and carries out what the node decides, and does nothing else.
+/// The event loop of the node thread: it feeds events to `Node` and executes the actions that it returns.
 ///
-/// Gossip, election, lights and the watchdog live here, away from HTTP: ten thousand slow downloads may not delay an
-/// advertisement. Everything in it runs on the one thread that made it.
+/// Gossip, election, lights and the watchdog run here, apart from HTTP, so that ten thousand slow downloads can't delay
+/// an advertisement. The loop is confined to the thread that created it.
 final class NodeLoop {
     /// Why the loop ended.
     enum ExitReason: Sendable {
-        /// It was asked to stop, and the node has said good-bye.
+        /// A stop was requested, and the node has left the cluster.
         case stopped
-        /// The kernel refused what the loop cannot do without.
+        /// An essential system call failed.
         case failed(SystemError)
     }
 
-    /// What other threads know of the node is never older than this while the loop turns; they take four times that
-    /// for a standstill.
+    /// The maximum age of the published state while the loop runs. Other threads treat four times this as a hang.
     private static let maxPublishInterval = Duration.milliseconds(500)
-    /// A deadline that is looked at no later than this was not slept through.
+    /// A deadline handled within this time counts as on time, meaning that the process wasn't stalled.
     private static let deadlineTolerance = Duration.milliseconds(1)
-    /// What changes at every turn, as counts do, is shown at most so often: a snapshot is not free.
+    /// The minimum interval for publishing routine changes such as counters, because snapshots are expensive.
     private static let minPublishInterval = Duration.milliseconds(250)
 
     var setup: NodeSetup
     let logger: Logger
     let poller: Poller
     let gossip: GossipSocket
-    /// Puts addresses on interfaces and takes them off, on a thread of its own: the kernel may take long over that.
+    /// Adds and removes addresses on its own thread, because the kernel may be slow.
     let interfaceManager: InterfaceManager
     let announcer: AddressAnnouncer?
     let monitor: NetworkMonitor
     var node: Node
-    /// The machine's interfaces, as far as the kernel has told.
+    /// The machine's interfaces as last listed.
     var interfaceCache = InterfaceCache()
-    /// The floating addresses that are on them, or should be.
+    /// The floating addresses that are, or should be, on those interfaces.
     var addresses = LocalAddressState()
     private var duplicateFilter = DuplicateFilter()
     var lastSelfCheck = SelfCheckResult(reasons: [.starting], release: 0, provesLiveness: false)
     var lights: LightsDriver
     let controlSocket: ControlSocketHandler
     var watchdog: Watchdog
-    /// Nil where packet sockets are refused: then strangers go unnoticed.
+    /// Nil if packet sockets aren't permitted; address conflicts then go undetected.
     var conflictProbe: ConflictProbe?
     var lifelines: Lifelines
     var portProbes = PortProbeTracker()
-    /// The way of advertisements in standard mode; nil in sealed mode, and where raw sockets are refused.
+    /// The VRRP sockets of standard mode; nil in sealed mode, or if raw sockets aren't permitted.
     var vrrpTransport: VRRPTransport?
     var dhcp = DHCPSocketState()
     private var publishedAt = Instant.zero
-    /// The key from which the salt of visitors' hashes follows.
+    /// The key from which the salt for visitor hashes was derived.
     private var visitorSaltKey: ClusterKey?
-    /// What the node wants done, while that is being done.
+    /// The node's actions that are waiting to be executed.
     var actionQueue = ActionQueue()
-    /// When the daemon ends even if the node has not handed everything over.
+    /// When the loop exits even if the handover is incomplete; nil until a stop is requested.
     var stopDeadline: Instant?
-    /// Nil where its thread cannot be started.
+    /// Nil if handover doesn't apply to this configuration, or its thread couldn't be started.
     let handover: HandoverManager?
-    /// Answering for the floating addresses together with other nodes.
+    /// The state of load sharing on this node.
     var sharing: LocalSharingState
 
-    /// How long the node may take to hand over: three members are asked in turn, once an interval; with a long interval
-    /// not all of them.
+    /// How long the node may take to hand over at shutdown. It asks three members in turn, one per advertisement
+    /// interval; fewer if the interval is long.
     private static let handoverTimeout = Duration.seconds(1)
 
     init(_ setup: NodeSetup) throws(SystemError) {
@@ -122,12 +121,12 @@ final class NodeLoop {
     func run() -> ExitReason {
         restoreDrainState(at: MonotonicClock.now())
         refreshInterfaces()
-        // Before it is known where, there is nothing to hear and nobody to speak to.
+        // Nothing can be sent or received until the interfaces are known.
         while !interfaceCache.isInitialized, stopDeadline == nil {
             _ = setup.mailbox.wakeUp.wait(until: Instant(nanoseconds: .max))
             for message in setup.mailbox.takeAll() { handleMessage(message) }
         }
-        // The last of all: to the others an end of the connection is a death, unless they have heard the farewell.
+        // Close the lifelines last: peers that haven't received the leave message treat a closed lifeline as a crash.
         defer { lifelines.close() }
         while !isDone {
             do {
@@ -142,9 +141,9 @@ final class NodeLoop {
         return .stopped
     }
 
-    /// Leaves nothing behind, whatever the node came to.
+    /// Releases all addresses, rules and threads, whatever state the node is in.
     private func tearDown() {
-        // The others need not wait for this node's lease to end.
+        // Tell the peers now, so that they needn't wait for a timeout.
         perform(node.stopNow(at: MonotonicClock.now()))
         for address in floating { release(address.ip) }
         for ip in addresses.lingering.keys { stopLingering(ip) }
@@ -178,14 +177,14 @@ final class NodeLoop {
         return next
     }
 
-    /// Asks the node something at each turn, of which there are hundreds a second. Called on a property of a class, a
-    /// method that changes nothing is given a copy, and that of a node counts dozens of references up and down; lent by
-    /// `inout`, it is not copied.
+    /// Gives access to the node without copying it, for calls made on every loop iteration (hundreds per second). A
+    /// non-mutating call on a class property copies the value, which for `Node` means dozens of retains and releases;
+    /// `inout` avoids that.
     func withNode<Value>(_ body: (inout Node) -> Value) -> Value { body(&node) }
 
-    /// One turn. What has arrived is read before any deadline is looked at: after a pause of this process the leader's
-    /// advertisements may be waiting in the socket, and must be heard before their absence is concluded. When there was
-    /// no pause the poller has just looked.
+    /// Runs one loop iteration. Input is read before deadlines are checked: after a stall of this process, the leader's
+    /// advertisements may be waiting in the socket and must not be taken as missed. Without a stall, the poller's
+    /// result is recent enough.
     private func runIteration(_ ready: [Poller.Event]) {
         let (previousPublish, startedAt) = (publishedAt, MonotonicClock.now())
         for event in ready {
@@ -197,7 +196,7 @@ final class NodeLoop {
             case .addressClaims: receiveAddressClaims(at: MonotonicClock.now())
             case .advertisements: receiveAdvertisements()
             case .dhcp: receiveDHCP()
-            // After all that has arrived: see `handleLifelineEvents`.
+            // Handled after all other input; see `handleLifelineEvents`.
             case .portProbe, .lifeline, nil: continue
             }
         }
@@ -230,7 +229,7 @@ final class NodeLoop {
         }
     }
 
-    /// Hands the node the datagrams that have arrived.
+    /// Passes the received gossip datagrams to the node.
     func receiveGossip(ipv4: Bool = true, ipv6: Bool = true) {
         for datagram in gossip.receive(ipv4: ipv4, ipv6: ipv6) where !duplicateFilter.checkForDuplicate(datagram) {
             perform(node.receive(datagram.bytes, from: sender(of: datagram), at: MonotonicClock.now()))
@@ -276,7 +275,7 @@ final class NodeLoop {
         }
     }
 
-    /// Lets the other threads see what the node knows.
+    /// Publishes the node's state to the other threads.
     func publishState(at now: Instant) {
         publishedAt = now
         node.hasLights = lights.isAvailable

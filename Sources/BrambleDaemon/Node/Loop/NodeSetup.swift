@@ -6,7 +6,7 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// What the node thread is given at its start.
+/// The configuration and dependencies that the node thread starts with.
 struct NodeSetup: Sendable {
     var configuration: Configuration
     var nodeConfiguration: Node.Configuration
@@ -15,7 +15,7 @@ struct NodeSetup: Sendable {
     var fileWriter: NodeFileWriter
     var daemonState: DaemonState
     var mailbox: Mailbox
-    /// This node's X25519 key: 32 secret bytes; empty where there is no pairing.
+    /// This node's X25519 private key (32 bytes); empty if pairing is off.
     var pairingSecret: [UInt8]
     var reloader: ConfigurationReloader
     var hooks: HookRunner
@@ -29,10 +29,10 @@ struct NodeSetup: Sendable {
     var shutdown: Shutdown
     var logger: Logger
 
-    /// The node of the session that the daemon began with.
+    /// Creates the node for the daemon's initial session.
     func makeNode(at now: Instant) -> Node { makeNode(session, nodeConfiguration, at: now) }
 
-    /// The node under a new identity, which has the keys of the one before it, and its place in a group.
+    /// Creates a node with a new identity, which inherits the previous node's keys, site state and pairing group.
     func makeNode(_ renewed: RenewedIdentity, after node: Node, at now: Instant) -> Node {
         var nodeConfiguration = nodeConfiguration
         nodeConfiguration.keyRing = node.keyRing
@@ -55,7 +55,7 @@ struct NodeSetup: Sendable {
 }
 
 extension PairingSetup {
-    /// What a node needs to pair that has taken the place of `node`.
+    /// Returns the pairing setup for a node that replaces `node`.
     func renewed(_ identity: PairingIdentity?, as node: Node) -> PairingSetup? {
         guard let identity, let record = node.pairingRecord else { return nil }
         var setup = self

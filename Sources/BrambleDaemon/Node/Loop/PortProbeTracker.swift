@@ -2,12 +2,12 @@ internal import LinuxPlatform
 internal import NodeCore
 internal import Wire
 
-/// The knocks at other machines' doors that are under way.
+/// Tracks the TCP probes in progress that test whether a dead member or the gateway is reachable.
 struct PortProbeTracker {
-    /// What one came to.
+    /// The result of one probe.
     struct Result {
         var target: TCPProbeTarget
-        /// Nil where there was no door.
+        /// Nil if the target has no address to probe.
         var outcome: TCPProbeResult?
     }
 
@@ -15,10 +15,11 @@ struct PortProbeTracker {
     private var targets: [UInt64: TCPProbeTarget] = [:]
     private var nextToken = WakeSource.portProbeTokens.lowerBound
 
-    /// When to call `advance`; nil while nobody is waited for.
+    /// When to call `advance`; nil while no probe is pending.
     var nextDeadline: Instant? { prober.nextDeadline }
 
-    /// Knocks; the result may be there at once. `port` is that of gateways, whose answer alone counts.
+    /// Starts a probe, and returns its result if that is known immediately. `port` is used for the gateway, where any
+    /// TCP response counts.
     mutating func start(_ target: TCPProbeTarget, port: UInt16, poller: Poller, at now: Instant) -> Result? {
         guard let address = Self.address(of: target, port: port) else { return Result(target: target) }
         let token = Poller.Token(nextToken)
@@ -34,7 +35,7 @@ struct PortProbeTracker {
         return nil
     }
 
-    /// Deals with what the poller saw.
+    /// Handles a poller event, and returns the result if the probe has finished.
     mutating func handle(_ event: Poller.Event, poller: Poller, at now: Instant) -> Result? {
         guard let answer = prober.handleEvent(event.token, with: poller, at: now) else { return nil }
         return targets.removeValue(forKey: event.token.rawValue).map {
@@ -42,7 +43,7 @@ struct PortProbeTracker {
         }
     }
 
-    /// Gives up waiting where it has been long enough.
+    /// Returns the results of the probes that have timed out.
     mutating func advance(at now: Instant) -> [Result] {
         prober.expireProbes(at: now).compactMap { token, answer in
             targets.removeValue(forKey: token.rawValue).map { Result(target: $0, outcome: Self.makeOutcome(answer)) }

@@ -1,26 +1,26 @@
 internal import LinuxPlatform
 
-/// What wakes the node thread. The tokens of its poller are all here, so that no two things have the same.
+/// The event sources of the node thread. All poller tokens are defined here, so that they are unique.
 enum WakeSource: UInt64 {
     case mailbox
     case gossip4
     case gossip6
-    /// The kernel tells of links and addresses.
+    /// The kernel's notifications of link and address changes.
     case network
-    /// Somebody says who has an address.
+    /// ARP and NDP packets for conflict detection.
     case addressClaims
     /// Advertisements in standard mode.
     case advertisements
     case dhcp
-    /// A knock at another machine's door. There are many at once: each takes its token from `knocks`.
+    /// A TCP port probe. Several can run at once, each with a token from `portProbeTokens`.
     case portProbe
-    /// A lifeline to another node. Each takes its token from `lifelines`.
+    /// An outbound lifeline. Each has a token from `lifelineTokens`.
     case lifeline
 
     static let portProbeTokens: Range<UInt64> = 1 << 31..<1 << 32
     static let lifelineTokens: Range<UInt64> = 1 << 32..<UInt64.max
 
-    /// What has this token; nil if nothing has.
+    /// Finds the source of a token; nil if the token is unknown.
     init?(_ token: Poller.Token) {
         switch token.rawValue {
         case Self.portProbeTokens: self = .portProbe
@@ -29,6 +29,6 @@ enum WakeSource: UInt64 {
         }
     }
 
-    /// The token of a source that there is one of.
+    /// The token of a source that has only one descriptor.
     var token: Poller.Token { Poller.Token(rawValue) }
 }

@@ -2,23 +2,23 @@ internal import LinuxPlatform
 internal import NodeCore
 internal import Wire
 
-/// Says when the service manager's watchdog is to be fed: only after a full turn. The node thread moved, the web server
-/// answered a real request, the store was read.
+/// Decides when to feed systemd's watchdog: only while the node thread runs and a recent self-check has proved that the
+/// daemon is alive.
 struct Watchdog {
-    /// Between two notifications; nil when no one watches.
+    /// The interval between notifications; nil if the watchdog is disabled.
     private let period: Duration?
     private var lastLiveAt: Instant?
     private var lastFedAt: Instant
-    /// Whether a notification is due and was withheld, for want of a full turn. The next one makes up for it.
+    /// Whether a due notification was withheld for lack of a successful self-check. It is sent after the next one.
     private var isWithheld = false
     private let startedAt: Instant
     private var isReady = false
 
-    /// How old the last full turn may be: two rounds of the self-check with all their patience.
+    /// The maximum age of the last successful self-check: two rounds with all their timeouts.
     private static let maxCheckAge = Duration.seconds(8)
 
-    /// How long the site may take to be read until the service manager is told that all is ready: it would take a
-    /// node that is merely slow for one that failed to start.
+    /// How long to wait for the site to load before reporting readiness anyway. Otherwise systemd would treat a slow
+    /// node as failed.
     private static let startupTimeout = Duration.seconds(30)
 
     init(interval: Duration?, at now: Instant) {
@@ -27,16 +27,16 @@ struct Watchdog {
         startedAt = now
     }
 
-    /// When to feed next; nil while only a full turn can change anything.
+    /// When to feed next; nil while waiting for a successful self-check.
     var nextDeadline: Instant? { isWithheld ? nil : period.map { lastFedAt.advanced(by: $0) } }
 
-    /// The self-check has gone round.
+    /// Records a round of the self-check.
     mutating func record(_ result: SelfCheckResult, at now: Instant) {
         if result.provesLiveness { lastLiveAt = now }
     }
 
-    /// What the service manager is to be told now: readiness once, and that the node lives. `isSiteWithheld`: visitors get nothing yet,
-    /// because the others may have a later site.
+    /// Returns the notifications due now: readiness once, then keep-alives. `isSiteWithheld` means that clients aren't
+    /// served yet, because other nodes may have a newer release.
     mutating func feed(with result: SelfCheckResult, isSiteWithheld: Bool = false, at now: Instant) -> [Systemd
         .Notification]
     {

@@ -3,7 +3,7 @@ internal import Settings
 internal import Wire
 
 extension HookStatus {
-    /// Every hook that is configured; nil if none is.
+    /// Returns the status of every configured hook; nil if there is none.
     static func all(_ stats: HookStats, _ hooks: Configuration.Hooks, at now: Instant) -> [HookStatus]? {
         let all = HookKind.allCases.compactMap { kind -> HookStatus? in
             let command = kind.command(in: hooks)

@@ -4,12 +4,13 @@ internal import Membership
 internal import NodeCore
 internal import Wire
 
-/// What is said of the cluster's keys, out of what the node knows.
+/// Builds the status of the cluster keys from a node snapshot.
 enum KeyReporting {
-    /// The keys' part of the report.
+    /// Returns the key section of the status report.
     static func report(_ node: NodeSnapshot, file: SealingKeys?) -> KeyStatus {
         let ring = node.keyRing
-        // Before the first rotation nobody lacks anything: each file says what its node has.
+        // Before the first rotation no node is missing a key, because each has its keys from its own configuration
+        // file.
         let isAnyMemberMissingKey = node.membersLackingKey.contains { $0.state.isPresent && $0.canReceiveKeys }
         let phase: KeyStatus.Phase =
             !ring.isRotated || ring.entries.count == 1 && !isAnyMemberMissingKey
@@ -31,7 +32,7 @@ enum KeyReporting {
             isStoring: node.keysArePending, file: file.map { KeyStatus.fileStatus(of: $0, in: ring) } ?? "current")
     }
 
-    /// What a person should do, as whole sentences.
+    /// Returns warnings that tell the user what to do, as whole sentences.
     static func warnings(_ keys: KeyStatus) -> [String] {
         keys.file == "dropped" ? [KeyStatus.droppedFileKeyWarning] : []
     }

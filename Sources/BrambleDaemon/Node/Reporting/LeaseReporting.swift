@@ -5,9 +5,9 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// What status and metrics say of the leased address.
+/// Builds the status and metrics of the DHCP lease.
 enum LeaseReporting {
-    /// The report; nil if no DHCP server is asked.
+    /// Returns the lease section of the status report; nil if DHCP isn't used.
     static func report(_ node: NodeSnapshot, _ names: [NodeID: String], at now: Instant) -> LeaseReport? {
         guard let lease = node.lease else { return nil }
         var report = LeaseReport(
@@ -54,7 +54,7 @@ enum LeaseReporting {
         bytes.map(\.hexadecimal).joined(separator: separator)
     }
 
-    /// The metrics of a node that asks a DHCP server.
+    /// Writes the lease metrics.
     static func writeMetrics(_ lease: LeaseStatus, to page: inout MetricsPage, at now: Instant) {
         var (remaining, unanswered) = (0.0, 0)
         var isLeased = false

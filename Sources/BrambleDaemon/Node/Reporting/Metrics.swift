@@ -7,7 +7,7 @@ internal import Wire
 
 /// The node's metrics in Prometheus' text format, version 0.0.4.
 enum Metrics {
-    /// All metrics of the node itself; the web server adds its own.
+    /// Renders the node's metrics. The web server adds its own.
     static func render(_ snapshot: DaemonState.Snapshot, at now: Instant) -> String {
         guard let node = snapshot.node else { return "" }
         var page = MetricsPage()
@@ -109,27 +109,27 @@ enum Metrics {
     }
 }
 
-/// A page of metrics as it is written.
+/// A builder for a page in the Prometheus text format.
 struct MetricsPage {
     private(set) var text = ""
 
-    /// Begins a family of samples.
+    /// Starts a metric family.
     mutating func addFamily(_ name: String, _ type: String, _ help: String) {
         text += "# HELP \(name) \(help)\n# TYPE \(name) \(type)\n"
     }
 
-    /// A sample of the family begun last.
+    /// Adds a sample to the current family.
     mutating func addSample(_ name: String, _ labels: KeyValuePairs<String, String>, _ value: Double) {
         addSample(name, Array(labels), value)
     }
 
-    /// The same for labels that are put together.
+    /// Adds a sample whose labels are built at run time.
     mutating func addSample(_ name: String, _ labels: [(key: String, value: String)], _ value: Double) {
         let list = labels.map { "\($0.key)=\"\(Self.escape($0.value))\"" }.joined(separator: ",")
         text += "\(name)\(list.isEmpty ? "" : "{\(list)}") \(Self.format(value))\n"
     }
 
-    /// A family of one gauge.
+    /// Adds a family with a single unlabelled gauge.
     mutating func addGauge(_ name: String, _ help: String, _ value: Double) {
         addFamily(name, "gauge", help)
         addSample(name, [:], value)

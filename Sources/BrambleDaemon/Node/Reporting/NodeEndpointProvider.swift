@@ -7,7 +7,7 @@ internal import VRRP
 internal import WebServer
 internal import Wire
 
-/// What the web server asks the node for, answered from the shared facts.
+/// Implements the web server's health, metrics and status endpoints from `DaemonState`.
 struct NodeEndpointProvider {
     private let configuration: Configuration
     private let daemonState: DaemonState
@@ -43,18 +43,18 @@ struct NodeEndpointProvider {
         return endpoints
     }
 
-    /// How old the node's word may be: the node thread gives it twice a second at least.
+    /// The maximum age of the node's published state. The node thread publishes at least twice a second.
     private static let maxStateAge = Duration.seconds(2)
 
     private static func isFresh(_ snapshot: DaemonState.Snapshot) -> Bool {
         snapshot.nodeUpdatedAt.duration(to: MonotonicClock.now()) <= maxStateAge
     }
 
-    /// A report as JSON; what cannot be written is nothing, which no browser takes for a report.
+    /// Encodes a report as JSON. Returns no bytes on failure, which no client mistakes for a report.
     static func json(_ report: StatusReport) -> [UInt8] { (try? JSONCoding.encode(report)) ?? [] }
 
-    /// Whether a load balancer may send visitors here. `silence` is why they get nothing at this very moment: what the node knows
-    /// of that is a little older.
+    /// Returns whether a load balancer may send clients here. `withheldReason` is why the web server withholds the site
+    /// right now; the node's published state lags slightly.
     static func health(_ snapshot: DaemonState.Snapshot, _ withheldReason: String?) -> (serving: Bool, reason: String) {
         guard let node = snapshot.node else { return (false, "starting") }
         guard isFresh(snapshot) else { return (false, "the daemon hangs") }

@@ -5,12 +5,12 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// How it stands with answering for the floating addresses together, for people and programs.
+/// Builds the status and metrics of load sharing and services.
 enum SharingReporting {
     private static let packetsDroppedMessage =
         "a firewall or the switch drops this node's packets for the floating address"
 
-    /// Nil where there is nobody to share with.
+    /// Returns the load sharing status; nil without floating addresses or other members.
     static func status(_ node: NodeSnapshot, _ names: [NodeID: String], sharingProblem: String?) -> SharingStatus? {
         let isAlone = !node.members.contains { $0.id != node.session.node && $0.state.isPresent }
         guard !node.floatingAddresses.isEmpty, !isAlone else { return nil }
@@ -28,7 +28,7 @@ enum SharingReporting {
         return status
     }
 
-    /// Where each service is; nil if there are none.
+    /// Returns the nodes that offer each service; nil if no service is configured.
     static func services(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot) -> [ServiceStatus]? {
         guard !snapshot.services.isEmpty else { return nil }
         let members = node.sharing?.plan?.members ?? []
@@ -40,7 +40,7 @@ enum SharingReporting {
         }
     }
 
-    /// What people should know of them.
+    /// Returns warnings about services that may be unreachable or run on no node.
     static func warnings(_ services: [ServiceStatus]?, _ node: NodeSnapshot, _ sharingProblem: String?) -> [String] {
         let own = node.sharing?.plan?.members.first { $0.node == node.session.node }
         let mayBeUnreachable = own?.services.isEmpty == false && node.sharing?.isBlocked == true
@@ -55,7 +55,7 @@ enum SharingReporting {
             }
     }
 
-    /// On how many nodes each service is, and each node's part in the new connections.
+    /// Writes the number of nodes per service, and each node's share of new connections.
     static func writeMetrics(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot, to page: inout MetricsPage) {
         if let services = services(snapshot, node) {
             page.addFamily("bramble_service_nodes", "gauge", "How many nodes pass the check of a service.")

@@ -10,9 +10,9 @@ internal import VRRP
 internal import WebServer
 internal import Wire
 
-/// Makes the status report out of what the daemon's parts know.
+/// Builds the status report from `DaemonState`.
 enum StatusBuilder {
-    /// The report at `now`; before the node's first word, one that says so.
+    /// Returns the report at `now`, or a placeholder if the node hasn't published its state yet.
     static func report(_ snapshot: DaemonState.Snapshot, _ configuration: Configuration, at now: Instant)
         -> StatusReport
     {
@@ -84,7 +84,7 @@ enum StatusBuilder {
         return DroppedDatagramStatus(counts)
     }
 
-    /// The report of a daemon whose node does not run.
+    /// Returns the report of a daemon whose node isn't running.
     static func notRunningReport(_ problems: [String], _ configuration: Configuration) -> StatusReport {
         StatusReport(
             node: NodeStatus(
@@ -96,7 +96,7 @@ enum StatusBuilder {
             lights: LightStatus(output: configuration.lights.output.rawValue), realTime: false, warnings: [])
     }
 
-    /// A signal's name for programs.
+    /// Returns a signal's machine-readable name.
     private static func signalName(_ signal: Signal) -> String {
         SignalTable.row(signal).name.split(separator: " ").joined(separator: "_")
     }
@@ -117,7 +117,7 @@ enum StatusBuilder {
         if member.info.isDraining, member.state.isPresent, node.sharing?.busyNodes.contains(member.id) == true {
             status.isFinishing = true
         }
-        // What the site's part of the node knows is newer than what the members say of each other.
+        // The site replication state is more recent than the members' gossip.
         if let served = node.site.nodes.first(where: { $0.node == member.id })?.served {
             (status.releaseNumber, status.release) = (served.number, String(served.release.description.prefix(12)))
         }
@@ -182,11 +182,11 @@ enum StatusBuilder {
         return HealthStatus(serving: reasons.isEmpty, reasons: reasons)
     }
 
-    /// What stands against single floating addresses, as whole sentences.
+    /// Returns a warning for each floating address that this node can't hold.
     private static func addressWarnings(_ node: NodeSnapshot) -> [String] {
         node.floatingAddresses.compactMap { floating in
             if let owner = floating.conflictingMAC {
-                // Who is by itself may be outside of the cluster whose address it is.
+                // A node that is alone may simply not have joined the cluster that owns the address.
                 let isAlone = !node.members.contains { $0.id != node.session.node && $0.state.isPresent }
                 return "Another device on this network (\(owner)) is using \(floating.address.ip), so "
                     + (isAlone
@@ -202,7 +202,8 @@ enum StatusBuilder {
         }
     }
 
-    /// A page that is private here may be open on another node, and the floating address may move there.
+    /// Returns a warning if other nodes protect different pages. A page that is private here could become public when
+    /// the floating address moves.
     private static func privatePagesMismatchWarning(_ node: NodeSnapshot) -> String? {
         let own = node.members.first { $0.id == node.session.node }?.info.protectedPathsHash ?? 0
         let others = node.members.filter {
@@ -214,7 +215,7 @@ enum StatusBuilder {
             + "password. Write the same [[protect]] sections into bramble.toml on every node, and reload it."
     }
 
-    /// A text of the log as a sentence.
+    /// Capitalizes a log message and adds a period.
     static func sentence(_ text: String) -> String { text.prefix(1).uppercased() + text.dropFirst() + "." }
 
     private static func siteStatus(_ snapshot: DaemonState.Snapshot, at now: Instant) -> SiteStatus {

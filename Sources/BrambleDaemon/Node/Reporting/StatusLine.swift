@@ -5,7 +5,7 @@ internal import Wire
 
 /// The one line that `systemctl status` shows.
 enum StatusLine {
-    /// What matters most, in a few words.
+    /// Summarizes the node's state in a few words.
     static func text(for node: NodeSnapshot) -> String {
         let alive = node.members.filter { $0.state == .alive }.count
         let aliveSummary = alive == 1 ? "alone" : "\(alive) nodes alive"

@@ -3,19 +3,18 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// Who may see what the node tells of itself and its cluster: its own network, unless the configuration says otherwise.
+/// The access policy for the node's status pages. By default, only clients on the local network are trusted.
 struct TrustedClients: Sendable {
-    /// Whom the configuration names.
+    /// The clients that the configuration allows.
     var audience = Configuration.HTTP.Audience.local(extraNetworks: [])
-    /// The public names that the configuration calls the cluster's own.
+    /// The public host names that the configuration assigns to this cluster.
     var ownHostNames: Set<String> = []
     /// The networks that the node's interfaces are in now.
     var networks: [IPNetwork] = []
 
-    /// Networks that no address of the Internet is in: of the machine itself, private ones and those of a single link
-    /// (RFC 1918, RFC 4193, RFC 3927, RFC 4291 §2.5.6).
+    /// The loopback, private and link-local networks (RFC 1918, RFC 4193, RFC 3927, RFC 4291 §2.5.6).
     ///
-    /// 100.64.0.0/10 (RFC 6598) is not among them: behind an Internet provider that uses it, the neighbours are strangers.
+    /// 100.64.0.0/10 (RFC 6598) is excluded: behind carrier-grade NAT, it contains the provider's other customers.
     private static let privateNetworks = [
         IPNetwork(.v4(0x7F00_0000), prefix: 8), IPNetwork(.v6(0, 1), prefix: 128),
         IPNetwork(.v4(0x0A00_0000), prefix: 8), IPNetwork(.v4(0xAC10_0000), prefix: 12),
@@ -23,14 +22,14 @@ struct TrustedClients: Sendable {
         IPNetwork(.v4(0xA9FE_0000), prefix: 16), IPNetwork(.v6(0xFE8 << 52, 0), prefix: 10),
     ]
 
-    /// Domains in which nobody on the Internet can point a name at a private address: reserved ones, those that routers use,
-    /// and Tailscale's.
+    /// Domains in which nobody on the Internet can point a name at a private address: reserved ones, those used by home
+    /// routers, and Tailscale's.
     private static let localDomains = [
         "local", "localhost", "localdomain", "internal", "home.arpa", "lan", "home", "corp", "intranet", "private",
         "test", "fritz.box", "speedport.ip", "ts.net",
     ]
 
-    /// Takes over who may see the status, and under which names.
+    /// Applies the configured audience and host names.
     mutating func apply(_ configuration: Configuration) {
         let sites = configuration.hosts.flatMap { [$0.host] + $0.aliases }
         let apps = configuration.apps.flatMap { $0.hosts + $0.routes.map(\.host) }
@@ -39,7 +38,8 @@ struct TrustedClients: Sendable {
             (configuration.http.statusNames + sites + apps).map(\.description) + configuration.https.names)
     }
 
-    /// Whether this visitor is one. Whoever came through a proxy is not: the address is the proxy's.
+    /// Whether this client may see the status. A proxied client never counts as local, because its address is the
+    /// proxy's.
     func contains(_ client: ClientInfo) -> Bool {
         switch audience {
         case .everyone: return true
@@ -48,16 +48,16 @@ struct TrustedClients: Sendable {
         }
     }
 
-    /// Whether a host can't be a stranger's. A page on the Internet can point its own name at a node (DNS rebinding), and the
-    /// browser then lets it read the answers.
+    /// Whether a host name can't belong to an attacker. This guards against DNS rebinding, in which a web page points
+    /// its own name at a node so that the browser lets it read the responses.
     private func isTrustedHost(_ host: String) -> Bool {
         let name = host.hasSuffix(".") ? String(host.dropLast()) : host
         return !name.contains(".") || name.hasPrefix("[") || IPAddress(name) != nil || ownHostNames.contains(name)
             || Self.localDomains.contains { name.hasSuffix("." + $0) }
     }
 
-    /// Whether a visitor with a token may publish over plain HTTP: from the node's own network, also if others may see the status.
-    /// Where nobody may, people have found that the whole world looks local here, and so HTTPS is needed everywhere.
+    /// Whether a client with a token may publish over plain HTTP: only from the local network, even if others may see
+    /// the status. The audience `nobody` implies that every client looks local here, so HTTPS is then always required.
     func mayPublish(_ client: ClientInfo) -> Bool { audience != .nobody && isLocal(client) }
 
     private func isLocal(_ client: ClientInfo, or others: [IPNetwork] = []) -> Bool {
@@ -65,7 +65,7 @@ struct TrustedClients: Sendable {
         return client.isThisNode || [Self.privateNetworks, networks, others].joined().contains { $0.contains(address) }
     }
 
-    /// The networks that these interfaces are in. A floating address stands alone and tells of none.
+    /// Returns the networks of these interfaces. Floating addresses are host addresses and define no network.
     static func networks(of interfaces: [Interface]) -> [IPNetwork] {
         interfaces.filter { $0.isUp && !$0.isLoopback }.flatMap(\.addresses)
             .filter { !$0.isHostAddress && $0.prefix > 0 }

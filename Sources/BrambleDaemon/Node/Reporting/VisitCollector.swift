@@ -6,29 +6,29 @@ internal import NodeCore
 internal import WebServer
 internal import Wire
 
-/// Sums up the last day's visits of all nodes, for those who ask at the control socket. Belongs to one thread.
+/// Aggregates the last day's visit statistics from all nodes for control socket clients. Confined to one thread.
 struct VisitCollector {
     private let daemonState: DaemonState
     private let exchange: Exchange
-    /// By the connection that waits for it.
+    /// The running collections, by the control connection that waits for each.
     private var tasks: [UInt64: Task<Void, Never>] = [:]
 
-    /// The letter of a sketch that stands for 0.
+    /// The character that encodes 0 in a visitor count sketch.
     private static let sketchZero = UInt8(ascii: "0")
-    /// How long the others are waited for.
+    /// How long to wait for each peer.
     private static let timeout = Duration.seconds(4)
 
     init(daemonState: DaemonState, exchange: Exchange) { (self.daemonState, self.exchange) = (daemonState, exchange) }
 
-    /// Asks all nodes, and then calls with what they say, on any thread.
+    /// Queries all nodes, then calls `completion` with the report on any thread.
     mutating func collect(for connection: UInt64, _ completion: @escaping @Sendable (VisitReport) -> Void) {
         tasks[connection] = Task { [daemonState, exchange] in completion(await Self.report(daemonState, exchange)) }
     }
 
-    /// The connection has its answer.
+    /// Forgets the connection's task once its reply is ready.
     mutating func finish(_ connection: UInt64) { tasks[connection] = nil }
 
-    /// Nobody waits any more.
+    /// Cancels all running collections.
     func cancelAll() { for task in tasks.values { task.cancel() } }
 
     private static func report(_ daemonState: DaemonState, _ exchange: Exchange) async -> VisitReport {
@@ -49,7 +49,7 @@ struct VisitCollector {
         return VisitReport(all, visitors: uniqueVisitors(of: all.compactMap(\.counts)))
     }
 
-    /// How many visitors these nodes had together; nil if one doesn't tell enough for that.
+    /// Estimates the unique visitors across these nodes; nil if a node sent no sketch.
     private static func uniqueVisitors(of counts: [VisitCounts]) -> Int? {
         let sketches = counts.compactMap { $0.sketch.map { $0.utf8.map { $0 &- sketchZero } } }
         return sketches.count == counts.count ? VisitSummary.estimateVisitors(from: sketches) : nil
@@ -68,7 +68,7 @@ struct VisitCollector {
         return text.flatMap { try? JSONCoding.decode(VisitCounts.self, from: $0) }
     }
 
-    /// What this node tells others who ask.
+    /// Returns this node's counts as JSON, the response to a peer's query.
     static func encodedCounts(_ daemonState: DaemonState) -> [UInt8] {
         (try? JSONCoding.encode(localCounts(daemonState))) ?? []
     }

@@ -7,27 +7,27 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// What the node thread knows of answering for the floating addresses together with other nodes.
+/// The node thread's state of load sharing, in which several nodes serve the floating addresses together.
 struct LocalSharingState {
-    /// Nil where nobody wants that.
+    /// Nil if the configuration rules out load sharing, or the thread couldn't be started.
     let ruleManager: ShareRuleManager?
-    /// Whether the kernel can do it; nil before that is known.
+    /// Whether the kernel supports load sharing; nil until that has been checked.
     var isSupported: Bool?
-    /// Why this node leaves it to others; nil if it doesn't.
+    /// Why this node takes no share of the load; nil if it does.
     var problem: String?
-    /// The interface that the addresses belong on.
+    /// The name of the floating addresses' interface.
     var interfaceName: String?
     var plan: SharePlan?
-    /// What there is beside the web server, and what of that is here.
+    /// The configured services, and the ports of those that are available on this node.
     var services: [Configuration.Service] = []
     var localServicePorts: [UInt16] = []
-    /// False once it is out of service and has answered its last visitor.
+    /// False once the node is out of service and has finished its last request.
     var isBusy = true
-    /// When that was looked at last, and whether it was out of service then.
+    /// When `isBusy` was last checked, and whether the node was draining then.
     var lastBusyCheck = (at: Instant.zero, wasDraining: false)
-    /// Since when the node finishes what is under way, on its way out.
+    /// When the node started draining its connections for shutdown.
     var shutdownDrainStartedAt: Instant?
-    /// How many connections to the addresses it has then; nil while that isn't known.
+    /// The number of open connections to the floating addresses during shutdown; nil while unknown.
     var connectionCount: Int?
 
     init(_ setup: NodeSetup) {
@@ -50,18 +50,18 @@ struct LocalSharingState {
 }
 
 extension NodeLoop {
-    /// The kernel can do it, or can't for this reason.
+    /// Handles the check of kernel support for load sharing. `problem` is nil if it is supported.
     func handleSharingSupport(_ problem: String?, at now: Instant) {
         sharing.isSupported = problem == nil
         if let problem {
             sharing.problem = problem
-            // If the packet filter is missing, people know what to do about it already.
+            // Only at info level: a missing packet filter has already been reported, with advice.
             logger.info("only the leader answers at the floating addresses: \(problem)")
         }
         updateSharing(at: now)
     }
 
-    /// Tells the node what it can do, by the interfaces that there are.
+    /// Recomputes this node's `ShareCapability` from the current interfaces and passes it to the node.
     func updateSharing(at now: Instant) {
         defer {
             let problem = sharing.problem
@@ -99,7 +99,7 @@ extension NodeLoop {
         updateSharing(at: now)
     }
 
-    /// Answers by this plan from now on.
+    /// Switches to a new share plan; nil stops sharing.
     func setSharePlan(to plan: SharePlan?) {
         logSharingChange(from: sharing.plan, to: plan)
         sharing.plan = plan
@@ -118,7 +118,8 @@ extension NodeLoop {
             .init(plan: plan, addresses: sharedAddresses, interfaceName: link, services: sharing.services))
     }
 
-    /// The ports of an address whose connections find their node by the plan, also those that began at its holder.
+    /// Returns the ports of an address whose connections are routed by the share plan, including those that started at
+    /// its holder.
     func sharedPorts(at ip: IPAddress) -> [UInt16] {
         guard node.isSharing, let plan = sharing.plan, sharedAddresses.contains(ip),
             let former = node.holder(of: ip),
@@ -146,8 +147,8 @@ extension NodeLoop {
         if let error = gossip.send(bytes, to: destination, from: origin) { logger.debug("\(error)") }
     }
 
-    /// Who has sent a datagram. The packet filter marks those that come from an address that this node holds itself: they are of
-    /// another node, which their header names.
+    /// Returns a datagram's real sender. The packet filter marks datagrams whose source is an address that this node
+    /// holds itself; they come from another node, which their header identifies.
     func sender(of datagram: GossipSocket.Datagram) -> SocketAddress {
         guard datagram.source.port == ShareRules.probeSourcePort,
             sharing.plan?.members.contains(where: { [$0.address.ipv4, $0.address.ipv6].contains(datagram.source.ip) })
@@ -157,9 +158,10 @@ extension NodeLoop {
         return address
     }
 
-    // MARK: - The way out
+    // MARK: - Draining and shutdown
 
-    /// Others wait until this node can be switched off.
+    /// Tells the other nodes whether requests are still in flight here, so that they know when this node can be turned
+    /// off.
     func updateBusyState(at now: Instant) {
         guard sharing.lastBusyCheck.at.advanced(by: .milliseconds(100)) <= now else { return }
         finishShutdownDrainIfIdle(at: now)
@@ -172,7 +174,7 @@ extension NodeLoop {
         updateSharing(at: now)
     }
 
-    /// Before the node stops: it finishes what is under way here, while others answer new visitors.
+    /// Starts draining this node's connections before it stops, while other nodes take new clients.
     func startShutdownDrain(at now: Instant) {
         guard node.isSharing || node.servesAppsToPeers else { return }
         let deadline = now.advanced(by: setup.configuration.http.drainTimeout + LingeringAddress.closeMargin)
@@ -182,7 +184,7 @@ extension NodeLoop {
         if node.isSharing { sharing.ruleManager?.startCountingConnections() } else { sharing.connectionCount = 0 }
     }
 
-    /// So many connections are under way here; nil if that can't be told.
+    /// Records the number of open connections during shutdown; nil if it is unknown.
     func handleSharedConnectionCount(_ count: Int?, at now: Instant) {
         sharing.connectionCount = count
         finishShutdownDrainIfIdle(at: now)

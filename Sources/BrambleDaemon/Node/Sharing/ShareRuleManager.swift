@@ -4,32 +4,32 @@ internal import Logging
 internal import Settings
 internal import Wire
 
-/// Has the kernel answer for the floating addresses together with other nodes (`SharePlan`), on a thread of its own: the node
-/// thread may not wait for that. What came of it goes to the mailbox.
+/// Installs the packet filter rules and routes for a `SharePlan`, on its own thread so that the node thread never
+/// waits. Results are posted to the mailbox.
 ///
-/// The holder alone has the addresses. The other nodes take what the rules mark for them (`MarkedRoutes`).
+/// Only the holder has the addresses. The other nodes accept the packets that the rules mark for them (`MarkedRoutes`).
 final class ShareRuleManager: Sendable {
-    /// What is to be in force.
+    /// The sharing configuration to install.
     struct DesiredState: Hashable, Sendable {
         var plan: SharePlan
         var addresses: [IPAddress]
-        /// The name of the interface that they belong on.
+        /// The name of the addresses' interface.
         var interfaceName: String
         var services: [Configuration.Service]
     }
 
     fileprivate struct PendingRequests: Sendable {
-        /// Nil if there is nothing new.
+        /// Nil if nothing has changed; `.some(nil)` to stop sharing.
         var desired: DesiredState??
         var isCounting = false
         var isStopping = false
     }
 
     fileprivate let inbox: Inbox<PendingRequests>
-    /// The rules are gone in this time, or `bramble tidy` removes them.
+    /// How long to wait for the rules to be removed. After that, `bramble tidy` removes them.
     private static let stopTimeout = Duration.milliseconds(1000)
 
-    /// Starts the thread, which first finds out whether this kernel can do it at all.
+    /// Starts the thread, which first checks whether the kernel supports load sharing.
     init(_ configuration: Configuration, mailbox: Mailbox, logger: Logger) throws(SystemError) {
         inbox = try Inbox(PendingRequests())
         let manager = self
@@ -38,20 +38,20 @@ final class ShareRuleManager: Sendable {
         }
     }
 
-    /// Brings this into force, in place of what was; nil ends it.
+    /// Requests that this state replace the installed one; nil stops sharing.
     func apply(_ desired: DesiredState?) { inbox.post { $0.desired = .some(desired) } }
 
-    /// Says again and again how many connections to the addresses are under way here.
+    /// Starts reporting the number of open connections to the addresses periodically.
     func startCountingConnections() { inbox.post { $0.isCounting = true } }
 
-    /// Leaves nothing behind.
+    /// Tells the thread to remove all rules and routes and exit.
     func stop() { inbox.post { $0.isStopping = true } }
 
-    /// Waits until that is done, after `end`.
+    /// Waits for the thread to exit after `stop`, for at most `stopTimeout`.
     func waitUntilStopped() { inbox.waitForStop(until: MonotonicClock.now().advanced(by: Self.stopTimeout)) }
 }
 
-/// What the thread does. Belongs to it.
+/// Executes the requests of `ShareRuleManager`. Confined to its thread.
 private final class ShareRuleWorker {
     private let manager: ShareRuleManager
     private let port: UInt16
@@ -61,12 +61,12 @@ private final class ShareRuleWorker {
     private let logger: Logger
     private var filter: Nftables?
     private var routes: MarkedRoutes?
-    /// What is in force.
+    /// The state currently installed.
     private var current: ShareRuleManager.DesiredState?
     private var installed: ShareRules?
-    /// The IPv4 addresses of the nodes in this plan and in earlier ones, the latest last.
+    /// The IPv4 addresses of the nodes in this plan and earlier ones, most recent last.
     private var knownNodes: [IPAddress] = []
-    /// What couldn't be brought into force, and when that is tried again.
+    /// The state that failed to install, and when to retry it.
     private var failed: (wanted: ShareRuleManager.DesiredState, retryAt: Instant)?
     private var nextCountAt = Instant(nanoseconds: .max)
     private var nextRepairAt = Instant.zero
@@ -108,9 +108,9 @@ private final class ShareRuleWorker {
         manager.inbox.markStopped()
     }
 
-    /// Tries everything once, on the loopback interface and with addresses of nobody's (RFC 5737, RFC 3849): then it is known
-    /// whether this kernel can do it, and what it has to load for that is there when it matters. What an earlier run has left
-    /// is gone then, too.
+    /// Tries all rules and routes once, on loopback with documentation addresses (RFC 5737, RFC 3849). This checks for
+    /// kernel support, loads the kernel modules early and removes an earlier run's leftovers. Returns an error message
+    /// on failure.
     private func checkKernelSupport() -> String? {
         let testAddresses: [IPAddress] = [.v4(0xC000_0201), .v6(0x2001_0DB8 << 32, 1)]
         do throws(Nftables.Failure) {
@@ -160,7 +160,8 @@ private final class ShareRuleWorker {
         }
     }
 
-    /// Brings back what others have removed: a firewall that reloads flushes all tables, and systemd-networkd clears routing rules.
+    /// Restores what other programs have removed: a firewall reload flushes all tables, and systemd-networkd clears
+    /// routing rules.
     private func repair(at now: Instant) {
         nextRepairAt = now.advanced(by: Self.repairInterval)
         guard let current, let filter, let installed else { return }
@@ -168,12 +169,13 @@ private final class ShareRuleWorker {
             try routes?.add(current.addresses)
             if !installed.areInstalled(in: filter) { try install(installed, in: filter) }
         } catch {
-            // The next trial fails, and this node gets no visitors.
+            // The next test datagram then fails, so this node gets no clients.
             logger.debug("\(error)")
         }
     }
 
-    /// Replaces the installed rules, and logs it if they were gone. Another program may remove them until the moment of the commit.
+    /// Replaces the installed rules, and logs if they had been removed. Another program can remove them at any time up
+    /// to the commit.
     private func install(_ rules: ShareRules, in filter: Nftables) throws(Nftables.Failure) {
         let (before, commands) = (installed, rules.commands)
         let wereInstalled = before.map {
@@ -189,7 +191,7 @@ private final class ShareRuleWorker {
         let plan = desired.plan
         let web = ShareRules.PortGroup(ports: ports, ring: plan.ring, owners: plan.slotOwners())
         var services = desired.services.map { (port: $0.port, target: $0.targetPort) }
-        // While people give one node after the other its new settings, this one may not know of all yet.
+        // While new settings are rolled out node by node, this node may not know all services yet.
         let others = Set(plan.members.flatMap(\.services)).subtracting(services.map(\.port))
         services += others.sorted().map { (port: $0, target: $0) }
         let groups = services.map { service in
@@ -208,12 +210,12 @@ private final class ShareRuleWorker {
     private func countConnections(at now: Instant) {
         let found = try? SocketDiagnostics.activeConnections(to: Set(current?.addresses ?? []), ports: Set(ports))
         mailbox.post(.sharedConnectionCount(found.map { $0.values.reduce(0) { $0 + $1.count } }))
-        // More rarely where it takes long.
+        // Count less often if counting is slow.
         let end = MonotonicClock.now()
         nextCountAt = end.advanced(by: max(Self.minCountInterval, now.duration(to: end) * 20))
     }
 
-    /// Leaves nothing behind.
+    /// Removes all installed rules and routes.
     private func uninstall() {
         guard let current else { return }
         (self.current, installed) = (nil, nil)
@@ -228,6 +230,6 @@ private final class ShareRuleWorker {
 }
 
 extension Configuration {
-    /// The ports that every node answers visitors at.
+    /// The HTTP and HTTPS ports, on which every node serves clients.
     var sharedPorts: [UInt16] { https.isEnabled ? [http.port, https.port] : [http.port] }
 }

@@ -1,27 +1,28 @@
 internal import Releases
 internal import Wire
 
-/// Tells when somebody has finished copying a site into a folder, for a new cluster has nobody to tell it.
+/// Detects when a site has been completely copied into a folder, so that a new cluster can serve it without a command.
 ///
-/// A copy is finished once nothing has changed for a while.
+/// A copy counts as complete after a quiet period without changes.
 struct FolderChangeDebouncer {
-    /// What the folder was like when it was last taken up, or had nothing new.
+    /// The folder's state at the first scan or the last detected copy.
     private var baseline: SiteScan?
     private var lastSurvey: SiteScan?
     private var lastChange = Instant.zero
     private var scanDuration = Duration.zero
 
-    /// How long nothing may have changed.
+    /// How long the folder must stay unchanged.
     static let quietPeriod = Duration.seconds(15)
-    /// The same while a file seems to be on its way. One that never comes is no reason to wait for ever.
+    /// The quiet period while a partial file is present. It is finite, because the transfer may have been abandoned.
     static let partialFileQuietPeriod = Duration.seconds(600)
     private static let minScanInterval = Duration.seconds(5)
 
-    /// Whether a folder that looks like this now, after a look that took so long, has something new, and all of it.
+    /// Records a scan that took `duration`. Returns true, once per change, when the folder has new contents and the
+    /// quiet period has passed.
     mutating func recordScan(_ survey: SiteScan, after duration: Duration = .zero, at now: Instant) -> Bool {
         scanDuration = duration
         guard survey == lastSurvey else {
-            // The first look only tells what was there before.
+            // The first scan only sets the baseline.
             baseline = baseline ?? survey
             (lastSurvey, lastChange) = (survey, now)
             return false
@@ -32,7 +33,7 @@ struct FolderChangeDebouncer {
         return true
     }
 
-    /// Whether rsync is still copying a file, as far as one can tell: a part of `a.mp4` is called something like `.a.mp4.k3Xz9Q`.
+    /// Whether rsync seems to be copying a file: it names a partial `a.mp4` something like `.a.mp4.k3Xz9Q`.
     private static func hasPartialFile(_ survey: SiteScan) -> Bool {
         survey.skippedFiles.ignored.files.contains { file in
             let name = file.path.split(separator: "/").last ?? ""
@@ -44,6 +45,6 @@ struct FolderChangeDebouncer {
         }
     }
 
-    /// How long to wait before the next look: looking is not to be what the node does all day.
+    /// The delay until the next scan, which limits scanning to about 5% of the time.
     var scanInterval: Duration { max(Self.minScanInterval, scanDuration * 20) }
 }

@@ -1,19 +1,19 @@
 internal import Releases
 internal import Wire
 
-/// When it is worth trying again to make a release of a directory that gave none, or not all that it has.
+/// The retry policy for a folder import that failed or was incomplete.
 ///
-/// A directory that has changed is tried at once. Else what stood in the way may have gone, so it is tried after pauses that
-/// grow, and so is one with a file that never stops changing, such as a log. But a disk that was full is only tried when there
-/// is more room: each attempt would fill it anew.
+/// A folder that has changed is retried at once. An unchanged folder is retried with exponential backoff, and so is one
+/// with a file that never stops changing, such as a log. A full disk is retried only when more space is free, because
+/// each attempt would fill it again.
 struct FolderImportRetry {
-    /// All that an attempt depends on.
+    /// The state of the folder and the disk, which determines the outcome of an import.
     struct Snapshot: Equatable {
-        /// What the directory is like, or why it can't be a site.
+        /// The result of scanning the folder, or the reason why it cannot be a site.
         var survey: Result<SiteScan, ImportError>
-        /// How many bytes are free where releases are kept.
+        /// The free space on the object store's disk.
         var freeBytes: UInt64
-        /// How long the look took.
+        /// How long the scan took.
         var duration = Duration.zero
     }
 
@@ -25,11 +25,11 @@ struct FolderImportRetry {
 
     private static let minBackoff = Duration.seconds(5)
     private static let maxBackoff = Duration.seconds(3600)
-    /// Most files are whole some time, and then people wait for them.
+    /// A lower cap, because most incomplete files are finished eventually and the user is waiting for them.
     private static let maxBackoffIfUnfinished = Duration.seconds(60)
 
-    /// After an attempt that ended at `now`; `earlier` is what the one before it came to. `error` is nil for a release without
-    /// some of the files.
+    /// Creates the retry state after an attempt that ended at `now`. `earlier` is the state after the attempt before.
+    /// `error` is nil if a release was made, but lacks some files.
     init(after error: ImportError?, given snapshot: Snapshot, earlier: FolderImportRetry?, at now: Instant) {
         lastSnapshot = snapshot
         if case .store(.noSpace)? = error { wasOutOfSpace = true } else { wasOutOfSpace = false }
@@ -48,6 +48,6 @@ struct FolderImportRetry {
             ? snapshot.freeBytes > lastSnapshot.freeBytes + lastSnapshot.freeBytes / 10 : now >= nextAttempt
     }
 
-    /// How long to wait until the directory is looked at again: looking is not to be what the node does all day.
+    /// The delay until the next scan, which limits scanning to about 5% of the time.
     var scanInterval: Duration { max(Self.minBackoff, lastSnapshot.duration * 20) }
 }

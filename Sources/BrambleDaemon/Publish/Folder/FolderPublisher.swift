@@ -9,19 +9,19 @@ internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// Reads the node's site folder, on a thread of its own.
+/// Imports the node's site folder, on its own thread.
 ///
-/// As long as nobody has published in the cluster, the node serves what is in it: it is read at the start, and while nothing is
-/// but the page that comes with Bramble is served again and again, for whoever plugs a Pi in and copies a site onto it has no one to
-/// tell. When a person asks for it, what has changed in the folder is published on all nodes. What was served before goes on being served until the new release is whole.
+/// Until something is published in the cluster, the node serves the folder. The folder is imported at startup, and
+/// watched while only the welcome page is served, so that copying a site onto a new Pi needs no command. On request,
+/// changes in the folder are published on all nodes. The previous release is served until the new one is complete.
 ///
-/// One thread does it all, for as long as the daemon runs: each new one would get memory of its own from the C library, and
-/// what it gives back is for no other.
+/// One long-lived thread does all imports: each new thread would get its own malloc arena, whose freed memory other
+/// threads cannot reuse.
 final class FolderPublisher: Service {
     private struct PendingWork {
         var directory: String
         var needsImport = true
-        /// Whether a person has asked, and not the start of the daemon.
+        /// Whether a user has requested the import, as opposed to daemon startup.
         var isUserRequest = false
         var isStopping = false
     }
@@ -34,13 +34,14 @@ final class FolderPublisher: Service {
     private let daemonState: DaemonState
     private let logger: Logger
 
-    /// How many releases of a folder are kept that nobody has published.
+    /// The number of earlier, unpublished releases of the folder to keep.
     private static let maxUnpublishedReleases = 9
-    /// How often is looked at most whether a copy is finished, and how long nothing may have changed then.
+    /// The maximum number of checks for a copy to finish, and how long the folder must stay unchanged between two
+    /// checks.
     private static let maxCopyChecks = 12
     private static let copyCheckInterval = Duration.seconds(5)
 
-    /// `listed`: the releases that were on the list when the node ran last.
+    /// - Parameter listed: The releases that were on the release list when the node last ran.
     init(
         directory: String, listed: [ReleaseID], releaseManager: ReleaseManager, cluster: ClusterPublisher,
         daemonState: DaemonState,
@@ -55,7 +56,7 @@ final class FolderPublisher: Service {
         self.logger = logger
     }
 
-    /// Publishes what has changed in this directory, as a person has asked.
+    /// Queues a user's request to publish the changes in `directory`.
     func publish(_ directory: String) {
         inbox.withLock {
             $0.directory = directory
@@ -64,8 +65,8 @@ final class FolderPublisher: Service {
         wakeUp.signal()
     }
 
-    /// Publishes what came in by a command. Who names a folder gets it published as it is; but if it's the site folder, that is
-    /// what its next reload is compared with.
+    /// Publishes a site from the publish socket or an upload, as it is. If the site came from the site folder, it
+    /// becomes the baseline for the next reload.
     func publish(_ site: ImportedSite, _ request: PublishOptions, reportProgress: @Sendable (PublishProgress) -> Bool)
         -> PublishOutcome
     {
@@ -73,15 +74,15 @@ final class FolderPublisher: Service {
             site, request, isSiteFolder: request.isFolder || request.path == siteFolder, reportProgress: reportProgress)
     }
 
-    /// Shows a command what is in releases.
+    /// Sends a release diff or checkout to a command.
     func compare(_ request: ComparisonRequest, on channel: UnixChannel) {
         ReleaseComparisonHandler(cluster: cluster).respond(request, on: channel, siteFolder: siteFolder)
     }
 
     private var siteFolder: String { RealPath.resolve(inbox.withLock { $0.directory }) }
 
-    /// Nobody waits for the thread at the end. It stops at the next file; but a dying card may hold a read for minutes, and a
-    /// store that is left at any instant is whole.
+    /// Shutdown does not wait for the thread. It stops at the next file, but a failing SD card can block a read for
+    /// minutes, and the store is crash-safe.
     func run() async throws {
         _ = try NamedThread(name: "bramble-import") { self.runImportLoop() }
         try? await gracefulShutdown()
@@ -107,7 +108,7 @@ final class FolderPublisher: Service {
                     return inbox
                 }
                 if pending.isStopping { return }
-                // What a person asked for is tried until it is done.
+                // A user's request is retried until it succeeds.
                 isUserRequest = pending.isUserRequest || isUserRequest && retry != nil
                 if pending.needsImport || retry != nil {
                     retry = importIfNeeded(
@@ -123,8 +124,9 @@ final class FolderPublisher: Service {
         }
     }
 
-    /// Reads the directory if that is asked for or worth another trial. Answers when the next trial may be; nil if nothing
-    /// is missing, or if people still see the release before it: whoever changes a site then says so.
+    /// Imports the directory if that was requested or a retry is due.
+    /// - Returns: The retry state; nil if the import was complete, or if it failed while an earlier release is still
+    ///   served. In that case the user has to ask again.
     private func importIfNeeded(
         _ directory: String, needsImport: Bool, isUserRequest: Bool, _ retry: FolderImportRetry?
     ) -> FolderImportRetry? {
@@ -133,7 +135,7 @@ final class FolderPublisher: Service {
         guard !isServing || retry != nil else {
             return importFolder(directory, isUserRequest: isUserRequest, given: nil)
         }
-        // Looked at before, so that nothing is written for a site that can't be, and no change in between is missed.
+        // Scan first, so that nothing is written for an invalid site and no change during the import is missed.
         var snapshot = scan(at: directory)
         if !needsImport, let retry {
             guard retry.shouldRetry(given: snapshot, at: MonotonicClock.now()) else { return retry }
@@ -142,15 +144,15 @@ final class FolderPublisher: Service {
         return importFolder(directory, isUserRequest: isUserRequest, given: snapshot, after: retry)
     }
 
-    /// Whether nobody has a site yet, neither in the cluster nor on this node.
+    /// Whether only the welcome page is served, because neither the cluster nor this node has a site yet.
     private var servesWelcomePage: Bool {
         guard !releaseManager.isPublished, let served = daemonState.snapshot.site.flatMap({ ReleaseID($0.release) })
         else { return false }
         return (try? releaseManager.store.manifest(served)).map(PackagedSite.isEntireContent) ?? false
     }
 
-    /// Takes up what somebody has copied into the folder of a cluster that has no site yet. Answers how to go on watching, and when to
-    /// try again what has failed.
+    /// Imports a site that has been copied into the folder of a cluster without a site. Returns the debouncer (nil to
+    /// stop watching) and the retry state.
     private func checkForNewSite(_ directory: String, _ previous: FolderChangeDebouncer) -> (
         FolderChangeDebouncer?, FolderImportRetry?
     ) {
@@ -167,8 +169,8 @@ final class FolderPublisher: Service {
         return (servesWelcomePage ? debouncer : nil, nil)
     }
 
-    /// Whether the first page of a folder is another than the one that comes with Bramble. What can't be read is one, too: people are
-    /// told of it when it is to be served.
+    /// Whether the folder's index page differs from the welcome page. Also true if the import fails, so that serving
+    /// the folder reports the error.
     private func hasCustomIndexPage(_ directory: String) -> Bool {
         guard let manifest = try? releaseManager.store.importAndSave(directory, while: shouldContinue).manifest else {
             return true
@@ -176,7 +178,8 @@ final class FolderPublisher: Service {
         return !PackagedSite.matchesIndexPage(manifest)
     }
 
-    /// Somebody may just be copying a site: half of it should not be the first that people see. False if there is something else to do.
+    /// Waits until the folder stops changing, so that the first site served is not half copied. Returns false if new
+    /// work interrupts the wait.
     private func waitForCopy(to directory: String, _ snapshot: inout FolderImportRetry.Snapshot) -> Bool {
         for _ in 0..<Self.maxCopyChecks {
             if wakeUp.wait(until: MonotonicClock.now().advanced(by: Self.copyCheckInterval)) { return false }
@@ -184,7 +187,7 @@ final class FolderPublisher: Service {
             defer { snapshot = next }
             if next.survey == snapshot.survey { return true }
         }
-        // A file that never stops changing, such as a log, is no reason to show nothing.
+        // A file that never stops changing, such as a log, must not block the site forever.
         return true
     }
 
@@ -198,6 +201,7 @@ final class FolderPublisher: Service {
             duration: startedAt.duration(to: MonotonicClock.now()))
     }
 
+    /// Imports the folder, then serves or publishes it. Returns the retry state; nil if no retry is needed.
     private func importFolder(
         _ directory: String, isUserRequest: Bool, given snapshot: FolderImportRetry.Snapshot?,
         after earlier: FolderImportRetry? = nil
@@ -216,7 +220,7 @@ final class FolderPublisher: Service {
             reportFailure(error)
             failure = error
         }
-        // What an earlier release lacked is still missing after a trial that failed.
+        // After a failed retry, the files that the earlier import lacked are still missing.
         guard isUnfinished || daemonState.snapshot.site == nil || (failure != nil && earlier != nil) else { return nil }
         var latest = snapshot ?? scan(at: directory)
         latest.freeBytes = Directory.freeBytes(in: releaseManager.store.path) ?? 0
@@ -225,9 +229,9 @@ final class FolderPublisher: Service {
 
     private var shouldContinue: @Sendable () -> Bool { { [self] in !inbox.withLock { $0.isStopping } } }
 
-    // MARK: - While nobody has published
+    // MARK: - Before the first publish
 
-    /// Serves what is in the folder, on this node.
+    /// Imports the folder and serves it on this node.
     private func serveFolder(_ directory: String, _ isUserRequest: Bool) throws(ImportError) -> SkipSummary {
         let listed = daemonState.snapshot.node?.site.allReleases.map(\.edition.release) ?? previouslyListed
         var loaded: ReleaseManager.LoadedRelease?
@@ -252,9 +256,9 @@ final class FolderPublisher: Service {
         return result.skippedFiles
     }
 
-    // MARK: - When a person asks for it
+    // MARK: - Publishing on request
 
-    /// Publishes what has changed in the folder since it was last published or read.
+    /// Publishes the folder if it has changed since it was last published or imported.
     private func publishFolder(_ directory: String) throws(ImportError) -> SkipSummary {
         let imported = try releaseManager.store.importAndSave(directory, while: shouldContinue)
         let id = imported.manifest.id
@@ -283,7 +287,7 @@ final class FolderPublisher: Service {
         return imported.skippedFiles
     }
 
-    // MARK: - What people are told
+    // MARK: - Reporting
 
     private func logImportProblems(of leftOut: SkipSummary, _ warnings: [ImportWarning], in directory: String) {
         for (list, level) in [(leftOut.problems, Logger.Level.warning), (leftOut.ignored, .notice)] {
@@ -294,7 +298,7 @@ final class FolderPublisher: Service {
         for warning in warnings { logger.warning("\(warning)") }
     }
 
-    /// A directory that cannot become a release leaves the release before it in service, if there is one.
+    /// Reports a failed import. The previous release, if any, stays in service.
     private func reportFailure(_ error: ImportError) {
         let isServing = daemonState.snapshot.site != nil
         var problem = error.message(isServing: isServing)

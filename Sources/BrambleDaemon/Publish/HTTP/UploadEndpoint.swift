@@ -1,19 +1,19 @@
 internal import WebServer
 
-/// What becomes of an upload, by the path that it is sent to.
+/// The endpoints of the upload API. The raw value is the path below the API's prefix.
 enum UploadEndpoint: String {
-    /// An archive of the site, which is published.
+    /// Publishes an archive of the whole site.
     case site = ""
-    /// A list of the site's files: answers with those that the cluster lacks.
+    /// Takes a file list, and responds with the files that the store lacks.
     case missing = "/missing"
-    /// An archive of files that a list is going to name.
+    /// Stores an archive of files for a file list that follows.
     case files = "/files"
-    /// A list of the site's files, which is published.
+    /// Publishes the site that a file list describes.
     case list = "/list"
 
     init?(path: String) { self.init(rawValue: String(path.dropFirst(UploadRequest.basePath.count))) }
 
-    /// What is said at any other path. curl adds the name of the file to a URL that ends in a slash.
+    /// The response for any other path. curl appends the file name to a URL that ends in a slash.
     static let notFoundResponse = UploadResponse(
         .notFound,
         "There is nothing to send a file to at this address. To publish a site, send it to \(UploadRequest.basePath), without a "

@@ -3,7 +3,7 @@ internal import ControlAPI
 internal import Releases
 internal import WebServer
 
-/// Why an upload came to nothing, for whoever sent it: the words of the command, and a status code.
+/// Builds the HTTP responses for failed uploads: a status code, and the message that `bramble publish` would print.
 enum UploadErrorResponses {
     static func response(_ error: ArchiveError) -> UploadResponse {
         switch error {
@@ -36,7 +36,7 @@ enum UploadErrorResponses {
         }
     }
 
-    /// The status of a site that has arrived whole, and wasn't published.
+    /// The response status for a site that was received completely, but not published.
     static func outcome(of fault: PublishOutcome.Fault?) -> UploadResponse.Outcome {
         switch fault {
         case .noSpace: .insufficientStorage
@@ -45,13 +45,13 @@ enum UploadErrorResponses {
         }
     }
 
-    /// As a sentence, and with the query in place of the command's option.
+    /// Adapts a command-line message for HTTP: capitalizes it, and replaces `--force` with the query parameter.
     static func message(_ reason: String) -> String {
         let sentence = reason.prefix(1).uppercased() + reason.dropFirst()
         return sentence.replacing("use --force", with: "add ?force to the URL")
     }
 
-    /// A refusal as the client wants it: in words, or as `bramble publish --json` has it.
+    /// Converts an error response to the JSON format of `bramble publish --json`, if the client has asked for JSON.
     static func response(_ rejection: UploadResponse, to request: UploadRequest) -> UploadResponse {
         let text = String(decoding: rejection.body, as: UTF8.self).split(separator: "\n").joined(separator: " ")
         guard request.wantsJSON, !rejection.isJSON,
@@ -61,7 +61,8 @@ enum UploadErrorResponses {
             rejection.outcome, Array((report + "\n").utf8), isJSON: true, retryAfter: rejection.retryAfter)
     }
 
-    /// Others may read along where this came from. It tells nobody whether the token is valid.
+    /// The response to an upload over a connection that may be unencrypted. It does not reveal whether the token is
+    /// valid.
     static func insecureConnection(_ request: UploadRequest) -> UploadResponse {
         let advice =
             request.client.cameThroughProxy

@@ -10,14 +10,14 @@ internal import Synchronization
 internal import WebServer
 internal import Wire
 
-/// Takes in what programs send with a token: over HTTPS from anywhere, over HTTP from the local network. Who may is decided before
-/// anything is sent; then a thread of its own sees to each upload.
+/// Accepts site uploads with a bearer token: over HTTPS from anywhere, over HTTP from the local network. A request is
+/// authorized before its body is read, and each upload then runs on its own thread.
 final class UploadService: Service {
     private struct State {
         var isStopping = false
         var activeUploads = 0
         var authFailureLimiter = AuthFailureLimiter()
-        /// Files that a list is going to name, and until when they are kept for it.
+        /// Uploaded files that are kept for a file list that is yet to come, with their expiry time.
         var retained: [(files: PinnedFiles, until: Instant)] = []
     }
 
@@ -28,16 +28,16 @@ final class UploadService: Service {
     private let logger: Logger
     private let state = Mutex(State())
 
-    /// How long files are kept for their list.
+    /// How long uploaded files are kept for their file list.
     static let retentionTime = Duration.seconds(600)
-    /// The archives whose files are kept at once.
+    /// The number of uploads whose files are retained at the same time.
     private static let maxRetainedUploads = 8
-    /// How often is looked whether some of them have waited long enough.
+    /// The interval at which expired files are released.
     private static let cleanupInterval = Duration.seconds(60)
-    /// A returning node hears within this time what has changed meanwhile, if the others answer at all.
+    /// How long to wait for a rejoining node to sync its records. That is enough if the other nodes respond at all.
     private static let recordSyncTimeout = Duration.seconds(3)
 
-    /// `publish` is called on a thread that may wait.
+    /// Creates the service. `publish` is called on the upload's thread and may block.
     init(
         store: ObjectStore, site: ServedSite, daemonState: DaemonState, logger: Logger,
         publish: @escaping PublishHandler
@@ -47,7 +47,7 @@ final class UploadService: Service {
         )
     }
 
-    /// Lets go of what nobody has asked for again. At the end, whoever is still sending is told so.
+    /// Periodically releases expired files. On shutdown, uploads in progress get an error response.
     func run() async throws {
         while (try? await cancelWhenGracefulShutdown { try await Task.sleep(for: Self.cleanupInterval) }) != nil {
             let now = MonotonicClock.now()
@@ -56,10 +56,10 @@ final class UploadService: Service {
         state.withLock { $0.isStopping = true }
     }
 
-    /// Whether the daemon is ending.
+    /// Whether the daemon is shutting down.
     var isStopping: Bool { state.withLock { $0.isStopping } }
 
-    /// Decides on an upload, on an event loop.
+    /// Accepts or rejects an upload, based on its request head. Called on an event loop.
     func decide(_ request: UploadRequest) -> UploadDecision {
         let decision = evaluate(request)
         guard case .reject(let response) = decision else { return decision }
@@ -74,7 +74,7 @@ final class UploadService: Service {
         else { return .reject(UploadErrorResponses.insecureConnection(request)) }
         guard let endpoint = UploadEndpoint(path: request.path) else { return .reject(UploadEndpoint.notFoundResponse) }
         if isStopping { return .reject(UploadErrorResponses.shuttingDown) }
-        // It does not know either which tokens have been revoked.
+        // A node that is behind may also not know which tokens have been revoked.
         guard let node = snapshot.node, site.suspensionReason == nil else { return Self.notReady }
         let now = MonotonicClock.now()
         if let seconds = state.withLock({ $0.authFailureLimiter.retryAfter(for: address, at: now) }) {
@@ -90,13 +90,13 @@ final class UploadService: Service {
             return Self.invalidToken
         }
         if request.isMultipart { return Self.formNotSupported }
-        // curl adds the name of the file to an address that ends in a slash.
+        // curl appends the file name to a URL that ends in a slash.
         if let site = request.site,
             HostName(site) == nil || Self.archiveExtensions.contains(where: site.lowercased().hasSuffix)
         {
             return Self.invalidHost
         }
-        // A token is for sites, and must not bring programs in.
+        // Tokens may publish sites only, never the programs of apps.
         if let host = request.site.flatMap({ HostName($0) }), AppSite.app(of: host) != nil { return Self.invalidHost }
         if let length = request.contentLength, let freeBytes = Directory.freeBytes(in: store.path), length > freeBytes {
             return .reject(UploadErrorResponses.response(.store(.noSpace(path: store.path))))
@@ -125,7 +125,8 @@ final class UploadService: Service {
         }
     }
 
-    /// Whether a token is still valid when all has come. Where others have other records, it may have been revoked there.
+    /// Checks a token again after the upload. Waits briefly for missing records first, because another node may have
+    /// revoked the token.
     func isValid(_ token: UploadToken) -> Bool {
         let deadline = MonotonicClock.now().advanced(by: Self.recordSyncTimeout)
         while daemonState.snapshot.node?.site.hasUnsyncedPeers ?? false, MonotonicClock.now() < deadline {
@@ -134,7 +135,7 @@ final class UploadService: Service {
         return daemonState.snapshot.node.map { Self.findToken(token.digest, in: $0.site.tokens) != nil } ?? false
     }
 
-    /// Keeps files for the list that is going to name them.
+    /// Protects uploaded files from garbage collection until their file list arrives.
     func retainFiles(_ files: PinnedFiles) {
         let until = MonotonicClock.now().advanced(by: Self.retentionTime)
         state.withLock { state in
@@ -143,7 +144,7 @@ final class UploadService: Service {
         }
     }
 
-    /// Compares with all of them, so that the time tells nothing.
+    /// Finds a token by its digest. Compares with all tokens, to avoid a timing side channel.
     private static func findToken(_ digest: [UInt8], in tokens: [UploadToken]) -> UploadToken? {
         tokens.reduce(nil) { found, token in TokenSecret.constantTimeEquals(token.digest, digest) ? token : found }
     }

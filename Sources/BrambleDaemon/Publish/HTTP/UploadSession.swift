@@ -8,7 +8,7 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// One upload, from its first byte to the answer. On a thread of its own.
+/// One HTTP upload, from the first byte of its body to the response. Runs on its own thread.
 struct UploadSession {
     let request: UploadRequest
     let endpoint: UploadEndpoint
@@ -19,16 +19,16 @@ struct UploadSession {
     let publish: PublishHandler
     let logger: Logger
 
-    /// Why an upload ends early.
+    /// The reason why an upload ended early.
     private enum Failure: Error {
-        /// The client is gone, or this node is ending.
+        /// The client has disconnected, or the daemon is shutting down.
         case stopped
-        /// With what is known of the fault, for the store.
+        /// The response to send, and the error to pass to the store when the import is abandoned.
         case rejected(UploadResponse, ImportError?)
     }
 
     private static let sourceName = "the upload"
-    /// What may follow the end of an archive. tar fills its last block with zeros.
+    /// The limit on data after the end of an archive. tar pads its last block with zeros.
     private static let maxTrailingBytes = 64 << 20
 
     func run() {
@@ -79,7 +79,7 @@ struct UploadSession {
         case .missing, .list:
             let missing = try receiveList(into: &assembly, while: shouldContinue)
             if endpoint == .missing {
-                // What is here already must not go before the list comes.
+                // Keep the files that are already stored until the list is published.
                 do throws(ImportError) { service.retainFiles(try assembly.commitFiles()) } catch {
                     throw Self.failure(error)
                 }
@@ -95,7 +95,7 @@ struct UploadSession {
         }
     }
 
-    /// Returns the number of files.
+    /// Imports the archive in the request body, and returns the number of files.
     @discardableResult
     private func receiveArchive(
         into assembly: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
@@ -105,7 +105,7 @@ struct UploadSession {
             try ArchiveImporter.read(body.descriptor, into: &assembly, while: shouldContinue) { files = $0 }
         } catch {
             if case .importFailed(let reason) = error { throw Self.failure(reason) }
-            // What came breaks off because the client did.
+            // The archive is truncated because the client has disconnected.
             guard shouldContinue() else { throw .stopped }
             throw .rejected(UploadErrorResponses.response(error), nil)
         }
@@ -128,7 +128,8 @@ struct UploadSession {
         return missing
     }
 
-    /// An archive may be whole before its upload is: only what has come as a whole is taken.
+    /// Reads and discards the rest of the body. An archive can end before its request does, and only complete requests
+    /// are accepted.
     private func discardRemainingBody(while shouldContinue: () -> Bool) throws(Failure) {
         var buffer = [UInt8](repeating: 0, count: 64 << 10)
         var remaining = Self.maxTrailingBytes

@@ -6,31 +6,33 @@ internal import Logging
 internal import Releases
 internal import Wire
 
-/// Publishes what has come in, tells how far it is, and answers when it is live, or why it is not. It may take its time; any
-/// thread may tell, and hears whether anybody listens.
+/// Publishes an imported site, and blocks until it is live or has been rejected.
+///
+/// The progress callback may be called from any thread, and returns whether the client is still connected.
 typealias PublishHandler =
     @Sendable (_ site: ImportedSite, _ wish: PublishOptions, _ tell: @escaping @Sendable (PublishProgress) -> Bool) ->
     PublishOutcome
 
-/// Shows a command what is in releases. It may take its time.
+/// Sends a release diff or checkout to a command. May block.
 typealias CompareHandler = @Sendable (_ wish: ComparisonRequest, _ channel: UnixChannel) -> Void
 
-/// One command that publishes a site, or looks at releases, from its first word to the answer. On a thread of its own.
+/// One connection to the publish socket, from request to response: it publishes a site or compares releases. Runs on
+/// its own thread.
 struct PublishSession {
-    /// Why a visit ends before there is a site.
+    /// The reason why a session ended before the site was imported.
     enum Failure: Error {
-        /// Nobody is there any more who would want it published.
+        /// The client has disconnected.
         case disconnected
-        /// Nothing came for a long time.
+        /// The client sent nothing within the timeout.
         case timedOut
-        /// What came is not what a command of this version says.
+        /// The client sent something that this version does not understand.
         case protocolError
         case importFailed(ImportError)
         case invalidArchive(ArchiveError)
-        /// A guard stands against it.
+        /// A safety check has rejected the site.
         case blockedByGuard(IncompleteSiteReason)
 
-        /// What the store is to know of it.
+        /// The error to pass to the store when the import is abandoned.
         var importError: ImportError? { if case .importFailed(let error) = self { error } else { nil } }
 
         var isOutOfSpace: Bool {
@@ -45,15 +47,15 @@ struct PublishSession {
     let store: ObjectStore
     let publish: PublishHandler
     let compare: CompareHandler
-    /// What to remove from a full disk, for people.
+    /// Returns a message that suggests what to remove from a full disk.
     let freeSpaceAdvice: @Sendable () -> String?
     let logger: Logger
 
-    /// How long a command may take for its first line, and then between two.
+    /// The timeouts for the client's first line (`opening`) and for each later line (`reading`).
     private static let timeouts = (opening: Duration.seconds(10), reading: Duration.seconds(600))
-    /// Between two words on how far an archive has been read.
+    /// The minimum interval between progress messages while an archive is read.
     private static let progressInterval = Duration.milliseconds(100)
-    /// How long the last line may take to go out.
+    /// The timeout for sending the final response.
     private static let responseTimeout = Duration.seconds(10)
 
     func run() {
@@ -84,7 +86,7 @@ struct PublishSession {
         channel.close()
     }
 
-    /// For one too many. Without a word of what came, so this takes no time.
+    /// Rejects a connection that exceeds the session limit. It reads nothing, so it does not block.
     func rejectAsBusy() {
         respond(.rejected("Too many sites are being published right now. Try again in a minute."), within: .zero)
         channel.close()
@@ -96,17 +98,18 @@ struct PublishSession {
         return header
     }
 
-    /// What is against a folder that shows at first sight that it is no site: somebody's home may have more files than fit on a card.
+    /// Rejects a folder without an index page before it is imported: a home directory sent by mistake might not even
+    /// fit on the disk.
     private func earlyGuardViolation(in header: PublishRequest) -> IncompleteSiteReason? {
         guard header.lacksFirstPage == true, !header.wish.isForced else { return nil }
-        // What its host shows now is looked at when all of it has come.
+        // A host's site is checked against its current release after the import.
         guard header.wish.site == nil else { return nil }
         let current = (try? store.active).flatMap { try? store.manifest($0) }
         guard let current, !PackagedSite.isEntireContent(of: current) else { return .indexPageMissing }
         return IncompleteSiteReason.hasIndexPage(current) ? .indexPageRemoved : nil
     }
 
-    /// The site, when all of it has come and somebody still waits for it.
+    /// Imports the whole site. Throws if the client has disconnected by then.
     private func receiveSite(
         _ header: PublishRequest, _ source: borrowing Descriptor, into assembly: inout SiteAssembler
     ) throws(Failure) -> ImportedSite {
@@ -125,7 +128,7 @@ struct PublishSession {
     {
         while let line = FolderUploadLine(try receiveLine(within: Self.timeouts.reading)) {
             if line == .end { return }
-            // An empty folder has another answer.
+            // Throw only at the first file, because an empty folder gets a different error.
             if case .file = line, let violation { throw .blockedByGuard(violation) }
             do throws(ImportError) { try importEntry(line, into: &assembly) } catch { throw .importFailed(error) }
         }
@@ -153,7 +156,7 @@ struct PublishSession {
     private func importEntry(_ line: FolderUploadLine, into assembly: inout SiteAssembler) throws(ImportError) {
         switch line {
         case .file(let path):
-            // Without its file, a line says nothing.
+            // Ignore a line that came without its file descriptor.
             guard let file = channel.takeFile() else { return }
             try assembly.addFile(file.rawValue, at: path)
         case .skipped(let file): try assembly.recordSkipped(file)
@@ -162,7 +165,7 @@ struct PublishSession {
         }
     }
 
-    /// The next line. Where the connection ends before the site does, there is no site.
+    /// Reads the next line. Throws at end of stream, because the site is then incomplete.
     private func receiveLine(within timeout: Duration) throws(Failure) -> String {
         let line: String?
         do throws(SystemError) {
@@ -174,7 +177,8 @@ struct PublishSession {
         return line
     }
 
-    /// Whether anybody is still there. Progress is told if there is room for it: whoever does not listen holds nobody up.
+    /// Sends progress without blocking, or drops it if the socket buffer is full. Returns whether the client is still
+    /// connected.
     private func sendProgress(_ progress: PublishProgress) -> Bool {
         if let line = try? JSONCoding.string(PublishReply(progress: progress)) {
             try? channel.send(line: line, until: .zero)
@@ -204,7 +208,7 @@ struct PublishSession {
         case .importFailed(let error): reason = PublishErrorMessage.text(error)
         case .invalidArchive(let error): reason = PublishErrorMessage.text(error)
         case .blockedByGuard(let violation):
-            // The folder wasn't read, so nobody knows whether it holds a generator's sources.
+            // The folder was not read, so it may hold the sources of a static site generator.
             reason =
                 PublishErrorMessage.text(violation)
                 + " If these are the sources for Hugo, Jekyll or the like, build the site first, and publish the result."

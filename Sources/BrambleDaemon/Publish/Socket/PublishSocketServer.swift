@@ -4,11 +4,11 @@ internal import Releases
 internal import Synchronization
 internal import Wire
 
-/// Takes in sites that people publish by a command: a socket beside the control socket, for the same people. What comes in is
-/// put into the store, and then handed on.
+/// Accepts `bramble publish` connections on a Unix socket, with the same access rights as the control socket. Each site
+/// is imported into the object store and then published.
 ///
-/// Its threads may wait for a card or for somebody's connection for as long as it takes. Nobody waits for them at the end: a
-/// store that is left at any instant is whole.
+/// Session threads may block on the disk or the client indefinitely. Shutdown does not wait for them, because the store
+/// is crash-safe.
 final class PublishSocketServer: ThreadService {
     private struct State {
         var isStopping = false
@@ -26,12 +26,12 @@ final class PublishSocketServer: ThreadService {
 
     let threadName = "bramble-publish"
 
-    /// More at once would only slow each other down.
+    /// The limit on concurrent sessions. More would only slow each other down.
     static let maxSessions = 4
     private static let acceptBackoff = Duration.seconds(1)
 
-    /// A desk at `path`, see ``PublishSocket``. `publish` is called on a thread that may wait; two sites may come at once.
-    /// `freeSpaceAdvice` says what to remove from a full disk.
+    /// Creates a server that listens at `path`; see ``PublishSocket``. `publish` may block, and may be called
+    /// concurrently. `freeSpaceAdvice` suggests what to remove from a full disk.
     init(
         path: String, store: ObjectStore, logger: Logger, freeSpaceAdvice: @escaping @Sendable () -> String? = { nil },
         compare: @escaping CompareHandler, publish: @escaping PublishHandler
@@ -45,7 +45,7 @@ final class PublishSocketServer: ThreadService {
         wakeUp = try EventFD()
     }
 
-    /// Listens until the service is to end. Throws if the socket can't be had.
+    /// Listens until shutdown. Throws if the socket cannot be bound.
     func run() async throws {
         if case .failure(let error) = try await runThread() { throw error }
     }
@@ -73,7 +73,7 @@ final class PublishSocketServer: ThreadService {
                 do throws(SystemError) {
                     while let channel = try listener.acceptChannel() { try startSession(channel) }
                 } catch {
-                    // The kernel has nothing left for another connection or thread. Who waits goes on waiting.
+                    // The kernel is out of descriptors or threads. Pending connections stay in the backlog.
                     _ = wakeUp.wait(until: MonotonicClock.now().advanced(by: Self.acceptBackoff))
                 }
             }

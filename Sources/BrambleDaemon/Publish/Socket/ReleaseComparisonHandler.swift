@@ -6,22 +6,22 @@ internal import Publishing
 internal import Releases
 internal import Wire
 
-/// Shows commands what is in releases: how two of them differ, or all files of the current one.
+/// Sends a command the differences between two releases, or all files of a release for `bramble checkout`.
 struct ReleaseComparisonHandler: Sendable {
     private struct Selection {
         var before: (name: String, manifest: Manifest)?
         let new: (name: String, manifest: Manifest)
     }
 
-    /// Nothing to see, for this reason.
+    /// The reason why a request cannot be served.
     private struct Rejection: Error { let reason: String }
 
     let cluster: ClusterPublisher
 
-    /// How long a command may take to finish its folder after the last file.
+    /// How long a checkout may take to confirm completion after the last file.
     private static let checkoutTimeout = Duration.seconds(600)
 
-    /// `siteFolder` is the whole path of the node's own.
+    /// Handles one request. `siteFolder` is the absolute path of the node's site folder.
     func respond(_ request: ComparisonRequest, on channel: UnixChannel, siteFolder: String) {
         let selection: Selection
         do throws(Rejection) {
@@ -42,20 +42,20 @@ struct ReleaseComparisonHandler: Sendable {
                         try cluster.releaseManager.store.open(id).takeDescriptor()
                     }
                 defer { if let file { close(file) } }
-                // If nobody is there any more, the next line fails as well.
+                // If the client has disconnected, the following sends fail as well.
                 try? channel.send(line: line.text, with: file)
             } catch {
                 finalLine = .failed("\(error)")
             }
         }
         try? channel.send(line: finalLine.text)
-        // The next reload is compared with what the folder has now.
+        // After a checkout into the site folder, this release is the baseline for the next reload.
         guard request.folder == siteFolder,
             let line = try? channel.receiveLine(until: MonotonicClock.now().advanced(by: Self.checkoutTimeout)),
             ComparisonLine(line) == .end
         else { return }
         cluster.setFolderBaseline(selection.new.manifest.id)
-        // What was wrong with the folder has been overwritten.
+        // The checkout has overwritten whatever caused the warning.
         cluster.daemonState.update { $0.siteWarning = nil }
     }
 
@@ -77,7 +77,7 @@ struct ReleaseComparisonHandler: Sendable {
         let new = try request.new.map { (name) throws(Rejection) in try find(name, in: site, of: host) } ?? current
         var selection = Selection(new: ("\(new)", try manifest(of: new.release, host, called: "\(new)")))
         if request.folder != nil {
-            // What the folder had is only a help: without it, more files count as changed.
+            // The baseline is optional: without it, more files count as changed.
             if isSiteFolder, let base = site.folderRelease,
                 let manifest = try? cluster.releaseManager.store.manifest(base)
             {
