@@ -1,67 +1,65 @@
 internal import Settings
 public import Wire
 
-/// What a person asks of the daemon: one JSON object on a line of its own.
+/// A command sent to the daemon's control socket, as one line of JSON.
 ///
 /// `{"command":"status"}`, `{"command":"identify","node":"pi-oak"}`, `{"command":"drain"}`.
 public enum ControlRequest: Hashable, Sendable {
-    /// Report what you know.
+    /// Returns the node's status report.
     case status
-    /// Say what visitors did in the last day, on all nodes.
+    /// Returns the visit statistics of all nodes for the last day.
     case visits
-    /// Blink the lights of this node (its ID, the first digits of it, or its name) for so many seconds: nil for as long
-    /// as is usual, 0 to end it.
+    /// Blinks the lights of a node (given by ID, ID prefix or name) for `seconds`: nil for the default, 0 to stop.
     case identify(node: String, seconds: UInt16? = nil)
-    /// Say what came of that, by the number that the reply named.
+    /// Polls the result of an `identify` request, by the number in `ControlReply.pending`.
     case identifyResult(number: UInt32)
-    /// Take a node out of service without failing a request: its ID, the first digits of it, or its name; nil for the
-    /// one that is asked.
+    /// Takes a node (given by ID, ID prefix or name; nil for the local node) out of service without failing requests.
     case drain(node: String?)
-    /// Put it back into service.
+    /// Puts a drained node back into service.
     case resume(node: String?)
-    /// Give one app on a node no more requests, as long as another node can answer for it.
+    /// Stops sending requests to one app on a node, as long as another node can serve the app.
     case drainApp(String, node: String?)
-    /// Give it requests again.
+    /// Resumes sending requests to a drained app.
     case resumeApp(String, node: String?)
-    /// Give up this floating address, or with nil every one, and stay in service.
+    /// Gives up one floating address (nil for all) while staying in service.
     case resign(address: String?)
-    /// Count a member that is gone for good as one no more, on every node: its ID, the first digits of it, or its name.
+    /// Removes a permanently gone member (given by ID, ID prefix or name) from every node's member list.
     case forget(node: String)
-    /// Make a new cluster key, and give it to every member.
+    /// Generates a new cluster key and distributes it to every member.
     case rotateKey
-    /// Drop every cluster key but the newest; with `force` even if that locks members out.
+    /// Drops every cluster key but the newest; with `force`, even if that locks members out.
     case dropKey(force: Bool)
-    /// Let in the node that asks with this fingerprint.
+    /// Admits the node that is requesting to join with this fingerprint.
     case admit(fingerprint: String)
-    /// Gather nodes without a key, gather no more, or ask to be let into another cluster.
+    /// Opens or closes the pairing window, or requests to join another cluster.
     case pair(PairingAction)
-    /// Go back to an earlier release on all nodes: its number, or the first digits of its ID; nil for the one before.
-    /// `site` is the host whose own site is meant; nil for the main site.
+    /// Rolls all nodes back to a release (given by number or ID prefix; nil for the previous one). `site` selects a
+    /// host's own site; nil for the main site.
     case rollBack(release: String?, site: HostName? = nil)
-    /// Remove a release from the list, with its files, on all nodes.
+    /// Deletes a release and its files on all nodes.
     case removeRelease(release: String, site: HostName? = nil)
-    /// Have a host show the main site again, in place of its own.
+    /// Removes a host's own site, so that the host serves the main site again.
     case removeSite(site: HostName)
-    /// Let programs publish with the token that has this hash: the SHA-256, in hexadecimal digits.
+    /// Registers a publishing token by its SHA-256 digest in hexadecimal.
     case newToken(name: String, digest: String)
-    /// Say which tokens there are.
+    /// Lists the tokens.
     case tokens
-    /// Let nobody publish with the tokens of this name any more.
+    /// Revokes the tokens with this name.
     case revokeToken(name: String)
-    /// Say which certificate visitors get.
+    /// Returns a report on the certificate that clients get.
     case certificate
-    /// Ask the issuer for a new certificate now.
+    /// Requests a new certificate from the ACME server now.
     case renewCertificate
-    /// Read the configuration again.
+    /// Reloads the configuration.
     case reload
 
-    /// What a person wants of pairing.
+    /// The action of a `pair` request.
     public enum PairingAction: Hashable, Sendable {
-        /// Gather nodes that have no key, for a while.
+        /// Opens the pairing window, in which nodes without a key can join.
         case open
-        /// Gather no more.
+        /// Closes the pairing window.
         case close
-        /// Ask the node of another cluster that shows this fingerprint to let this one in, and all of its own cluster.
+        /// Requests that this node and its whole cluster join the cluster of the node with this fingerprint.
         case join(fingerprint: String)
 
         var name: String {
@@ -73,18 +71,18 @@ public enum ControlRequest: Hashable, Sendable {
         }
     }
 
-    /// The longest line that is read (bytes): LinuxPlatform's limit for what a client may send.
+    /// The maximum length of a request line in bytes, matching LinuxPlatform's limit for clients.
     public static let maxLineLength = 4096
-    /// The longest name of a node that is taken (bytes).
+    /// The maximum length in bytes of a node, app or address argument.
     static let maxArgumentLength = 64
 
-    /// Why a line is no request; goes back to whoever sent it.
+    /// The reason why a line isn't a valid request; sent back to the client.
     public struct ParseError: Error, Hashable, Sendable, CustomStringConvertible {
-        /// What is wrong.
+        /// The error message.
         public let description: String
     }
 
-    /// Reads a line. Whatever is in it, this returns or throws, and a message repeats nothing that a terminal obeys.
+    /// Parses a request line. Never traps on any input, and error messages escape terminal control characters.
     public init(line: String) throws(ParseError) {
         guard line.utf8.count <= Self.maxLineLength else {
             throw ParseError(description: "the request is longer than \(Self.maxLineLength) bytes")
@@ -97,7 +95,7 @@ public enum ControlRequest: Hashable, Sendable {
         case "visits": self = .visits
         case "drain": self = .drain(node: try payload.node.map(Self.validateNode))
         case "resume": self = .resume(node: try payload.node.map(Self.validateNode))
-        // With names of their own: an earlier daemon would take the whole node out of service.
+        // Separate commands, because an older daemon would ignore `app` and drain the whole node.
         case "drain_app":
             self = .drainApp(try Self.validateApp(payload.app), node: try payload.node.map(Self.validateNode))
         case "resume_app":
@@ -111,7 +109,7 @@ public enum ControlRequest: Hashable, Sendable {
         case "forget": self = .forget(node: try Self.validateNode(payload.node))
         case "roll_back": self = .rollBack(release: try payload.release.map(Self.validateRelease))
         case "remove_release": self = .removeRelease(release: try Self.validateRelease(payload.release))
-        // With names of their own: an earlier daemon would do it to the main site.
+        // Separate commands, because an older daemon would ignore `site` and change the main site.
         case "roll_back_site":
             self = .rollBack(
                 release: try payload.release.map(Self.validateRelease), site: try Self.validateHost(payload.site ?? ""))
@@ -152,8 +150,7 @@ public enum ControlRequest: Hashable, Sendable {
         }
     }
 
-    /// How long a person wants a node's lights to blink, in seconds: "60s", "5min"; nil if that is no time of a second to an
-    /// hour.
+    /// Parses an `identify` duration such as "60s" or "5min"; nil unless it is 1 to 3600 whole seconds.
     public static func parseIdentifySeconds(_ text: String) -> UInt16? {
         guard let duration = DurationFormat.parse(text), duration.components.attoseconds == 0,
             (1...3600).contains(duration.components.seconds)
@@ -161,7 +158,7 @@ public enum ControlRequest: Hashable, Sendable {
         return UInt16(duration.components.seconds)
     }
 
-    /// The request as a line, without its end.
+    /// The request as one line of JSON, without the newline.
     public var line: String {
         get throws { try JSONCoding.string(payload) }
     }
@@ -208,6 +205,7 @@ public enum ControlRequest: Hashable, Sendable {
         return text.lowercased()
     }
 
+    /// The JSON representation of a request.
     private struct Payload: Codable {
         var command: String
         var node: String?
@@ -259,44 +257,44 @@ public enum ControlRequest: Hashable, Sendable {
     }
 }
 
-/// What the daemon answers: one JSON object on a line of its own.
+/// The daemon's reply to a `ControlRequest`, as one line of JSON.
 public struct ControlReply: Codable, Hashable, Sendable {
-    /// Whether it was done.
+    /// Whether the request succeeded.
     public var ok: Bool
-    /// Why not, for people.
+    /// The error message of a failed request.
     public var error: String?
-    /// The report, if one was asked for.
+    /// The status report, if requested.
     public var status: StatusReport?
-    /// What visitors did, if that was asked for.
+    /// The visit statistics, if requested.
     public var visits: VisitReport?
-    /// What was done, for people.
+    /// A user-facing description of what was done.
     public var message: String?
-    /// The ID of the node that it was done to, where another can be meant than the one that answers.
+    /// The ID of the affected node, for requests that can target another node.
     public var node: String?
-    /// The fingerprint of the key that was made, or that alone is kept.
+    /// The fingerprint of the newly generated key, or of the only remaining one.
     public var key: String?
-    /// The number of the release that is to be live.
+    /// The number of the release that will go live.
     public var release: UInt64?
-    /// The tokens, if they were asked for.
+    /// The tokens, if requested.
     public var tokens: [TokenStatus]?
-    /// The certificate, if that was asked for.
+    /// The certificate report, if requested.
     public var certificate: CertificateReport?
-    /// It is under way to another node: ask with `identified` and this number what came of it.
+    /// Set while the request is on its way to another node: poll `identifyResult` with this number.
     public var pending: UInt32?
 
-    /// It was done.
+    /// Makes a success reply.
     public static func success(_ message: String? = nil) -> ControlReply { ControlReply(ok: true, message: message) }
 
-    /// The report that was asked for.
+    /// Makes a reply with a status report.
     public static func report(_ status: StatusReport) -> ControlReply { ControlReply(ok: true, status: status) }
 
-    /// What visitors did.
+    /// Makes a reply with visit statistics.
     public static func visits(_ visits: VisitReport) -> ControlReply { ControlReply(ok: true, visits: visits) }
 
-    /// It was not done, because of this.
+    /// Makes a failure reply.
     public static func failure(_ error: String) -> ControlReply { ControlReply(ok: false, error: error) }
 
-    /// The reply as a line, without its end.
+    /// The reply as one line of JSON, without the newline.
     public var line: String {
         get throws { try JSONCoding.string(self) }
     }

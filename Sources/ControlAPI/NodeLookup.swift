@@ -1,36 +1,36 @@
 internal import NodeCore
 internal import Settings
 
-/// Finds the member that a person means.
+/// Resolves a node name, ID or ID prefix typed by the user to a member.
 public enum NodeLookup {
-    /// A member that may be meant.
+    /// A member that a lookup can match.
     public struct Candidate: Hashable, Sendable {
-        /// Its ID.
+        /// The node ID.
         public var id: String
-        /// Its name.
+        /// The node name.
         public var name: String
-        /// Where it is, without the port; empty if that is not known.
+        /// The node's address without the port; empty if unknown.
         public var address: String
 
-        /// All of it.
+        /// Creates a candidate.
         public init(id: String, name: String, address: String = "") {
             self.id = id
             self.name = name
             self.address = address
         }
 
-        /// What a report says of a member.
+        /// Creates a candidate from a member in a status report.
         public init(_ member: MemberStatus) { self.init(id: member.id, name: member.name, address: member.host) }
     }
 
-    /// Why no member was found.
+    /// The reason why a lookup failed.
     public enum Failure: Error, Hashable, Sendable, CustomStringConvertible {
         /// No member has such a name or ID.
         case unknown(String, known: [Candidate])
-        /// Several members fit.
+        /// Several members match.
         case ambiguous(String, matches: [Candidate])
 
-        /// What is wrong and what there is instead, for people.
+        /// A message that lists the known or matching nodes.
         public var description: String {
             switch self {
             case .unknown(let text, let known):
@@ -49,7 +49,8 @@ public enum NodeLookup {
         }
     }
 
-    /// The ID that `text` means: a whole ID, a name, or the first digits (four at least) of an ID, in this order.
+    /// Returns the ID of the member that `text` matches as a full ID, a name or an ID prefix of at least four digits,
+    /// tried in that order.
     public static func find(_ text: String, among members: [Candidate]) throws(Failure) -> String {
         let digits = text.lowercased()
         if let member = members.first(where: { $0.id == digits }) { return member.id }
@@ -66,7 +67,7 @@ public enum NodeLookup {
 }
 
 extension NodeLookup.Candidate {
-    /// As many digits of the ID as tell it from the others: eight, unless others have the same ones.
+    /// Returns an ID prefix that is unique among `others`: eight digits, or more if needed.
     func shortID(among others: [Self]) -> String {
         var length = 8
         while length < id.count, others.contains(where: { $0.id != id && $0.id.hasPrefix(id.prefix(length)) }) {
@@ -75,12 +76,12 @@ extension NodeLookup.Candidate {
         return String(id.prefix(length))
     }
 
-    /// What to type for it: its name, or if another has the same name, its ID.
+    /// Returns the command-line argument that selects this node: its name, or its short ID if the name is ambiguous.
     public func argument(among others: [Self]) -> String {
         others.contains { $0.id != id && $0.name == name } ? shortID(among: others) : TerminalText.escape(name)
     }
 
-    /// The name, and the ID behind it if another has the same name.
+    /// Returns the node's name, followed by its short ID if the name is ambiguous.
     public func displayName(among others: [Self]) -> String {
         others.contains { $0.id != id && $0.name == name } ? "\(name) \(shortID(among: others))" : name
     }

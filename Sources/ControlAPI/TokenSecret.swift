@@ -1,15 +1,15 @@
 internal import Crypto
 internal import Wire
 
-/// A new token: the one who makes it sees it once, and the cluster keeps only its hash.
+/// A newly generated token. Its creator sees it once; the cluster stores only its digest.
 public struct TokenSecret: Sendable {
-    /// What goes into the header of a request: `bramble_` and 40 hexadecimal digits, 160 random bits.
+    /// The token as sent in a request header: `bramble_` and 40 hexadecimal digits (160 random bits).
     public let text: String
 
     private static let tokenPrefix = "bramble_"
     private static let randomByteCount = 20
 
-    /// Makes one.
+    /// Generates a random token.
     public init() {
         var random = SystemRandomNumberGenerator()
         text =
@@ -18,13 +18,13 @@ public struct TokenSecret: Sendable {
             .joined()
     }
 
-    /// The SHA-256 of the text, in hexadecimal digits: what the cluster is told.
+    /// The token's SHA-256 digest in hexadecimal, which is sent to the cluster.
     public var digest: String { Self.digest(of: text).map(\.hexadecimal).joined() }
 
-    /// The SHA-256 of such a text.
+    /// Returns the SHA-256 digest of a token.
     public static func digest(of text: String) -> [UInt8] { Array(SHA256.hash(data: Array(text.utf8))) }
 
-    /// Whether two digests are the same. How long that takes says nothing of where they differ.
+    /// Compares two digests in constant time.
     public static func constantTimeEquals(_ lhs: [UInt8], _ rhs: [UInt8]) -> Bool {
         guard lhs.count == rhs.count else { return false }
         return zip(lhs, rhs).reduce(0) { $0 | ($1.0 ^ $1.1) } == 0

@@ -1,9 +1,9 @@
 internal import Publishing
 internal import Settings
 
-/// What a request says of a token, as it must be.
+/// Validates the token fields of a control request.
 enum TokenValidator {
-    /// A name: text that can be written on one line and typed again.
+    /// Validates a token name, which must be printable on one line and have no surrounding whitespace.
     static func validateName(_ name: String?) throws(ControlRequest.ParseError) -> String {
         guard let name, (1...UploadToken.maxNameLength).contains(name.utf8.count), TerminalText.escape(name) == name,
             name.first?.isWhitespace == false, name.last?.isWhitespace == false
@@ -16,7 +16,7 @@ enum TokenValidator {
         return name
     }
 
-    /// The hash of a secret.
+    /// Validates a token's SHA-256 digest in hexadecimal.
     static func validateDigest(_ text: String?) throws(ControlRequest.ParseError) -> String {
         guard let text, text.utf8.count == 64, text.allSatisfy({ $0.isHexDigit && $0.isASCII }) else {
             throw ControlRequest.ParseError(description: "the \"digest\" must be a SHA-256 in hexadecimal digits")

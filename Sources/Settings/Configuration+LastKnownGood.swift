@@ -1,9 +1,8 @@
-/// What a node goes by when its configuration file is no good: what the file said when it was good last. A typing error on the
-/// card must not take a node away that has served for months.
+/// Fallback to the last valid configuration, so that a typo in `bramble.toml` doesn't take a working node down.
 extension Configuration.LoadResult {
-    /// The configuration that this file puts in force; nil if it is no good and none was kept.
+    /// Returns this file's configuration or, if the file is invalid, the last valid one; nil if none was saved.
     ///
-    /// One is kept in the data directory. It counts only if it names that directory itself.
+    /// The saved copy is in the data directory and is used only if it names that same directory.
     public func effectiveConfiguration(hostName: String = ConfigurationFile.hostName) -> Configuration? {
         if let configuration { return configuration }
         let directory = (partial ?? Configuration(nodeName: "")).node.dataDirectory

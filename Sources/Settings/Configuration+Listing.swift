@@ -1,13 +1,13 @@
 internal import NodeCore
 internal import Wire
 
-/// One setting with its value, as it would stand in the file.
+/// One setting and its value, formatted as in the file.
 public struct ConfigurationSetting: Hashable, Sendable {
     /// The key, such as `floating.interval`.
     public let path: String
-    /// The value in TOML; the fingerprint in place of a key.
+    /// The value in TOML syntax. Cluster keys are replaced by their fingerprints.
     public let value: String
-    /// Whether a change comes into force only when the daemon starts again.
+    /// Whether a change takes effect only after the daemon restarts.
     public let needsRestart: Bool
 }
 
@@ -111,8 +111,8 @@ extension Configuration {
         ]
     }
 
-    /// What the configuration comes to, with every default, as a file. Keys are replaced by their fingerprints, and private pages
-    /// are left out.
+    /// The effective configuration as TOML, including all defaults. Cluster keys are replaced by their fingerprints,
+    /// and private pages are omitted.
     public var effectiveText: String {
         var text = ""
         var table: Substring?
@@ -127,12 +127,12 @@ extension Configuration {
         return text
     }
 
-    /// A setting whose change comes into force at once.
+    /// Makes a setting whose change takes effect on reload.
     private static func reloadable(_ path: String, _ value: String) -> ConfigurationSetting {
         ConfigurationSetting(path: path, value: value, needsRestart: false)
     }
 
-    /// A setting whose change waits for the next start.
+    /// Makes a setting whose change takes effect only after a restart.
     private static func restartOnly(_ path: String, _ value: String) -> ConfigurationSetting {
         ConfigurationSetting(path: path, value: value, needsRestart: true)
     }

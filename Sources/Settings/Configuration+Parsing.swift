@@ -2,33 +2,33 @@ internal import NodeCore
 internal import Wire
 
 extension Configuration {
-    /// What came of reading a file.
+    /// The result of reading and validating a configuration file.
     public struct LoadResult: Hashable, Sendable {
-        /// The configuration; nil if something in the file is an error.
+        /// The configuration; nil if the file has any error.
         public let configuration: Configuration?
-        /// What could be read, with the defaults for the rest: for saying what is wrong where people look for it. Nil if
-        /// nothing could.
+        /// The valid settings, with defaults for the rest; nil if nothing could be parsed. Lets a node with an invalid
+        /// file report its problems at the configured ports and paths.
         public let partial: Configuration?
-        /// Everything that is wrong, in the order of the lines.
+        /// All errors and warnings, in line order.
         public let problems: [ConfigurationProblem]
-        /// The text; nil if it could not be read.
+        /// The file's text; nil if the file could not be read.
         public let text: String?
 
-        /// Whether something in it is an error, so that it is not in force.
+        /// Whether the file has an error and is therefore not applied.
         public var isRejected: Bool { configuration == nil }
 
-        /// Where the daemon is asked: where the file says, good or not, else at the usual place. A daemon keeps its last good
-        /// configuration, so it can be asked although the file is no good now.
+        /// The control socket's path from the file, even an invalid one, or else the default. The daemon keeps its last
+        /// valid configuration, so it may be reachable although the file is invalid now.
         public var controlSocket: String {
             (configuration ?? partial ?? Configuration(nodeName: "")).node.controlSocket
         }
 
-        /// Whether the file does not say where the daemon is asked, because nothing in it can be read.
+        /// Whether nothing in the file could be parsed, so that `controlSocket` is only the default.
         public var isControlSocketUnknown: Bool { configuration == nil && partial == nil }
     }
 
-    /// Reads the text of a `bramble.toml`. `file` is how messages name it; `hostName` becomes the node's name if the
-    /// file gives none.
+    /// Parses and validates the text of a `bramble.toml`. `file` is the file name shown in messages; `hostName` is the
+    /// default node name.
     public static func parse(_ text: String, file: String, hostName: String) -> LoadResult {
         let document: TOMLDocument
         do {
@@ -54,8 +54,8 @@ extension Configuration {
             text: text)
     }
 
-    /// What `[node]` says in a text that isn't TOML because of another line: where the node's data is, and with it the settings
-    /// from before. Nil if there is no such section, or the mistake is in it.
+    /// Parses only the `[node]` section of a file with a syntax error elsewhere, to locate the data directory and the
+    /// last valid configuration in it. Returns nil if the section is missing or invalid.
     private static func parseNodeSection(in text: String) -> Configuration? {
         let lines = text.split(omittingEmptySubsequences: false) { $0.isNewline }
         let isHeader = { (line: Substring) in line.first { !$0.isWhitespace } == "[" }
@@ -186,7 +186,7 @@ extension Configuration {
         reader.read("floating", "mdns", into: &floating.mdnsName, SettingParser.mdnsLabel)
     }
 
-    /// `address` for one, `addresses` for any number; without either the LAN's DHCP server is asked for one.
+    /// Reads `address` (one) or `addresses` (a list). Without either, an address is leased by DHCP.
     private mutating func readFloatingAddresses(_ reader: inout SettingReader) {
         let mode = floating.mode
         var choices: [AddressParser.FloatingAddressSource] = [.dhcp]

@@ -1,6 +1,6 @@
 internal import Wire
 
-/// What no setting shows alone: settings that do not go together.
+/// Cross-field validation: finds settings that are valid on their own but conflict with each other.
 extension Configuration {
     func validateCombinations(_ reader: inout SettingReader) {
         validateKeys(&reader)
@@ -48,7 +48,7 @@ extension Configuration {
         }
     }
 
-    /// The path that the warning of a missing key has.
+    /// The `ConfigurationProblem.path` of the warning about a missing cluster key.
     public static let clusterKeySetting = "cluster.key"
 
     private func validateFloatingAddresses(_ reader: inout SettingReader) {
@@ -90,7 +90,7 @@ extension Configuration {
         reader.report("floating.router_id", .integer(Int64(floating.routerID)), problem)
     }
 
-    /// A web server that listens on some addresses only must listen on the floating ones, or nobody is served there.
+    /// Warns if the web server listens on specific addresses that don't include the floating addresses.
     private func validateListenAddresses(_ reader: inout SettingReader) {
         let listenAddresses = http.addresses
         guard !listenAddresses.isEmpty, !listenAddresses.contains(.v4(0)), !listenAddresses.contains(.v6(0, 0)) else {

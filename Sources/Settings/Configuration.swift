@@ -1,99 +1,99 @@
 public import NodeCore
 public import Wire
 
-/// The settings of one node: what `bramble.toml` says, with a default for whatever it leaves out.
+/// The settings of one node: the contents of `bramble.toml`, with defaults for everything it omits.
 public struct Configuration: Hashable, Sendable {
-    /// Whom the node belongs with, and how it finds them.
+    /// The `[cluster]` section: the cluster's keys and peer discovery.
     public struct Cluster: Hashable, Sendable {
-        /// The cluster's keys; nil if the file names none, and then the node pairs.
+        /// The cluster keys; nil if the file has none, in which case the node gets one by pairing.
         public var sealingKeys: SealingKeys?
-        /// Whether nodes without a key are let in: while they are gathered, and later by a person's word.
+        /// Whether nodes without a key may join: automatically during the pairing window, later with `bramble admit`.
         public var allowsPairing = true
-        /// The UDP port of gossip and election.
+        /// The UDP port for gossip and election.
         public var port: UInt16 = 7373
-        /// Addresses of nodes elsewhere, to be called beside those that discovery finds.
+        /// Static peer addresses to contact in addition to discovered nodes.
         public var peers: [SocketAddress] = []
-        /// The names of the interfaces to gossip on; empty for every one that is fit for it.
+        /// The names of the interfaces to gossip on; empty for all suitable ones.
         public var interfaces: [String] = []
-        /// Whether datagrams go to `peers` alone: no broadcast, no multicast, as networks without either want it.
+        /// Whether datagrams go only to `peers`, for networks without broadcast and multicast.
         public var unicastOnly = false
     }
 
-    /// The node itself.
+    /// The `[node]` section: this node's name and local paths.
     public struct NodeSettings: Hashable, Sendable {
-        /// The name that people read.
+        /// The node's display name.
         public var name: String
-        /// The directory of its identity, its boot counter, its peers and its store.
+        /// The directory for the node's identity, boot counter, known peers and object store.
         public var dataDirectory = "/var/lib/bramble"
-        /// The path of its control socket.
+        /// The path of the control socket.
         public var controlSocket = "/run/bramble/control.sock"
     }
 
-    /// The floating addresses and how they are fought for.
+    /// The `[floating]` section: the floating addresses, their election and load sharing.
     public struct Floating: Hashable, Sendable {
-        /// How advertisements travel.
+        /// The transport for VRRP advertisements.
         public enum Mode: String, CaseIterable, Sendable {
-            /// Sealed like gossip, so that nobody without the key can forge one.
+            /// In sealed datagrams like gossip, so that advertisements can't be forged without the cluster key.
             case sealed
             /// As IP protocol 112 (RFC 9568), so that keepalived or a router can be in the same group.
             case standard
         }
 
-        /// What is shared among the nodes.
+        /// The unit that load sharing assigns to a node.
         public enum ShareBy: String, CaseIterable, Sendable {
-            /// Visitors: all that comes from one address gets to the same node.
+            /// By client address: all connections from one address reach the same node.
             case visitor
-            /// Connections, whoever makes them.
+            /// By connection, regardless of the client.
             case connection
         }
 
         /// What the checksum of a standard IPv4 advertisement covers.
         public enum Checksum: String, CaseIterable, Sendable {
-            /// The message and a pseudo-header, as keepalived and FRR have it.
+            /// The message and a pseudo-header, as in keepalived and FRR.
             case pseudoHeader = "pseudo_header"
-            /// The message alone, by the letter of RFC 9568 §5.2.8.
+            /// The message alone, as RFC 9568 §5.2.8 specifies.
             case message
         }
 
-        /// How advertisements travel.
+        /// The transport for VRRP advertisements.
         public var mode = Mode.sealed
-        /// The addresses; none if the nodes only find each other and serve, or if `usesDHCP`.
+        /// The static floating addresses; empty if there are none, or only a leased one (see `usesDHCP`).
         public var addresses: [IPAddress] = []
-        /// Whether the cluster asks the LAN's DHCP server for an address in its own name.
+        /// Whether the cluster leases an address from the LAN's DHCP server, under its own client identity.
         public var usesDHCP = true
-        /// The interface that the addresses belong on; nil for the one whose network they lie in.
+        /// The interface for the addresses; nil to use the one whose subnet contains them.
         public var interface: String?
         /// The VRRP priority, 1 to 254 (RFC 9568 §5.2.4).
         public var priority: UInt8 = 100
         /// The time between advertisements, in centiseconds, 1 to 4095 (RFC 9568 §5.2.7).
         public var interval: UInt16 = 2
-        /// Whether a node of a higher priority takes over from a healthy Active node.
+        /// Whether a higher-priority node takes over from a healthy Active node.
         public var preempt = false
-        /// How long a node of a higher priority waits after its start, or after a fault, before it takes over.
+        /// How long a higher-priority node waits after startup or a fault before it preempts.
         public var preemptDelay = Duration.zero
-        /// The VRID of the first address, 1 to 255 (RFC 9568 §5.2.3). In sealed mode each further address has the
-        /// next; in standard mode the addresses of one IP version share it, as in keepalived.
+        /// The VRID of the first address, 1 to 255 (RFC 9568 §5.2.3). In sealed mode each further address gets the next
+        /// VRID; in standard mode all addresses of one IP version share it, as in keepalived.
         public var routerID: UInt8 = 51
-        /// The form of the checksum that is sent in standard mode; both are accepted.
+        /// The checksum variant sent in standard mode; both are accepted.
         public var checksum = Checksum.pseudoHeader
-        /// Whether several addresses are spread over the healthy nodes.
+        /// Whether multiple addresses are distributed over the healthy nodes.
         public var spreadsAddresses = true
-        /// Whether all nodes answer for an address that one of them holds.
+        /// Whether load sharing is on: all nodes serve connections to an address that one of them holds.
         public var sharesLoad = true
-        /// What finds its node by itself.
+        /// The unit that load sharing assigns to a node.
         public var shareBy = ShareBy.visitor
-        /// How many new connections this node then takes beside the others: 1 to 100.
+        /// This node's relative share of new connections under load sharing, 1 to 100.
         public var weight: UInt8 = 1
         /// Whether the holder answers for the address with the virtual router's MAC address (RFC 9568 §7.3).
         public var usesVirtualMAC = false
-        /// Interfaces beside the address's own whose links the node must have, too.
+        /// Additional interfaces whose link state affects the election (see `trackWeight`).
         public var trackInterfaces: [String] = []
-        /// What a lost link of a tracked interface takes from the priority; 0 if it rules the node out.
+        /// The priority lost per tracked interface without a link; 0 makes the node ineligible instead.
         public var trackWeight: UInt8 = 0
-        /// The first label of the name that leads to the addresses by multicast DNS; nil for none.
+        /// The first label of the mDNS name for the floating addresses; nil to publish none.
         public var mdnsName: String? = "bramble"
 
-        /// That label, where there are addresses that a name could lead to.
+        /// `mdnsName`, or nil if there is no floating address to publish it for.
         public var publishedName: String? { usesDHCP || !addresses.isEmpty ? mdnsName : nil }
 
         /// Each address with the VRID of its virtual router.
@@ -103,145 +103,145 @@ public struct Configuration: Hashable, Sendable {
             }
         }
 
-        /// The VRID of the address that a DHCP server gives: the one after those that are named; nil if none is asked.
+        /// The VRID of the leased address, which follows those of the static addresses; nil without DHCP.
         public var leasedRouterID: UInt8? {
             usesDHCP ? UInt8(clamping: Int(routerID) + addresses.count) : nil
         }
     }
 
-    /// Programs of the user's that are run when this node's part changes. Each is a path and its arguments; empty for
-    /// none. No shell reads them.
+    /// The `[hooks]` section: user commands that run when this node's role changes. Each is a program path and its
+    /// arguments, run without a shell; empty for none.
     public struct Hooks: Hashable, Sendable {
-        /// Run when this node has become the leader of an address.
+        /// Runs when this node becomes the leader for an address.
         public var onLeader: [String] = []
-        /// Run when it waits behind another leader.
+        /// Runs when this node becomes a backup.
         public var onBackup: [String] = []
-        /// Run when it can hold the address no more.
+        /// Runs when this node can no longer hold the address.
         public var onFault: [String] = []
-        /// How long one may take before it is killed.
+        /// How long a hook may run before it is killed.
         public var timeout = Duration.seconds(10)
     }
 
-    /// The site.
+    /// The `[site]` section: the site's source directory and how it is served.
     public struct Site: Hashable, Sendable {
-        /// The directory that becomes the site's release.
+        /// The directory that is published as the site's release.
         public var directory = "/var/lib/bramble/site"
-        /// The page for addresses without a file, relative to the top of the site; empty for "404 Not Found".
+        /// The page served for paths without a file, relative to the site root; empty for "404 Not Found".
         public var fallback = ""
-        /// Whether folders without a first page show what is in them.
+        /// Whether directories without an index page get a directory listing.
         public var hasListings = false
     }
 
-    /// A part of the site that needs a name and a password.
+    /// A `[[protect]]` section: a part of the site that requires a user name and password.
     public struct ProtectedArea: Hashable, Sendable {
-        /// Where it begins; `/` is the whole site.
+        /// The path prefix; `/` protects the whole site.
         public var path = ""
-        /// The bcrypt hash of each user's password, by name. Never shown.
+        /// The bcrypt password hashes by user name. Never displayed.
         public var users: [String: String] = [:]
 
-        /// An area without users; give it some.
+        /// Creates an area; a valid one needs at least one user.
         public init(path: String = "", users: [String: String] = [:]) { (self.path, self.users) = (path, users) }
     }
 
-    /// The site of one host, beside the main one.
+    /// A `[sites."…"]` section: a host that has its own site instead of the main one.
     public struct VirtualHost: Hashable, Sendable {
-        /// The host.
+        /// The primary host name.
         public var host: HostName
-        /// Other names for it.
+        /// Additional host names for the same site.
         public var aliases: [HostName] = []
-        /// How the site is served; it has no directory.
+        /// How the site is served; `directory` is unused.
         public var site = Site()
 
-        /// A host without anything said of it.
+        /// Creates a virtual host with default settings.
         public init(_ host: HostName) { self.host = host }
     }
 
-    /// What becomes of a site that is pushed with git.
+    /// The `[git]` section: how a site pushed with git is built and published.
     public struct Git: Hashable, Sendable {
-        /// The branch that is published; empty for `main`, or for `master` where there is no `main`.
+        /// The branch to publish; empty for `main`, or `master` if there is no `main`.
         public var branch = ""
-        /// The folder that is published, as a path in the repository; empty for all of it.
+        /// The folder to publish, relative to the repository root; empty for the whole repository.
         public var folder = ""
-        /// The command that makes that folder, for a shell; empty for none.
+        /// The shell command that builds `folder`; empty for none.
         public var buildCommand = ""
-        /// How long that may take.
+        /// How long the build may take.
         public var buildTimeout = Duration.seconds(600)
     }
 
-    /// The web server.
+    /// The `[http]` section: the web server.
     public struct HTTP: Hashable, Sendable {
-        /// Its TCP port.
+        /// The TCP port.
         public var port: UInt16 = 80
-        /// The addresses that it listens on; empty for all.
+        /// The addresses to listen on; empty for all.
         public var addresses: [IPAddress] = []
-        /// How long requests in flight are given when the node is drained or stopped.
+        /// How long in-flight requests get to finish when the node drains or stops.
         public var drainTimeout = Duration.seconds(10)
-        /// The proxies that may say who the visitor is.
+        /// The proxies that are trusted to report the client's address.
         public var trustedProxies: [IPNetwork] = []
-        /// The proxies that may also tell apps which user has signed in.
+        /// The proxies that are also trusted to tell apps which user has signed in.
         public var signInProxies: [IPNetwork] = []
         /// Where requests are logged: `"off"`, `"journal"`, or the path of a file.
         public var accessLog = "off"
-        /// How a line of that log looks.
+        /// The format of the access log.
         public var logFormat = LogFormat.combined
-        /// Whether the log has only a part of each visitor's address.
+        /// Whether client addresses are truncated in the access log.
         public var truncatesLoggedAddresses = false
-        /// How much visitors may ask of the node.
+        /// The connection limits, size limits and timeouts for clients.
         public var limits = Limits()
-        /// Who sees the pages below `/.bramble/` that tell of the node and its cluster, and why a site is not served.
+        /// The clients that may see the node and cluster status under `/.bramble/`, and why a site is not served.
         public var statusAudience = Audience.local(extraNetworks: [])
-        /// Public names under which they may see them, besides those of the other settings.
+        /// Public host names that also serve the status pages, in addition to the names in other settings.
         public var statusNames: [HostName] = []
 
-        /// How a request is logged.
+        /// An access log format.
         public enum LogFormat: String, CaseIterable, Sendable {
-            /// As Apache and nginx do, and as GoAccess reads it.
+            /// The combined log format of Apache and nginx, which GoAccess reads.
             case combined
-            /// An object a line.
+            /// One JSON object per line.
             case json
         }
 
-        /// Some of those who can open the site.
+        /// The set of clients that may see the status pages.
         public enum Audience: Hashable, Sendable {
-            /// The node's own network, and these networks. Nobody who comes through a proxy.
+            /// The node's own network plus the given networks, excluding proxied requests.
             case local(extraNetworks: [IPNetwork])
-            /// Whoever can open the site.
+            /// Every client that can reach the site.
             case everyone
-            /// No one, not even on the node itself.
+            /// No client, not even on the node itself.
             case nobody
         }
     }
 
-    /// The status lights.
+    /// The `[lights]` section: the status lights.
     public struct Lights: Hashable, Sendable {
-        /// What shows the signals.
+        /// The device that shows the node's signal.
         public enum Output: String, CaseIterable, Sendable {
-            /// Wired lights if their lines have names, and the ACT light: what there is of them.
+            /// Whatever is available: GPIO LEDs if their lines are named, and the ACT LED.
             case auto
-            /// Wired lights.
+            /// LEDs wired to GPIO pins.
             case gpio
-            /// The ACT light of the board.
+            /// The board's ACT LED.
             case act
             /// Coloured dots on the terminal.
             case terminal
-            /// Nothing.
+            /// No output.
             case off
         }
 
-        /// What shows the signals.
+        /// The device that shows the node's signal.
         public var output = Output.auto
-        /// The hours in which they stay dark, and whether trouble is shown all the same; nil for none.
+        /// The hours in which the lights stay off, and whether faults still show; nil for none.
         public var quietHours: QuietHours?
     }
 
-    /// The log.
+    /// The `[log]` section.
     public struct Log: Hashable, Sendable {
-        /// How much is written.
+        /// A log level.
         public enum Level: String, CaseIterable, Sendable {
             case trace, debug, info, notice, warning, error, critical
         }
 
-        /// The least important level that is written.
+        /// The minimum level that is logged.
         public var level = Level.info
     }
 
@@ -274,6 +274,6 @@ public struct Configuration: Hashable, Sendable {
     /// `[log]`
     public var log = Log()
 
-    /// The defaults, for a node of this name.
+    /// Creates the default configuration for a node with the given name.
     public init(nodeName: String) { node = NodeSettings(name: nodeName) }
 }

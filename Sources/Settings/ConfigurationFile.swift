@@ -3,16 +3,16 @@ internal import LinuxPlatform
 
 /// A `bramble.toml` on disk.
 public struct ConfigurationFile: Hashable, Sendable {
-    /// Where it is looked for when nobody names a path, in this order.
+    /// The paths searched, in order, when no path is given.
     public static let defaultPaths = ["/boot/firmware/bramble.toml", "/etc/bramble/bramble.toml"]
-    /// The largest file that is read (bytes): a hundred times what anybody writes.
+    /// The maximum file size in bytes, far above any real configuration.
     public static let maxSize = 1 << 20
 
-    /// The path that was asked for; nil to look at the usual places.
+    /// The explicitly given path; nil to search the default paths.
     public let requestedPath: String?
     private let searchPaths: [String]
 
-    /// The file at `path`, or at the first usual place that has one.
+    /// Refers to the file at `path`, or else at the first default path that exists.
     public init(_ path: String? = nil) { self.init(path, searchPaths: Self.defaultPaths) }
 
     init(_ path: String?, searchPaths: [String]) {
@@ -20,12 +20,12 @@ public struct ConfigurationFile: Hashable, Sendable {
         self.searchPaths = searchPaths
     }
 
-    /// The path of the file; nil if there is none at the usual places.
+    /// The file's path; nil if none was given and no default path exists.
     public var path: String? {
         requestedPath ?? searchPaths.first { access($0, F_OK) == 0 }
     }
 
-    /// Reads and checks the file.
+    /// Reads and validates the file.
     public func read(hostName: String = ConfigurationFile.hostName) -> Configuration.LoadResult {
         do throws(ConfigurationProblem) {
             let (path, saved) = try contents()
@@ -35,7 +35,7 @@ public struct ConfigurationFile: Hashable, Sendable {
         }
     }
 
-    /// The file's path and text.
+    /// Reads the file and returns its path and decoded text.
     func contents() throws(ConfigurationProblem) -> (path: String, saved: EncodedText) {
         guard let path else {
             throw ConfigurationProblem(
@@ -54,7 +54,7 @@ public struct ConfigurationFile: Hashable, Sendable {
         return (path, saved)
     }
 
-    /// The name of this machine.
+    /// This machine's host name.
     public static var hostName: String {
         var name = [CChar](repeating: 0, count: 256)
         guard gethostname(&name, name.count - 1) == 0 else { return "" }

@@ -1,29 +1,29 @@
-/// One thing that is wrong in a configuration file: where, what, what is allowed, and what to do.
+/// An error or warning in a configuration file, with its location, the allowed values and a suggested fix.
 public struct ConfigurationProblem: Error, Hashable, Sendable, CustomStringConvertible {
-    /// How bad it is.
+    /// The severity of a problem.
     public enum Severity: String, Hashable, Sendable, Codable {
-        /// The file is refused.
+        /// The file is rejected.
         case error
-        /// The file is used, but something in it will not do what its writer wants.
+        /// The file is applied, but a setting won't have its intended effect.
         case warning
     }
 
-    /// How bad it is.
+    /// Whether the problem is an error or a warning.
     public let severity: Severity
-    /// The file, as it was named by whoever asked for it.
+    /// The file name, as the caller gave it.
     public let file: String
-    /// The line, counted from 1; nil if the problem has no place in the file.
+    /// The 1-based line number; nil if the problem has no location in the file.
     public let line: Int?
-    /// The key, such as `floating.interval`; nil if the problem is not about one.
+    /// The key, such as `floating.interval`; nil if the problem is not about a key.
     public let path: String?
-    /// The value as it stands in the file, for people; nil for a key that is missing, and always for secrets.
+    /// The value as written in the file, for display; nil for a missing key, and always for secrets.
     public let value: String?
-    /// What is wrong and what is allowed: a sentence without its full stop.
+    /// The problem and the allowed values, as a sentence without a full stop.
     public let message: String
-    /// What to do about it: whole sentences; nil if that is plain from the complaint.
+    /// The suggested fix, in full sentences; nil if it is obvious from `message`.
     public let advice: String?
 
-    /// A problem at a place.
+    /// Creates a problem at the given location.
     public init(
         _ severity: Severity = .error, file: String, line: Int? = nil, path: String? = nil, value: String? = nil,
         message: String, advice: String? = nil
@@ -37,7 +37,7 @@ public struct ConfigurationProblem: Error, Hashable, Sendable, CustomStringConve
         self.advice = advice
     }
 
-    /// One line for people, the same in logs and from `bramble check`:
+    /// The one-line message used by both the log and `bramble check`:
     /// `bramble.toml:12: [floating] interval = "5ms": must be 10 ms to 40.95 s`.
     public var description: String {
         var text = line.map { "\(file):\($0): " } ?? "\(file): "
@@ -52,7 +52,7 @@ public struct ConfigurationProblem: Error, Hashable, Sendable, CustomStringConve
     private var setting: String? {
         guard let path else { return nil }
         let name: String
-        // `protect[1].path` is a setting of the second [[protect]]: the line says which one.
+        // `protect[1].path` is in the second [[protect]]; the line number identifies it, so the index is dropped.
         if let table = path.split(separator: ".").first, table.last == "]", let bracket = table.firstIndex(of: "["),
             bracket > table.startIndex
         {

@@ -1,16 +1,16 @@
-/// Which of the hooks that a user may set.
+/// The events for which a user can configure a hook.
 public enum HookKind: String, CaseIterable, Sendable {
-    /// This node has become the leader of the address.
+    /// This node became the leader for the address.
     case leader
-    /// It stands behind another, or has stopped leading because a person said so.
+    /// This node became a backup, or stopped leading at an operator's request.
     case backup
-    /// It cannot hold the address now.
+    /// This node currently can't hold the address.
     case fault
 
-    /// The hook's key in the file.
+    /// The hook's key in `bramble.toml`.
     public var key: String { "on_\(rawValue)" }
 
-    /// The program of this hook with its arguments; empty for none.
+    /// Returns the hook's program and arguments; empty if it isn't configured.
     public func command(in hooks: Configuration.Hooks) -> [String] {
         switch self {
         case .leader: hooks.onLeader

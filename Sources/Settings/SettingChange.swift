@@ -1,12 +1,12 @@
-/// A setting that a reload has changed.
+/// A setting that differs after a reload.
 public struct SettingChange: Hashable, Sendable, CustomStringConvertible {
     /// The key, such as `floating.interval`.
     public let path: String
-    /// The value that was in force.
+    /// The previous value.
     public let oldValue: String
-    /// The value in the file.
+    /// The new value from the file.
     public let newValue: String
-    /// Whether it comes into force only when the daemon starts again.
+    /// Whether the change takes effect only after the daemon restarts.
     public let needsRestart: Bool
 
     /// `http.port: 80 -> 8080 (needs a restart)`.
@@ -16,11 +16,11 @@ public struct SettingChange: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension Configuration {
-    /// The settings that a newer configuration changes, in the order of the documentation.
+    /// Returns the settings that differ in `newer`, in the order of the documentation.
     public func changes(to newer: Configuration) -> [SettingChange] {
         let before = Dictionary(uniqueKeysWithValues: settings.map { ($0.path, $0.value) })
         let after = Dictionary(uniqueKeysWithValues: newer.settings.map { ($0.path, $0.value) })
-        // One of the two may lack a setting that has no value, as the interface of the floating addresses.
+        // Either side may omit an unset setting, such as `floating.interface`.
         let all = before.count > after.count ? settings : newer.settings
         return all.compactMap { setting in
             if setting.path == "protect", protect != newer.protect, before["protect"] == after["protect"] {

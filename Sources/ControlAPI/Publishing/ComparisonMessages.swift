@@ -1,25 +1,26 @@
 public import Releases
 public import Wire
 
-/// What a command says first that wants to see what is in releases: one JSON object on a line of its own.
+/// The first message of a command that compares or checks out releases, as one line of JSON.
 public struct ComparisonRequest: Codable, Hashable, Sendable {
-    /// The older release: its number, or the first digits of its ID; nil for the one before the current.
+    /// The older release's number or ID prefix; nil for the one before the current release.
     public var before: String?
-    /// The newer one; nil for the current one.
+    /// The newer release's number or ID prefix; nil for the current release.
     public var new: String?
-    /// The whole path of the folder that is to get the current release. All files of it come along then, open.
+    /// The absolute path of a folder to check the current release out into. If set, the daemon also passes a file
+    /// descriptor for each file.
     public var folder: String?
-    /// The host whose site is meant; nil for the main site.
+    /// The host whose site to use; nil for the main site.
     public var site: String?
-    /// Tells it from a site that is to be published.
+    /// Distinguishes this message from a `PublishRequest` on the same socket.
     private var compares: Bool?
-    /// The same for the site of a host: earlier daemons, which know only one site, don't understand it.
+    /// Replaces `compares` for a host's site, so that older single-site daemons reject the request.
     private var comparesHost: Bool?
 
-    /// Whether it is such a wish, and no other message.
+    /// Whether the decoded line really is a comparison request rather than another message.
     public var isComparison: Bool { compares == true || comparesHost == true }
 
-    /// All of it.
+    /// Creates a request.
     public init(
         before: String? = nil, new: String? = nil, folder: String? = nil, site: HostName? = nil
     ) {
@@ -31,33 +32,33 @@ public struct ComparisonRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The daemon's first word.
+/// The daemon's first reply to a `ComparisonRequest`.
 public struct ComparisonHeader: Codable, Hashable, Sendable {
-    /// What people call the older release, if there is one.
+    /// The display name of the older release, if there is one.
     public var before: String?
-    /// What they call the newer one.
+    /// The display name of the newer release.
     public var new: String?
-    /// Why there is nothing to see, and what to do.
+    /// The reason why the request was rejected, and what to do; nil on success.
     public var refusal: String?
 
-    /// All of it.
+    /// Creates a header.
     public init(before: String? = nil, new: String? = nil, refusal: String? = nil) {
         (self.before, self.new, self.refusal) = (before, new, refusal)
     }
 }
 
-/// What the daemon says of each file, a line each.
+/// A line that follows the `ComparisonHeader`: one per file, then a terminator.
 public enum ComparisonLine: Equatable {
-    /// What each of the two releases has at this path.
+    /// A path and its object in each of the two releases; nil where a release lacks the path.
     case file(path: String, before: ObjectID?, new: ObjectID?)
-    /// The rest can't be had, for this reason.
+    /// The remaining files can't be sent, for the given reason.
     case failed(String)
-    /// That was all of it. When a command has put it into the folder, it says so in the same way.
+    /// The end of the list. A command sends the same line back once it has written the files to the folder.
     case end
 
     private static let noObject = "-"
 
-    /// The line without its end.
+    /// The encoded line, without the newline.
     public var text: String {
         switch self {
         case .file(let path, let before, let new):
@@ -67,7 +68,7 @@ public enum ComparisonLine: Equatable {
         }
     }
 
-    /// Nil for a line that is none of these.
+    /// Parses a line; nil if it is malformed.
     public init?(_ text: String) {
         if text == "end" {
             self = .end

@@ -1,18 +1,18 @@
 public import Releases
 
-/// What a command says of a folder whose files it hands over, a line each. It is no JSON but for what is rare: a site may have
-/// a hundred thousand files.
+/// A line that a command sends while passing a folder's files to the daemon. Only the rare lines use JSON, because a
+/// site may have a hundred thousand files.
 public enum FolderUploadLine: Equatable {
-    /// A file at this path, which comes open with the line.
+    /// A file's path; its open file descriptor is passed with the line.
     case file(path: String)
-    /// Something that the site does without.
+    /// A file that is left out of the site.
     case skipped(SkippedFile)
-    /// All that came before is to be forgotten.
+    /// Discards all previous lines.
     case restart
-    /// That was all of it.
+    /// The end of the list.
     case end
 
-    /// The line without its end.
+    /// The encoded line, without the newline.
     public var text: String {
         get throws {
             switch self {
@@ -24,7 +24,7 @@ public enum FolderUploadLine: Equatable {
         }
     }
 
-    /// Nil for a line that is none of these.
+    /// Parses a line; nil if it is malformed.
     public init?(_ text: String) {
         if text.hasPrefix("file ") {
             self = .file(path: LineEscaping.unescape(text.dropFirst(5)))

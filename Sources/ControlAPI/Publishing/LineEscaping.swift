@@ -1,10 +1,10 @@
-/// Keeps a path on one line, whatever is in it.
+/// Escapes text so that it fits on one line of a line-based protocol.
 enum LineEscaping {
     private static let backslash = UInt8(ascii: "\\")
     private static let newline = UInt8(ascii: "\n")
     private static let carriageReturn = UInt8(ascii: "\r")
 
-    /// A path may have the end of a line in it.
+    /// Escapes backslashes, line feeds and carriage returns, all of which a path may contain.
     static func escape(_ path: String) -> String {
         guard path.utf8.contains(where: { [backslash, newline, carriageReturn].contains($0) }) else { return path }
         var escaped: [UInt8] = []

@@ -3,9 +3,9 @@ internal import LinuxPlatform
 public import Releases
 internal import Settings
 
-/// Why a site that came in can't be published: what happened and what to do, for whoever typed the command.
+/// User-facing messages that explain why a site can't be published and what to do.
 public enum PublishErrorMessage {
-    /// What is wrong with a site.
+    /// Returns the message for an import error.
     public static func text(_ error: ImportError) -> String { "\(reason(error)) \(nothingPublished)" }
 
     private static func reason(_ error: ImportError) -> String {
@@ -21,7 +21,7 @@ public enum PublishErrorMessage {
         return "\(summary). \(advice(error))"
     }
 
-    /// What is wrong with an archive.
+    /// Returns the message for an archive error.
     public static func text(_ error: ArchiveError) -> String {
         let reason =
             switch error {
@@ -46,13 +46,13 @@ public enum PublishErrorMessage {
         return "\(reason) \(nothingPublished)"
     }
 
-    /// Why a guard stands against a site.
+    /// Returns the message for a failed safety check.
     public static func text(_ failedCheck: IncompleteSiteReason) -> String {
         let text = "\(failedCheck)"
         return text.prefix(1).uppercased() + text.dropFirst()
     }
 
-    /// Nobody sees anything of a site that was refused.
+    /// The closing sentence that tells the user that the live site is unchanged.
     public static let nothingPublished = "Nothing was published."
 
     private static func advice(_ error: ImportError) -> String {

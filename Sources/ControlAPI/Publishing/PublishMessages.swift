@@ -2,25 +2,25 @@ public import Releases
 internal import Settings
 public import Wire
 
-/// How a person wants a site published.
+/// The user's options for publishing a site.
 public struct PublishOptions: Codable, Hashable, Sendable {
-    /// Whether it is to be published although a guard would refuse it.
+    /// Whether to publish even if a safety check would reject the site.
     public var isForced: Bool
-    /// Whether nobody has named a folder, so that it is the node's own site folder: that may be older than what is live.
+    /// Whether no folder was named, so the source is the node's own site folder, which may be older than the live site.
     public var isFolder: Bool
-    /// The whole path of the folder that it comes from, if it comes from one.
+    /// The absolute path of the source folder, if the source is a folder.
     public var path: String?
-    /// Whether only those are to see it who have its address; nil if not.
+    /// True for a draft, which only people with its URL can see; otherwise nil.
     public var isDraft: Bool?
-    /// Where it comes from, for the list of releases: "folder public on oak".
+    /// The source as shown in the release list: "folder public on oak".
     public var origin: String
-    /// The host whose site it is to be; nil for the main site.
+    /// The host to publish the site for; nil for the main site.
     public var site: String?
 
-    /// The longest origin that is kept, in characters.
+    /// The maximum stored length of `origin`, in characters.
     public static let maxOriginLength = 200
 
-    /// A wish for a site that comes from `origin`.
+    /// Creates options for a site that comes from `origin`.
     public init(
         isForced: Bool = false, isFolder: Bool = false, path: String? = nil, isDraft: Bool = false, origin: String,
         site: HostName? = nil
@@ -34,39 +34,39 @@ public struct PublishOptions: Codable, Hashable, Sendable {
     }
 }
 
-/// How far a site is on its way to the visitors.
+/// The progress of publishing a site.
 public struct PublishProgress: Codable, Hashable, Sendable {
-    /// What is being done.
+    /// A phase of publishing.
     public enum Step: String, Codable, Hashable, Sendable {
-        /// Its files come into this node's store.
+        /// The files are being imported into this node's object store.
         case reading
-        /// Nodes have all of it.
+        /// The nodes are receiving the complete release.
         case staged
-        /// Nodes serve it.
+        /// The nodes are switching to the release.
         case live
     }
 
-    /// What is being done.
+    /// The current phase.
     public var step: Step
-    /// How many files or nodes have it behind them.
+    /// The number of files or nodes that have completed the phase.
     public var done: Int
-    /// Of how many; nil where that is not known yet.
+    /// The total number of files or nodes; nil while unknown.
     public var total: Int?
 
-    /// So many files are in the store.
+    /// Reports the number of files imported so far.
     public static func reading(files: Int) -> PublishProgress { PublishProgress(step: .reading, done: files) }
 
-    /// So many nodes have all of it.
+    /// Reports the number of nodes that have the complete release.
     public static func staged(nodes: Int, of total: Int) -> PublishProgress {
         PublishProgress(step: .staged, done: nodes, total: total)
     }
 
-    /// So many nodes serve it.
+    /// Reports the number of nodes that serve the release.
     public static func live(nodes: Int, of total: Int) -> PublishProgress {
         PublishProgress(step: .live, done: nodes, total: total)
     }
 
-    /// One line for people.
+    /// A one-line progress message.
     public var text: String {
         let all = total ?? done
         return switch step {
@@ -77,36 +77,36 @@ public struct PublishProgress: Codable, Hashable, Sendable {
     }
 }
 
-/// What became of a site that was to be published.
+/// The result of an attempt to publish a site.
 public struct PublishOutcome: Codable, Hashable, Sendable {
-    /// The release's number, by which people call it.
+    /// The release number shown to users.
     public var number: UInt64?
     /// The release's ID.
     public var release: String?
-    /// How many nodes have it.
+    /// The number of nodes that have the release.
     public var nodes: Int?
-    /// The nodes that don't serve it yet, and why; nil if there are none.
+    /// The nodes that don't serve the release yet, each with the reason; nil if there are none.
     public var missing: [String]?
-    /// Whether it was live before; nil if not.
+    /// True if the release was already live; otherwise nil.
     public var unchanged: Bool?
-    /// The address at which a draft can be seen; nil if it is none.
+    /// The draft's URL; nil if the release isn't a draft.
     public var draft: String?
-    /// Why it was not published, and what to do, for people; nil if it was.
+    /// The reason why the site wasn't published, and what to do; nil on success.
     public var refusal: String?
-    /// The host whose site it is; nil for the main site.
+    /// The host that the site belongs to; nil for the main site.
     public var site: String?
-    /// What is wrong with the node, if the refusal isn't the site's fault.
+    /// The node's fault, if the rejection wasn't caused by the site.
     public var fault: Fault?
 
     /// Why a node couldn't store a site.
     public enum Fault: String, Codable, Sendable {
-        /// Its disk is full.
+        /// The disk is full.
         case noSpace = "no_space"
-        /// Its disk has failed.
+        /// The disk has failed.
         case storage
     }
 
-    /// It is live on so many nodes.
+    /// Makes the outcome for a release that is live on `nodes` nodes.
     public static func published(
         number: UInt64, release: ReleaseID, nodes: Int, missing: [String] = [], isUnchanged: Bool = false
     ) -> PublishOutcome {
@@ -115,33 +115,33 @@ public struct PublishOutcome: Codable, Hashable, Sendable {
             unchanged: isUnchanged ? true : nil)
     }
 
-    /// It is a draft on so many nodes, and can be seen at this address.
+    /// Makes the outcome for a draft that is on `nodes` nodes and visible at `address`.
     public static func draft(_ release: ReleaseID, at address: String, nodes: Int, missing: [String]) -> PublishOutcome
     {
         PublishOutcome(
             release: release.description, nodes: nodes, missing: missing.isEmpty ? nil : missing, draft: address)
     }
 
-    /// It was not published, because of this.
+    /// Makes the outcome for a site that was rejected.
     public static func rejected(_ reason: String, fault: Fault? = nil) -> PublishOutcome {
         PublishOutcome(refusal: reason, fault: fault)
     }
 }
 
-/// The end of it, with what people should know of the site.
+/// The final report of publishing: the outcome plus the site's size, skipped files and warnings.
 public struct PublishReport: Codable, Hashable, Sendable {
-    /// What became of it.
+    /// The result of publishing.
     public var outcome: PublishOutcome
-    /// How many files it has.
+    /// The number of files in the site.
     public var files: Int?
-    /// The sum of their sizes in bytes.
+    /// The total size of the files, in bytes.
     public var bytes: UInt64?
-    /// What it does without.
+    /// The files that were left out of the site.
     public var leftOut: SkippedFilesStatus?
-    /// What people should know although all went well.
+    /// Warnings that didn't prevent publishing.
     public var warnings: [String]?
 
-    /// All of it.
+    /// Creates a report.
     public init(
         outcome: PublishOutcome, files: Int? = nil, bytes: UInt64? = nil, leftOut: SkippedFilesStatus? = nil,
         warnings: [String]? = nil
@@ -159,44 +159,45 @@ public struct PublishReport: Codable, Hashable, Sendable {
     }
 }
 
-/// What the daemon says: one JSON object on a line of its own.
+/// A message from the daemon during publishing, as one line of JSON.
 public struct PublishReply: Codable, Hashable, Sendable {
-    /// How far it is.
+    /// A progress update.
     public var progress: PublishProgress?
-    /// The last line.
+    /// The final report, set only in the last message.
     public var report: PublishReport?
 
-    /// All of it.
+    /// Creates a reply.
     public init(progress: PublishProgress? = nil, report: PublishReport? = nil) {
         (self.progress, self.report) = (progress, report)
     }
 }
 
-/// What a command says first: one JSON object on a line of its own. The folder or the archive comes with it, open.
+/// The first message of a command that publishes, as one line of JSON. The file descriptor of the folder or archive is
+/// passed with it.
 public struct PublishRequest: Codable, Hashable, Sendable {
-    /// How the site comes.
+    /// The form in which the site is transferred.
     public enum Source: String, Codable, Hashable, Sendable {
-        /// ``FolderUploadLine``s follow.
+        /// A folder; ``FolderUploadLine`` messages follow.
         case folder
-        /// The daemon reads it by itself.
+        /// An archive, which the daemon reads itself.
         case archive
-        /// The same for the site of a host. Earlier daemons, which know only one site, refuse it.
+        /// The variants for a host's site, so that older single-site daemons reject the request.
         case hostFolder = "host_folder"
         case hostArchive = "host_archive"
 
         fileprivate var hostVariant: Source { self == .folder ? .hostFolder : .hostArchive }
     }
 
-    /// How the site comes.
+    /// The form in which the site is transferred.
     public var source: Source
-    /// What people call it.
+    /// The display name of the folder or archive.
     public var name: String
-    /// How it is to be published.
+    /// The publishing options.
     public var wish: PublishOptions
-    /// Whether it's a folder without a first page, which may be refused before all of it is read.
+    /// Whether the folder has no index page, so that the daemon can reject it before reading all files.
     public var lacksFirstPage: Bool?
 
-    /// All of it.
+    /// Creates a request; the source becomes its host variant if the options name a site.
     public init(source: Source, name: String, options: PublishOptions, lacksFirstPage: Bool? = nil) {
         self.source = options.site == nil ? source : source.hostVariant
         self.name = name

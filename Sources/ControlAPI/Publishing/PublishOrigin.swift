@@ -2,9 +2,9 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Settings
 
-/// Where a site comes from, in words for the list of releases.
+/// Describes a site's source for the release list.
 public enum PublishOrigin {
-    /// `folder public on oak`, `archive site.zip on oak`, or for `-` `archive sent to oak`.
+    /// Returns `folder public on oak`, `archive site.zip on oak`, or for `-` (stdin) `archive sent to oak`.
     public static func describe(_ site: String) -> String {
         let host = ConfigurationFile.hostName
         if site == "-" { return "archive sent to \(host)" }
@@ -13,7 +13,7 @@ public enum PublishOrigin {
         return "\(isFolder ? "folder" : "archive") \(lastComponent(of: site)) on \(host)"
     }
 
-    /// The last part of a path. For `.`, that is the name of the folder that it stands for.
+    /// Returns the last component of the resolved path, so that `.` gives the folder's real name.
     private static func lastComponent(of path: String) -> String {
         let resolved = RealPath.resolve(path)
         return resolved.split(separator: "/").last.map(String.init) ?? resolved

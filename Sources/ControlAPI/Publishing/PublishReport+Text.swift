@@ -2,7 +2,7 @@ public import Releases
 internal import Settings
 
 extension PublishReport {
-    /// What became of a site; nil where none has come.
+    /// Creates a report from an outcome and the imported site, which is nil if nothing was imported.
     public init(_ outcome: PublishOutcome, of site: ImportedSite?) {
         self.init(outcome: outcome)
         guard let site else { return }
@@ -11,7 +11,7 @@ extension PublishReport {
         warnings = site.warnings.map(\.description)
     }
 
-    /// What was published, and what people should know of it: a sentence or two a line. A refusal is not in it.
+    /// The lines to print: what was published, then any warnings. Empty if the site was rejected.
     public var text: [String] {
         guard outcome.refusal == nil else { return [] }
         var lines = [summary]

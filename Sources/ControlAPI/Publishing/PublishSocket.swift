@@ -1,6 +1,6 @@
-/// Where sites are handed to the daemon.
+/// The Unix socket over which commands pass sites to the daemon.
 public enum PublishSocket {
-    /// The path of the one that belongs to the daemon with this control socket: `/run/bramble/publish.sock`.
+    /// Returns the publish socket's path for a daemon's control socket, by default `/run/bramble/publish.sock`.
     public static func path(forControlSocket control: String) -> String {
         let defaultName = "control.sock"
         guard control == defaultName || control.hasSuffix("/" + defaultName) else { return control + ".publish" }

@@ -1,16 +1,16 @@
-/// An app and its copies, as one node sees them.
+/// The status of an app and its instances, as one node sees them.
 public struct AppStatus: Codable, Hashable, Sendable {
-    /// The app on one node, or a server outside the cluster that answers for it.
+    /// The app's instance on one node, or a backup server outside the cluster.
     public struct Instance: Codable, Hashable, Sendable {
-        /// What a copy does.
+        /// Whether an instance receives requests.
         public enum State: String, Codable, Sendable {
-            /// It gets requests.
+            /// Healthy and receiving requests.
             case up
-            /// It gets none, because something is wrong with it.
+            /// Unhealthy and receiving no requests.
             case down
-            /// It is out of service, alone or with its node.
+            /// Drained, either on its own or with its node.
             case draining
-            /// It gets requests only if no copy can answer.
+            /// Receives requests only if no instance in the cluster can serve them.
             case backup
         }
 
@@ -18,30 +18,30 @@ public struct AppStatus: Codable, Hashable, Sendable {
         public var node: String
         /// The node's name, or the server's address.
         public var name: String
-        /// What it does.
+        /// The current state.
         public var state: State
-        /// For how long that has been so, in seconds.
+        /// The time in the current state, in seconds.
         public var sinceSeconds: UInt64
-        /// What is wrong; nil if nothing is.
+        /// The instance's problem; nil if there is none.
         public var problem: String?
-        /// How many requests of this node's visitors it has been given.
+        /// The number of requests that this node has forwarded to the instance.
         public var requests: UInt64 = 0
-        /// How many of them it hasn't answered.
+        /// The number of those requests that failed.
         public var failures: UInt64 = 0
-        /// How many it is answering now, for the visitors of all nodes.
+        /// The number of requests in flight at the instance, from all nodes.
         public var underWay = 0
-        /// The first digits of its program's release, if that was published; nil if not.
+        /// The ID prefix of the running program's release; nil if the program wasn't published.
         public var release: String?
-        /// The same of a release that didn't answer its check there; nil for none.
+        /// The ID prefix of a release that failed its health check on this instance; nil for none.
         public var refusedRelease: String?
-        /// What it did in the last hour for the visitors of all nodes; nil if an earlier version says this.
+        /// The statistics of the last hour, summed over all nodes; nil from an older version.
         public var hour: AppTrafficStats?
-        /// The same for the last ten seconds.
+        /// The statistics of the last ten seconds.
         public var now: AppTrafficStats?
-        /// True if its node is off or can't be reached; else nil.
+        /// True if the instance's node is off or unreachable; otherwise nil.
         public var absent: Bool?
 
-        /// A copy that has done nothing yet.
+        /// Creates an instance without statistics.
         public init(node: String, name: String, state: State, sinceSeconds: UInt64, problem: String? = nil) {
             (self.node, self.name, self.state) = (node, name, state)
             (self.sinceSeconds, self.problem) = (sinceSeconds, problem)
@@ -55,30 +55,30 @@ public struct AppStatus: Codable, Hashable, Sendable {
         }
     }
 
-    /// Its name in the settings.
+    /// The app's name in the configuration.
     public var name: String
-    /// Where visitors find it: paths and hosts.
+    /// The paths and hosts routed to the app.
     public var places: [String]
-    /// The port at which it listens on each node.
+    /// The port that the app listens on, on each node.
     public var port: UInt16
-    /// Its copies, by the names of their nodes, and then the servers that answer if none of them can.
+    /// The instances sorted by node name, followed by the backup servers.
     public var copies: [Instance]
-    /// The first digits of the release that all nodes are to run; nil if nobody has published a program.
+    /// The ID prefix of the release that all nodes should run; nil if no program was published.
     public var release: String?
-    /// The releases of its program, the current one first; nil if there are none.
+    /// The program's releases, the current one first; nil if there are none.
     public var releases: [ReleaseStatus]?
-    /// Nodes whose settings don't have the app; nil if there are none.
+    /// The nodes whose configuration lacks the app; nil if there are none.
     public var missing: [String]?
-    /// How many requests wait on all nodes until a copy has room for them.
+    /// The number of requests queued on all nodes for an instance with free capacity.
     public var waiting: Int?
-    /// How many requests a copy gets at once from each node; nil if there is no limit.
+    /// The maximum number of concurrent requests from each node to one instance; nil for no limit.
     public var limit: Int?
-    /// What all copies and backups did together in the last hour; nil if an earlier version says this.
+    /// The statistics of the last hour for all instances and backups; nil from an older version.
     public var hour: AppTrafficStats?
-    /// The same for the last ten seconds.
+    /// The statistics of the last ten seconds.
     public var now: AppTrafficStats?
 
-    /// All of it.
+    /// Creates a status without releases and statistics.
     public init(name: String, places: [String], port: UInt16, copies: [Instance], waiting: Int? = nil) {
         (self.name, self.places, self.port) = (name, places, port)
         (self.copies, self.waiting) = (copies, waiting)

@@ -1,72 +1,72 @@
-/// What an app or one of its copies did in some time, for the visitors of all nodes.
+/// Traffic statistics of an app or one of its upstreams over a time window, summed over all nodes.
 public struct AppTrafficStats: Codable, Hashable, Sendable {
-    /// Requests that were given to it.
+    /// Requests forwarded.
     public var requests: UInt64 = 0
-    /// Those that it hasn't answered, or only in part.
+    /// Requests that got no response or an incomplete one.
     public var failures: UInt64 = 0
-    /// Failed requests that were sent again to another copy.
+    /// Failed requests that were retried on another upstream.
     public var repeated: UInt64 = 0
-    /// Requests whose visitor left before the answer's end.
+    /// Requests whose client disconnected before the response ended.
     public var abandoned: UInt64 = 0
-    /// Answers with the status 101, as for WebSockets.
+    /// Responses with status 101, such as WebSocket upgrades.
     public var upgrades: UInt64 = 0
-    /// Answers with a status from 200 to 299.
+    /// Responses with a 2xx status.
     public var successes: UInt64 = 0
-    /// Answers with a status from 300 to 399.
+    /// Responses with a 3xx status.
     public var redirects: UInt64 = 0
-    /// Answers with a status from 400 to 499.
+    /// Responses with a 4xx status.
     public var clientErrors: UInt64 = 0
-    /// Answers with a status of 500 or more.
+    /// Responses with a status of 500 or more.
     public var errors: UInt64 = 0
-    /// Bytes of requests' bodies.
+    /// Request body bytes.
     public var receivedBytes: UInt64 = 0
-    /// Bytes of answers' bodies.
+    /// Response body bytes.
     public var sentBytes: UInt64 = 0
-    /// Connections that were made to it.
+    /// Upstream connections opened.
     public var connections: UInt64 = 0
-    /// Attempts to connect that failed.
+    /// Failed connection attempts.
     public var failedConnections: UInt64 = 0
-    /// Requests that had to wait in line. Only a whole app has any.
+    /// Requests that had to wait in the queue. Counted per app, not per upstream.
     public var queued: UInt64 = 0
-    /// Requests that no copy could take. Only a whole app has any.
+    /// Requests rejected because no upstream could take them. Counted per app, not per upstream.
     public var turnedAway: UInt64 = 0
-    /// Requests that lacked a password. Only a whole app has any.
+    /// Requests denied for lack of a password. Counted per app, not per upstream.
     public var denied: UInt64 = 0
-    /// Health checks.
+    /// Health checks run.
     public var checks: UInt64 = 0
-    /// Those that failed.
+    /// Failed health checks.
     public var failedChecks: UInt64 = 0
-    /// How often it went down.
+    /// Transitions from up to down.
     public var outages: UInt64 = 0
-    /// For how long it was down.
+    /// Total downtime in seconds.
     public var downSeconds: UInt64 = 0
-    /// Half of the answers began within this time; nil if there was none.
+    /// The median time to the start of a response; nil without responses.
     public var medianMilliseconds: Double?
-    /// The same for 95 of a hundred.
+    /// The 95th percentile of the time to the start of a response.
     public var p95Milliseconds: Double?
-    /// The same for 99 of a hundred.
+    /// The 99th percentile of the time to the start of a response.
     public var p99Milliseconds: Double?
-    /// How long those in line waited, on average.
+    /// The mean waiting time of queued requests.
     public var queueMilliseconds: Double?
-    /// How long it took to connect, on average.
+    /// The mean time to connect.
     public var connectMilliseconds: Double?
-    /// How long it took until an answer had ended, on average.
+    /// The mean time to the end of a response.
     public var totalMilliseconds: Double?
-    /// How long a check took, on average.
+    /// The mean duration of a health check.
     public var checkMilliseconds: Double?
-    /// Requests a second; only for the last ten seconds.
+    /// Requests per second; only in the ten-second window.
     public var perSecond: Double?
-    /// The most that these were; only for the hour.
+    /// The peak of `perSecond`; only in the one-hour window.
     public var mostPerSecond: Double?
-    /// The most requests that it was answering at once; only for the hour.
+    /// The peak number of in-flight requests; only in the one-hour window.
     public var mostUnderWay: Int?
-    /// The most that waited at once; only for a whole app's hour.
+    /// The peak queue length; only in a whole app's one-hour window.
     public var mostWaiting: Int?
 
-    /// Nothing happened.
+    /// Creates empty statistics.
     public init() {}
 
-    /// How often a visitor saw an error.
+    /// The errors that clients saw: failures that weren't retried, 5xx responses and rejected requests.
     public var clientVisibleErrors: UInt64 { (failures - min(failures, repeated)) &+ errors &+ turnedAway }
 
     enum CodingKeys: String, CodingKey {

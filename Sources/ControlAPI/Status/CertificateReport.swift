@@ -1,41 +1,41 @@
-/// The certificate that visitors get, as `bramble certificate --json` prints it. Times are in seconds since 1970.
+/// The certificate that clients get, as `bramble certificate --json` prints it. Times are Unix time in seconds.
 public struct CertificateReport: Codable, Hashable, Sendable {
     /// Where a certificate comes from.
     public enum Source: String, Codable, Sendable {
-        /// The cluster's own authority.
+        /// The cluster's own CA.
         case cluster
-        /// The files that the settings name.
+        /// The files named in the configuration.
         case files
-        /// An ACME issuer.
+        /// An ACME server.
         case acme
     }
 
-    /// A name in the settings that has failed.
+    /// A configured name for which issuance failed.
     public struct FailedName: Codable, Hashable, Sendable {
-        /// The name.
+        /// The host name.
         public var name: String
-        /// What the issuer says.
+        /// The ACME server's error message.
         public var error: String
 
-        /// A name with its error.
+        /// Creates an entry for a name and its error.
         public init(name: String, error: String) { (self.name, self.error) = (name, error) }
     }
 
-    /// Where it comes from.
+    /// The certificate's source.
     public var source: Source
-    /// The names that it's valid for; none while there is no certificate.
+    /// The names that the certificate is valid for; empty while there is no certificate.
     public var names: [String]
-    /// The ACME directory, or who has signed the files' certificate.
+    /// The ACME directory URL, or the issuer of a certificate from files.
     public var issuer: String?
-    /// When it expires.
+    /// The expiry time.
     public var expires: Int64?
-    /// When the nodes ask the issuer next; nil while they do, or if this node doesn't know the time.
+    /// The time of the next ACME attempt; nil during an attempt, or if this node's clock isn't set.
     public var nextAttempt: Int64?
-    /// Whether they are asking now.
+    /// Whether an ACME attempt is in progress.
     public var isRenewing = false
-    /// Why the last attempt has failed; nil if it hasn't.
+    /// The error of the last attempt; nil if it didn't fail.
     public var lastError: String?
-    /// The names that have failed at it.
+    /// The names that failed in the last attempt.
     public var failedNames: [FailedName] = []
 
     enum CodingKeys: String, CodingKey {
@@ -46,7 +46,7 @@ public struct CertificateReport: Codable, Hashable, Sendable {
         case failedNames = "failed_names"
     }
 
-    /// A certificate without any attempts.
+    /// Creates a report without ACME attempt details.
     public init(_ source: Source, names: [String], issuer: String?, expires: Int64?) {
         (self.source, self.names, self.issuer, self.expires) = (source, names, issuer, expires)
     }

@@ -1,21 +1,21 @@
 public import NodeCore
 public import Wire
 
-/// Something that is wrong between a node and others.
+/// A problem between a node and other nodes.
 public struct ClusterProblemStatus: Codable, Hashable, Sendable {
     /// `isolated`, `duplicate_identity`, `member_dead`, `member_hung`, `udp_blocked`, `one_way`, `mtu`, `key_changed`,
     /// `other_key`, `dropped_key`, `forged`, `other_version` or `other_site`.
     public var kind: String
-    /// The ID of the member that it is about, if it is about one.
+    /// The ID of the affected member, if any.
     public var memberID: String?
-    /// The name of that member.
+    /// The name of the affected member.
     public var memberName: String?
-    /// What happened, and what to do.
+    /// The problem and how to fix it.
     public var text: String
-    /// For how long it has been so, in seconds.
+    /// The time since the problem began, in seconds.
     public var sinceSeconds: UInt64
 
-    /// The report of a trouble at `now`; `names` are those of the members.
+    /// Creates the status of a problem at `now`. `names` maps node IDs to member names.
     public init(_ report: NodeSnapshot.ProblemReport, _ names: [NodeID: String], at now: Instant) {
         kind = report.problem.name
         memberID = report.problem.node.map { "\($0)" }

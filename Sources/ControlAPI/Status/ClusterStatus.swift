@@ -1,13 +1,13 @@
 /// The cluster as one node sees it.
 public struct ClusterStatus: Codable, Hashable, Sendable {
-    /// The fingerprint of the key that seals what is said to all; nil without a key.
+    /// The fingerprint of the key that seals messages to all nodes; nil without a key.
     public var keyFingerprint: String?
-    /// The keys, and who has which; nil without a key.
+    /// The cluster keys and which members have them; nil without a key.
     public var keys: KeyStatus?
-    /// All members that are known, this node included, by ID.
+    /// All known members including this node, sorted by ID.
     public var members: [MemberStatus]
 
-    /// All of it.
+    /// Creates a cluster status.
     public init(
         keyFingerprint: String? = nil, members: [MemberStatus]
     ) {
@@ -23,37 +23,37 @@ public struct ClusterStatus: Codable, Hashable, Sendable {
 
 /// A member of the cluster.
 public struct MemberStatus: Codable, Hashable, Sendable {
-    /// SWIM's words for whether a member lives.
+    /// A member's SWIM liveness state.
     public enum State: String, Codable, Sendable {
         case alive, suspect, dead, left
     }
 
-    /// Its ID: 32 hexadecimal digits.
+    /// The node ID: 32 hexadecimal digits.
     public var id: String
-    /// Its name for people.
+    /// The node's display name.
     public var name: String
-    /// Where it is heard from, such as `192.168.1.21:7373`.
+    /// The source address of the member's datagrams, such as `192.168.1.21:7373`.
     public var address: String
-    /// Whether it lives.
+    /// The liveness state.
     public var state: State
-    /// How long it has been in this state, in seconds.
+    /// The time in the current state, in seconds.
     public var sinceSeconds: UInt64
-    /// Whether it says that it may serve.
+    /// Whether the member reports that it is able to serve.
     public var isServing: Bool
-    /// Whether it has been taken out of service.
+    /// Whether the member is drained.
     public var isDraining: Bool
-    /// Whether it is still answering visitors, although it is out of service; nil if not, or from a version that doesn't tell.
+    /// True if the member is drained but still serving clients; nil otherwise, or from an older version.
     public var isFinishing: Bool?
-    /// The first digits of the release that it serves; nil if it has none.
+    /// The ID prefix of the release that the member serves; nil if it has none.
     public var release: String?
-    /// The number of that release; nil where nobody has published, or the member is of a version that does not tell.
+    /// That release's number; nil if nothing was published, or from an older version.
     public var releaseNumber: UInt64?
-    /// Whether it gets its releases from the others; nil from a version that does not tell.
+    /// Whether the member takes part in release replication; nil from an older version.
     public var sharesSite: Bool?
-    /// Whether it is the node that answers.
+    /// Whether the member is the reporting node.
     public var isSelf: Bool
 
-    /// All of it.
+    /// Creates a member status.
     public init(
         id: String, name: String, address: String, state: State, sinceSeconds: UInt64, isServing: Bool,
         isDraining: Bool, release: String? = nil, isSelf: Bool

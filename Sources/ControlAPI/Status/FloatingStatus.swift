@@ -9,18 +9,18 @@ public struct FloatingStatus: Codable, Hashable, Sendable {
         case active = "Active"
     }
 
-    /// A change of state.
+    /// A VRRP state transition.
     public struct Transition: Codable, Hashable, Sendable {
-        /// The state before.
+        /// The previous state.
         public var from: State
-        /// The state after.
+        /// The new state.
         public var to: State
-        /// Why, for people.
+        /// The user-facing reason.
         public var reason: String
-        /// How long ago, in seconds.
+        /// The time since the transition, in seconds.
         public var agoSeconds: UInt64
 
-        /// All of it.
+        /// Creates a transition.
         public init(
             from: State, to: State, reason: String, agoSeconds: UInt64
         ) {
@@ -36,26 +36,26 @@ public struct FloatingStatus: Codable, Hashable, Sendable {
         }
     }
 
-    /// The address.
+    /// The floating address.
     public var address: String
-    /// The VRID of its virtual router (RFC 9568 §5.2.3).
+    /// The VRID of the address's virtual router (RFC 9568 §5.2.3).
     public var routerID: UInt8
-    /// This node's state in it.
+    /// This node's VRRP state for the address.
     public var state: State
-    /// The node that holds it; nil if none is heard.
+    /// The ID of the node that holds the address; nil if no advertisements arrive from one.
     public var holderID: String?
-    /// The name of that node.
+    /// The holder's name.
     public var holderName: String?
-    /// Where the machine is that holds it, if no member is known to have that address: in standard mode.
+    /// The holder's own address if it isn't a known member, which happens in standard mode.
     public var holderAddress: String?
-    /// The priority that this node has in it now.
+    /// This node's current VRRP priority for the address.
     public var priority: UInt8
     /// The time between advertisements, in milliseconds.
     public var intervalMilliseconds: UInt32
-    /// The last changes of this node's state, newest last.
+    /// This node's recent state transitions, newest last.
     public var transitions: [Transition]
 
-    /// All of it.
+    /// Creates a floating address status.
     public init(
         address: String, routerID: UInt8, state: State, holderID: String? = nil, holderName: String? = nil,
         holderAddress: String? = nil, priority: UInt8, intervalMilliseconds: UInt32, transitions: [Transition]
@@ -71,10 +71,10 @@ public struct FloatingStatus: Codable, Hashable, Sendable {
         self.transitions = transitions
     }
 
-    /// Whether somebody of the group is heard to hold it.
+    /// Whether any router in the group is known to hold the address.
     public var isHeld: Bool { holderID != nil || holderAddress != nil }
 
-    /// Whether this text is the address, in whatever way it is written.
+    /// Returns whether `text` is this address in any notation.
     public func hasAddress(_ text: String) -> Bool { IPAddress(text).map { $0 == IPAddress(address) } ?? false }
 
     enum CodingKeys: String, CodingKey {

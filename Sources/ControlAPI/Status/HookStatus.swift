@@ -1,17 +1,17 @@
-/// One of a node's hooks: what it is and what it did.
+/// A configured hook and its run statistics.
 public struct HookStatus: Codable, Hashable, Sendable {
-    /// Which one: `on_leader`, `on_backup` or `on_fault`.
+    /// The hook's key: `on_leader`, `on_backup` or `on_fault`.
     public var hook: String
     /// The program and its arguments.
     public var command: [String]
-    /// How often it was run.
+    /// The number of runs.
     public var runs: UInt64
-    /// How many of these runs failed.
+    /// The number of failed runs.
     public var failures: UInt64
-    /// What came of the last run; nil before the first.
+    /// The result of the last run; nil before the first.
     public var last: LastRun?
 
-    /// All of it.
+    /// Creates a hook status.
     public init(hook: String, command: [String], runs: UInt64, failures: UInt64, last: LastRun? = nil) {
         self.hook = hook
         self.command = command
@@ -20,20 +20,20 @@ public struct HookStatus: Codable, Hashable, Sendable {
         self.last = last
     }
 
-    /// What came of a run.
+    /// The result of a hook's last run.
     public struct LastRun: Codable, Hashable, Sendable {
-        /// The floating address that it was about.
+        /// The floating address that triggered the run.
         public var address: String
         /// `success`, `exit_status`, `signal`, `timed_out`, `not_found`, `not_executable` or `not_started`.
         public var result: String
-        /// The same for people, in a sentence.
+        /// The result as a user-facing sentence.
         public var text: String
-        /// How long it took, in milliseconds.
+        /// The run's duration, in milliseconds.
         public var milliseconds: UInt64
-        /// How long ago it ended, in seconds.
+        /// The time since the run ended, in seconds.
         public var agoSeconds: UInt64
 
-        /// All of it.
+        /// Creates a result.
         public init(address: String, result: String, text: String, milliseconds: UInt64, agoSeconds: UInt64) {
             self.address = address
             self.result = result

@@ -1,10 +1,10 @@
-/// The site of a host that has one of its own.
+/// The releases of a host that has its own site.
 public struct HostSiteStatus: Codable, Hashable, Sendable {
     /// The host's name.
     public var name: String
-    /// The releases that can be gone back to, the current one first.
+    /// The releases available for rollback, the current one first.
     public var releases: [ReleaseStatus]
 
-    /// All of it.
+    /// Creates a status for the named host.
     public init(name: String, releases: [ReleaseStatus]) { (self.name, self.releases) = (name, releases) }
 }

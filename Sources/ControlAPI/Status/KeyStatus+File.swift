@@ -2,12 +2,12 @@ public import NodeCore
 public import Wire
 
 extension KeyStatus {
-    /// The file names nothing that opens.
+    /// The warning for a configuration file whose keys have all been dropped.
     public static let droppedFileKeyWarning =
         "bramble.toml has a cluster key that was dropped. This node has the newer one on its disk, but a card made "
         + "from this file can't join. Put the line that `sudo bramble key show` prints into [cluster], on every node."
 
-    /// What the keys of a file are to a ring.
+    /// Compares the configuration file's keys with `ring`: `current`, `behind` or `dropped`.
     public static func fileStatus(of file: SealingKeys, in ring: KeyRing) -> String {
         let status = ring.applying(file: file).standing
         guard status == .behind else { return "current" }

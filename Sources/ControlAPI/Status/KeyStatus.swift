@@ -1,44 +1,44 @@
 internal import Settings
 
-/// The cluster's keys as one node has them. No key stands here: keys are named by fingerprint, and by the mark that
-/// stands in clear in each datagram.
+/// One node's view of the cluster keys. Contains no secrets: keys are identified by fingerprint and by the cleartext
+/// tag in each datagram.
 public struct KeyStatus: Codable, Hashable, Sendable {
-    /// How far a change of keys has come.
+    /// The phase of a key rotation.
     public enum Phase: String, Codable, Sendable {
-        /// There is one key, and every node that is up has it.
+        /// There is one key, and every live node has it.
         case settled
-        /// A new key goes to the nodes; what is said to all is sealed with an older one.
+        /// A new key is being distributed; messages to all nodes are still sealed with an older one.
         case spreading
-        /// Every node that is up seals with the newest key; older ones still open, until they are dropped.
+        /// Every live node seals with the newest key; older keys are accepted until they are dropped.
         case sealing
     }
 
-    /// A key.
+    /// The public identifiers of a key.
     public struct KeyIdentifier: Codable, Hashable, Sendable {
-        /// What people compare: sixteen hexadecimal digits.
+        /// The fingerprint that users compare: sixteen hexadecimal digits.
         public var fingerprint: String
-        /// What stands in clear in each datagram that it seals: eight hexadecimal digits.
+        /// The cleartext tag in each datagram sealed with the key: eight hexadecimal digits.
         public var mark: String
 
-        /// A key of this fingerprint and mark.
+        /// Creates an identifier from a fingerprint and a tag.
         public init(fingerprint: String, mark: String) {
             self.fingerprint = fingerprint
             self.mark = mark
         }
     }
 
-    /// A node that lacks the newest key.
+    /// A member that hasn't caught up with a key change.
     public struct OutdatedMember: Codable, Hashable, Sendable {
-        /// Its ID.
+        /// The node ID.
         public var id: String
-        /// Its name.
+        /// The node name.
         public var name: String
-        /// Whether it is up.
+        /// The member's liveness state.
         public var state: MemberStatus.State
-        /// Whether its version can be given a key.
+        /// Whether the member's version supports receiving keys.
         public var canTakeKeys: Bool
 
-        /// All of it.
+        /// Creates an entry for a member.
         public init(id: String, name: String, state: MemberStatus.State, canTakeKeys: Bool) {
             self.id = id
             self.name = name
@@ -46,7 +46,7 @@ public struct KeyStatus: Codable, Hashable, Sendable {
             self.canTakeKeys = canTakeKeys
         }
 
-        /// Whether it is alive or suspect.
+        /// Whether the member is alive or suspect.
         public var isUp: Bool { state == .alive || state == .suspect }
 
         enum CodingKeys: String, CodingKey {
@@ -55,26 +55,26 @@ public struct KeyStatus: Codable, Hashable, Sendable {
         }
     }
 
-    /// How far a change of keys has come.
+    /// The phase of the key rotation.
     public var phase: Phase
-    /// How often keys were changed or dropped.
+    /// The number of times that keys were rotated or dropped.
     public var generation: UInt32
     /// The newest key.
     public var newest: KeyIdentifier
-    /// Older keys, which still open; the newest of them first.
+    /// The older keys that are still accepted, newest first.
     public var older: [KeyIdentifier]
-    /// Keys that were dropped; the last one last.
+    /// The dropped keys, most recently dropped last.
     public var dropped: [KeyIdentifier]
-    /// The members that lack the newest key, those that are away too, and those of whom it is not known.
+    /// The members, live or not, that lack the newest key or aren't known to have it.
     public var lacking: [OutdatedMember]
-    /// The members that are up and have not dropped yet what this node has dropped.
+    /// The live members that still accept keys that this node has dropped.
     public var notDropped: [OutdatedMember]
-    /// Whether newer keys are on their way to this node's disk.
+    /// Whether newer keys are still being written to this node's disk.
     public var isStoring: Bool
-    /// What the keys in the configuration file are to these: `current`, `behind`, or `dropped` if none of them opens.
+    /// The state of the configuration file's keys: `current`, `behind`, or `dropped` if none is accepted any more.
     public var file: String
 
-    /// All of it.
+    /// Creates a key status.
     public init(
         phase: Phase, generation: UInt32, newest: KeyIdentifier, older: [KeyIdentifier], dropped: [KeyIdentifier],
         lacking: [OutdatedMember],
@@ -97,7 +97,7 @@ public struct KeyStatus: Codable, Hashable, Sendable {
         case isStoring = "storing"
     }
 
-    /// A line for people.
+    /// A one-line summary for display.
     public var text: String {
         var parts = [newest.fingerprint]
         switch phase {

@@ -1,41 +1,41 @@
 internal import Settings
 
-/// How it stands with the address that the cluster asks a DHCP server for, as one node sees it.
+/// The state of the cluster's DHCP lease, as one node sees it.
 public struct LeaseReport: Codable, Hashable, Sendable {
-    /// What is going on.
+    /// The DHCP client's state.
     public enum State: String, Codable, Sendable {
-        /// The cluster has an address from a server.
+        /// The cluster has a lease.
         case leased
-        /// A node asks for one.
+        /// A node is requesting a lease.
         case searching
-        /// Nobody asks yet.
+        /// No node is requesting a lease yet.
         case waiting
     }
 
-    /// What is going on.
+    /// The DHCP client's state.
     public var state: State
-    /// The address; without a lease, the one that the cluster had before.
+    /// The leased address; without a lease, the previous one.
     public var address: String?
-    /// The server that gave it.
+    /// The DHCP server that granted the lease.
     public var server: String?
-    /// For how many seconds it was given; nil for ever.
+    /// The lease duration in seconds; nil for an infinite lease.
     public var leaseSeconds: UInt64?
-    /// How many seconds of these are left.
+    /// The remaining lease time, in seconds.
     public var remainingSeconds: UInt64?
-    /// In how many seconds its holder asks the server to renew it.
+    /// The time until the holder renews the lease, in seconds.
     public var renewalInSeconds: UInt64?
-    /// The name of the node that asks.
+    /// The name of the node that is requesting a lease.
     public var askedBy: String?
-    /// How many of its questions were not answered.
+    /// The number of that node's requests that got no response.
     public var unanswered: Int?
-    /// What stands in the way, as whole sentences.
+    /// The problem that prevents a lease, in full sentences.
     public var problem: String?
-    /// The Ethernet address by which servers know the cluster, on wired links.
+    /// The MAC address that identifies the cluster to DHCP servers on wired links.
     public var hardwareAddress: String
-    /// The client identifier by which they know it on any link, in hexadecimal.
+    /// The DHCP client identifier used on all links, in hexadecimal.
     public var clientIdentifier: String
 
-    /// A report of this state, under this identity.
+    /// Creates a report with the given state and client identity.
     public init(state: State, hardwareAddress: String, clientIdentifier: String) {
         self.state = state
         self.hardwareAddress = hardwareAddress
@@ -52,7 +52,7 @@ public struct LeaseReport: Codable, Hashable, Sendable {
         case clientIdentifier = "client_identifier"
     }
 
-    /// A line for people.
+    /// A one-line summary for display.
     public var text: String {
         switch state {
         case .leased:

@@ -1,19 +1,19 @@
-/// The lifelines of one node: connections over which nothing flows, and whose end shows that a process has died.
+/// A node's lifelines: idle connections whose closing reveals that a process has died.
 public struct LifelineStatus: Codable, Hashable, Sendable {
-    /// The other end of lifelines.
+    /// The remote node of one or more lifelines.
     public struct Peer: Codable, Hashable, Sendable {
-        /// Its ID; nil where only its address is known.
+        /// The node ID; nil if only the address is known.
         public var id: String?
-        /// Its name; nil if no member is known there.
+        /// The node name; nil if no known member has the address.
         public var name: String?
-        /// Its address, without the port.
+        /// The address, without the port.
         public var address: String
-        /// `held`, `calling` (an attempt is under way) or `waiting` (for the next attempt).
+        /// `held` (connected), `calling` (connecting) or `waiting` (for the next attempt).
         public var state: String
-        /// How many connections there are.
+        /// The number of connections.
         public var count: Int
 
-        /// All of it.
+        /// Creates an entry for a peer.
         public init(id: String? = nil, name: String? = nil, address: String, state: String, count: Int) {
             self.id = id
             self.name = name
@@ -23,16 +23,16 @@ public struct LifelineStatus: Codable, Hashable, Sendable {
         }
     }
 
-    /// Whether others can hold lifelines to this node.
+    /// Whether this node accepts lifelines.
     public var isListening: Bool
-    /// Those that others hold to this node, by address.
+    /// The inbound lifelines, by address.
     public var heldByOthers: [Peer]
-    /// Those that this node holds, or wants to hold, to others.
+    /// The outbound lifelines, including those not yet connected.
     public var toOthers: [Peer]
-    /// How many connections were turned away, because there was no place for them or because they talked.
+    /// The number of connections rejected because no slot was free or because they sent data.
     public var turnedAway: UInt64
 
-    /// All of it.
+    /// Creates a lifeline status.
     public init(isListening: Bool, heldByOthers: [Peer], toOthers: [Peer], turnedAway: UInt64) {
         self.isListening = isListening
         self.heldByOthers = heldByOthers

@@ -1,31 +1,31 @@
 internal import Settings
 
-/// How it stands with the cluster's name on the LAN, as one node sees it.
+/// The state of the cluster's mDNS name, as one node sees it.
 public struct MDNSReport: Codable, Hashable, Sendable {
-    /// How it stands.
+    /// The publishing state of the name.
     public enum State: String, Codable, Sendable {
-        /// The node looks whether anyone has the name.
+        /// The node is checking whether another device has the name.
         case starting
-        /// It publishes the name.
+        /// The node publishes the name.
         case published
-        /// It holds no floating address, and leaves the name to who does.
+        /// The node holds no floating address and leaves publishing to the holder.
         case watching
-        /// A machine that is none of the cluster's has the name.
+        /// A device outside the cluster has the name.
         case taken
-        /// It cannot publish the name.
+        /// The node can't publish the name.
         case unavailable
     }
 
     /// The name, such as `bramble.local`.
     public var name: String
-    /// How it stands.
+    /// The publishing state.
     public var state: State
-    /// The addresses that the name leads to, as far as the node knows: of a stranger's name, the stranger's.
+    /// The known addresses that the name resolves to; the other device's if the name is taken.
     public var addresses: [String]
-    /// What is in the way, what is unaffected and what to do; nil if nothing is.
+    /// The problem, its impact and how to fix it; nil if there is none.
     public var problem: String?
 
-    /// All of it.
+    /// Creates a report.
     public init(name: String, state: State, addresses: [String] = [], problem: String? = nil) {
         self.name = name
         self.state = state
@@ -33,7 +33,7 @@ public struct MDNSReport: Codable, Hashable, Sendable {
         self.problem = problem
     }
 
-    /// A line for people.
+    /// A one-line summary for display.
     public var text: String {
         let list = HumanFormat.list(addresses)
         switch state {

@@ -1,21 +1,21 @@
-/// The node that answers.
+/// The status of the reporting node.
 public struct NodeStatus: Codable, Hashable, Sendable {
-    /// Its ID: 32 hexadecimal digits.
+    /// The node ID: 32 hexadecimal digits.
     public var id: String
     /// The first eight digits of the ID.
     public var short: String
-    /// Its name for people.
+    /// The node's display name.
     public var name: String
-    /// The version of its software.
+    /// The software version.
     public var version: String
-    /// How long it has been running, in seconds.
+    /// The uptime, in seconds.
     public var uptimeSeconds: UInt64
-    /// What its lights say, such as `leader` or `cannot_serve`.
+    /// The signal that the lights show, such as `leader` or `cannot_serve`.
     public var signal: String
-    /// Whether it has been taken out of service.
+    /// Whether the node is drained.
     public var isDraining: Bool
 
-    /// All of it.
+    /// Creates a node status.
     public init(
         id: String, short: String, name: String, version: String, uptimeSeconds: UInt64, signal: String,
         isDraining: Bool
@@ -36,14 +36,14 @@ public struct NodeStatus: Codable, Hashable, Sendable {
     }
 }
 
-/// Whether a node may serve.
+/// A node's health.
 public struct HealthStatus: Codable, Hashable, Sendable {
-    /// Whether it may.
+    /// Whether the node is able to serve.
     public var serving: Bool
-    /// Why not, for people.
+    /// The user-facing reasons why the node can't serve.
     public var reasons: [String]
 
-    /// All of it.
+    /// Creates a health status.
     public init(
         serving: Bool, reasons: [String]
     ) {
@@ -52,14 +52,14 @@ public struct HealthStatus: Codable, Hashable, Sendable {
     }
 }
 
-/// Datagrams that a node dropped.
+/// Counts of the datagrams that a node dropped.
 public struct DroppedDatagramStatus: Codable, Hashable, Sendable {
-    /// How many in all.
+    /// The total number of dropped datagrams.
     public var total: UInt64
-    /// How many for each reason; only those above 0.
+    /// The non-zero counts by reason.
     public var reasons: [String: UInt64]
 
-    /// All of it.
+    /// Creates a status from a total and counts by reason.
     public init(
         total: UInt64, reasons: [String: UInt64]
     ) {
@@ -67,25 +67,25 @@ public struct DroppedDatagramStatus: Codable, Hashable, Sendable {
         self.reasons = reasons
     }
 
-    /// The counts for each reason; those of 0 are left out.
+    /// Creates a status from counts by reason, omitting zeros.
     public init(_ counts: [String: UInt64]) {
         self.init(total: counts.values.reduce(0, &+), reasons: counts.filter { $0.value > 0 })
     }
 }
 
-/// A node's web server.
+/// The status of a node's web server.
 public struct WebServerStatus: Codable, Hashable, Sendable {
-    /// Its TCP port.
+    /// The TCP port.
     public var port: UInt16
-    /// How many requests it has answered.
+    /// The number of requests served.
     public var requests: UInt64
-    /// How many connections are open.
+    /// The number of open connections.
     public var openConnections: Int
-    /// On how many of them a request or its response is under way; the node's own requests are not counted. Nil from a
-    /// version that does not tell.
+    /// The number of connections with a request or response in flight, excluding the node's own requests. Nil from an
+    /// older version.
     public var requestsInFlight: Int?
 
-    /// All of it.
+    /// Creates a web server status.
     public init(
         port: UInt16, requests: UInt64, openConnections: Int, requestsInFlight: Int? = nil
     ) {
@@ -102,23 +102,23 @@ public struct WebServerStatus: Codable, Hashable, Sendable {
     }
 }
 
-/// A node's lights.
+/// The status of a node's lights.
 public struct LightStatus: Codable, Hashable, Sendable {
-    /// What shows them: `gpio`, `act`, `terminal` or `off`.
+    /// The output device: `gpio`, `act`, `terminal` or `off`.
     public var output: String
-    /// Why they show nothing; nil if they do.
+    /// The reason why the lights don't work; nil if they do.
     public var problem: String?
-    /// When the quiet hours end that keep them dark now, such as `07:00`; nil if none do.
+    /// The end of the current quiet hours, such as `07:00`; nil outside quiet hours.
     public var darkUntil: String?
     /// The quiet hours, such as `22:00-07:00`; nil if there are none.
     public var quiet: String?
-    /// What time it is where the node takes itself to be, such as `23:14 CET`, by which quiet hours go; nil without them, or
-    /// if the clock has not been set.
+    /// The node's local time that quiet hours follow, such as `23:14 CET`; nil without quiet hours, or if the clock
+    /// isn't set.
     public var clock: String?
-    /// Whether there are quiet hours that don't count, because the clock has not been set; nil if not.
+    /// True if quiet hours are ignored because the clock isn't set; otherwise nil.
     public var isWaitingForClock: Bool?
 
-    /// Lights without quiet hours.
+    /// Creates a status without quiet hours.
     public init(output: String, problem: String? = nil) {
         self.output = output
         self.problem = problem
@@ -135,27 +135,27 @@ public struct LightStatus: Codable, Hashable, Sendable {
 public struct SiteStatus: Codable, Hashable, Sendable {
     /// The ID of the release: 64 hexadecimal digits; nil if there is none.
     public var release: String?
-    /// The number under which it was published; nil while nobody has published in this cluster.
+    /// The release number; nil while nothing has been published in this cluster.
     public var number: UInt64?
-    /// How many files it has.
+    /// The number of files in the release.
     public var files: Int
-    /// How many bytes they have.
+    /// The total size of the files, in bytes.
     public var bytes: UInt64
-    /// How long it has been served, in seconds.
+    /// The time since the release was activated, in seconds.
     public var activatedSecondsAgo: UInt64?
-    /// Why the directory's newest content is not served; nil if it is.
+    /// The reason why the directory's latest content isn't served; nil if it is.
     public var problem: String?
-    /// The releases that can be gone back to, the current one first; nil from a version that keeps no list.
+    /// The releases available for rollback, the current one first; nil from an older version.
     public var releases: [ReleaseStatus]?
-    /// The sites of hosts that have one of their own; nil if there are none.
+    /// The hosts that have their own site; nil if there are none.
     public var hosts: [HostSiteStatus]?
-    /// Which of the warnings, and of the reasons not to serve, say that nodes serve different releases, or that one lacks the newest
-    /// or can't get the next; nil if none does.
+    /// The warnings and health reasons that concern only release replication: nodes serve different releases, or one
+    /// lacks the newest or can't get the next. Nil if there are none.
     public var differences: [String]?
-    /// What the directory has and the site has not; nil if nothing, or from a version that does not tell.
+    /// The files left out of the site; nil if there are none, or from an older version.
     public var leftOut: SkippedFilesStatus?
 
-    /// A site with all of its directory's files.
+    /// Creates a status with no skipped files.
     public init(
         release: String? = nil, files: Int, bytes: UInt64, activatedSecondsAgo: UInt64? = nil, problem: String? = nil
     ) {

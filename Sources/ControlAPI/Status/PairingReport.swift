@@ -2,27 +2,28 @@ public import NodeCore
 internal import Settings
 public import Wire
 
-/// How it stands with nodes that have no key in common with the one that reports.
+/// The state of pairing with nodes that share no key with the reporting node.
 public struct PairingReport: Codable, Hashable, Sendable {
-    /// A node that asks to be let in. Nothing proves its name and its address; `bramble admit` gives the key to the owner of the fingerprint alone.
+    /// A node's request to join. Its name and address are unauthenticated; `bramble admit` gives the key only to the
+    /// owner of the fingerprint.
     public struct JoinRequest: Codable, Hashable, Sendable {
-        /// Its name.
+        /// The name that the node claims.
         public var name: String
-        /// Where it was heard last.
+        /// The address that the node was last seen at.
         public var address: String
-        /// What `bramble admit` is given.
+        /// The fingerprint to pass to `bramble admit`.
         public var fingerprint: String
     }
 
-    /// `open` while nodes are gathered, `alone` if none was found, or `closed`.
+    /// The pairing state: `open` during the pairing window, `alone` if no other node was found, or `closed`.
     public var standing: String
-    /// How many nodes have been found, this one included.
+    /// The number of nodes found, including this one.
     public var found: Int
-    /// For how many seconds yet nodes are gathered; nil if they are not.
+    /// The time until the pairing window closes, in seconds; nil if it isn't open.
     public var closesInSeconds: UInt64?
-    /// What this node shows where it asks to be let in.
+    /// The fingerprint that this node presents when it requests to join a cluster.
     public var fingerprint: String
-    /// Those that ask here.
+    /// The nodes that are requesting to join this cluster.
     public var asking: [JoinRequest]
 
     enum CodingKeys: String, CodingKey {
@@ -30,7 +31,7 @@ public struct PairingReport: Codable, Hashable, Sendable {
         case closesInSeconds = "closes_in_seconds"
     }
 
-    /// The report of what the node knows at `now`.
+    /// Creates a report from the node's pairing status at `now`.
     public init(_ status: PairingStatus, at now: Instant) {
         standing = status.state.rawValue
         found = status.groupSize
@@ -41,7 +42,7 @@ public struct PairingReport: Codable, Hashable, Sendable {
         }
     }
 
-    /// A line for people; nil if there is nothing to say.
+    /// A one-line summary for display; nil if there is nothing to report.
     public var text: String? {
         switch standing {
         case "open":
@@ -58,7 +59,7 @@ public struct PairingReport: Codable, Hashable, Sendable {
         }
     }
 
-    /// What a person should do, as whole sentences.
+    /// One warning per join request, telling the user how to admit the node.
     public var warnings: [String] {
         asking.map {
             "\(TerminalText.escape($0.name)) at \($0.address) wants to join this cluster, but doesn't have its key. If it's "

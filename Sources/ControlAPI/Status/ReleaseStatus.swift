@@ -1,27 +1,27 @@
-/// A line of the list of releases.
+/// An entry in the release list.
 public struct ReleaseStatus: Codable, Hashable, Sendable {
-    /// Its number; nil for one that a node brought along when it joined.
+    /// The release number; nil for a release that a node already had when it joined.
     public var number: UInt64?
-    /// Its ID: 64 hexadecimal digits.
+    /// The release ID: 64 hexadecimal digits.
     public var release: String
-    /// Whether it is a draft, which nobody has published yet; nil if not.
+    /// True for an unpublished draft; otherwise nil.
     public var isDraft: Bool?
-    /// Whether it is live.
+    /// Whether the release is live.
     public var isCurrent: Bool
-    /// When it was published, in seconds since 1970; nil if the node did not know the time.
+    /// The publishing time as Unix time in seconds; nil if the node's clock wasn't set.
     public var time: UInt64?
-    /// Where it came from, for people.
+    /// A user-facing description of the release's source.
     public var origin: String
-    /// How many files it has.
+    /// The number of files.
     public var files: UInt32
-    /// How many bytes they have.
+    /// The total size of the files, in bytes.
     public var bytes: UInt64
-    /// The names of the nodes that have it.
+    /// The names of the nodes that have the release.
     public var nodes: [String]
-    /// The names of those that have no room for it; nil if there are none.
+    /// The names of the nodes that lack the disk space for the release; nil if there are none.
     public var full: [String]?
 
-    /// All of it.
+    /// Creates a release entry.
     public init(
         number: UInt64? = nil, release: String, isDraft: Bool? = nil, isCurrent: Bool, time: UInt64? = nil,
         origin: String, files: UInt32, bytes: UInt64, nodes: [String], full: [String]? = nil

@@ -1,10 +1,10 @@
-/// A TCP service at the floating addresses, and where it is.
+/// A TCP service on the floating addresses and the nodes that provide it.
 public struct ServiceStatus: Codable, Hashable, Sendable {
-    /// Its port there.
+    /// The service's port on the floating addresses.
     public var port: UInt16
-    /// The names of the nodes that have it: connections go to them.
+    /// The names of the nodes that provide the service and receive its connections.
     public var nodes: [String]
 
-    /// All of it.
+    /// Creates a service status.
     public init(port: UInt16, nodes: [String]) { (self.port, self.nodes) = (port, nodes) }
 }

@@ -1,27 +1,27 @@
-/// Who answers new visitors at the floating addresses.
+/// The state of load sharing: which nodes serve new connections to the floating addresses.
 public struct SharingStatus: Codable, Hashable, Sendable {
-    /// A node's part in that.
+    /// One node's share of the load.
     public struct NodeShare: Codable, Hashable, Sendable {
         /// The node ID.
         public var id: String
         /// The node's name.
         public var name: String
-        /// Which part of the new connections it gets, from 0 to 1.
+        /// The node's fraction of new connections, from 0 to 1.
         public var share: Double
 
-        /// All of it.
+        /// Creates a share.
         public init(id: String, name: String, share: Double) { (self.id, self.name, self.share) = (id, name, share) }
     }
 
-    /// The nodes that answer; empty while only the leader does.
+    /// The nodes that share the load; empty while only the leader serves.
     public var nodes: [NodeShare]
-    /// Why this node answers only while it leads; nil if it always does.
+    /// The reason why this node serves only while it is the leader; nil if it takes part in load sharing.
     public var problem: String?
 
-    /// All of it.
+    /// Creates a load sharing status.
     public init(nodes: [NodeShare], problem: String? = nil) { (self.nodes, self.problem) = (nodes, problem) }
 
-    /// For people.
+    /// A one-line summary for display.
     public var text: String {
         if let problem { return "this node only while it leads: \(problem)" }
         let parts = nodes.filter { $0.share > 0 }.map { "\($0.name) \(Int(($0.share * 100).rounded())) %" }

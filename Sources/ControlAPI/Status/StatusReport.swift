@@ -1,52 +1,52 @@
-/// What a node knows, for people and programs: the answer to `bramble status` and `/.bramble/api/status`.
+/// A node's complete status, as returned by `bramble status` and `/.bramble/api/status`.
 ///
-/// Field names in JSON are stable: within one `version`, fields are added and never renamed or removed.
+/// JSON field names are stable: within one `version`, fields are added but never renamed or removed.
 public struct StatusReport: Codable, Hashable, Sendable {
-    /// The version of this form that is written now.
+    /// The schema version that this build writes.
     public static let currentVersion = 1
 
-    /// The version of the form that this report has.
+    /// The schema version of this report.
     public var version = StatusReport.currentVersion
-    /// The node that answers.
+    /// The reporting node.
     public var node: NodeStatus
-    /// Its cluster, as it sees it.
+    /// The cluster as the node sees it.
     public var cluster: ClusterStatus
     /// The floating addresses, in the order of the configuration.
     public var floating: [FloatingStatus]
-    /// Who answers at them; nil where there is nobody to share with, and from a version that does not tell.
+    /// The load sharing state; nil if there is no node to share with, or from an older version.
     public var sharing: SharingStatus?
-    /// The address that the cluster asks a DHCP server for; nil if its addresses are configured.
+    /// The cluster's DHCP lease; nil if it has only static addresses.
     public var lease: LeaseReport?
-    /// How it stands with the cluster's name on the LAN; nil where none is published.
+    /// The state of the cluster's mDNS name; nil if none is published.
     public var mdns: MDNSReport?
-    /// What is wrong between it and others, what harms most first; nil from a version that does not tell.
+    /// The problems between this node and others, most severe first; nil from an older version.
     public var troubles: [ClusterProblemStatus]?
-    /// How it stands with nodes that have no key; nil where nobody is let in.
+    /// The pairing state; nil if pairing is disabled.
     public var pairing: PairingReport?
-    /// The site that it serves.
+    /// The site that the node serves.
     public var site: SiteStatus
-    /// The apps behind it; nil if there are none.
+    /// The apps behind the reverse proxy; nil if there are none.
     public var apps: [AppStatus]?
     /// The TCP services at the floating addresses; nil if there are none.
     public var services: [ServiceStatus]?
-    /// Whether it may serve.
+    /// Whether the node is able to serve.
     public var health: HealthStatus
-    /// Datagrams that it dropped.
+    /// The counts of dropped datagrams.
     public var drops: DroppedDatagramStatus
-    /// Its web server.
+    /// The web server's status.
     public var http: WebServerStatus
-    /// Its lights.
+    /// The status of the lights.
     public var lights: LightStatus
-    /// Its hooks, one entry for each that is configured; nil if none is.
+    /// One entry per configured hook; nil if there are none.
     public var hooks: [HookStatus]?
-    /// Whether its node thread runs at real-time priority, with its memory locked.
+    /// Whether the node thread runs at real-time priority with its memory locked.
     public var realTime: Bool
-    /// Its lifelines; nil from a daemon that knows none.
+    /// The node's lifelines; nil from a daemon without lifeline support.
     public var lifelines: LifelineStatus?
-    /// What a person should know, most important first: whole sentences.
+    /// Warnings for the user in full sentences, most important first.
     public var warnings: [String]
 
-    /// A report of the current version.
+    /// Creates a report with the current schema version.
     public init(
         node: NodeStatus, cluster: ClusterStatus, floating: [FloatingStatus], site: SiteStatus, health: HealthStatus,
         drops: DroppedDatagramStatus, http: WebServerStatus, lights: LightStatus, hooks: [HookStatus]? = nil,
@@ -76,11 +76,11 @@ public struct StatusReport: Codable, Hashable, Sendable {
         case realTime = "real_time"
     }
 
-    /// Whether everything is as it should be.
+    /// Whether the node can serve and has no warnings and no site problem.
     public var isHealthy: Bool { health.serving && warnings.isEmpty && site.problem == nil }
 
-    /// What `bramble status` exits with: 0 if everything is as it should be; 3 if all that is wrong is that nodes serve different
-    /// releases, or that one lacks the newest or can't get the next; else 1.
+    /// The exit code of `bramble status`: 0 if healthy, 3 if all problems concern release replication (see
+    /// `SiteStatus.differences`), otherwise 1.
     public var exitStatus: Int32 {
         if isHealthy { return 0 }
         let releaseProblems = Set(site.differences ?? [])

@@ -1,13 +1,13 @@
 public import Publishing
 
-/// A token, as people and programs see it: without anything that would help to use it.
+/// The public details of a token, without its secret or digest.
 public struct TokenStatus: Codable, Hashable, Sendable {
-    /// What people call it.
+    /// The token's name.
     public var name: String
-    /// When it was made, in seconds since 1970; nil if the node did not know the time.
+    /// The creation time as Unix time in seconds; nil if the node's clock wasn't set.
     public var time: UInt64?
 
-    /// What may be told of a token.
+    /// Copies the public details of `token`.
     public init(_ token: UploadToken) {
         name = token.name
         time = token.time == 0 ? nil : token.time

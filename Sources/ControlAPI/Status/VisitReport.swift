@@ -1,37 +1,37 @@
-/// What visitors did in the last day, as far as one node has answered them.
+/// One node's visit statistics for the last day.
 public struct VisitCounts: Codable, Hashable, Sendable {
-    /// A page, and how often. The name is a stranger's text.
+    /// A page and its hit count. The name is untrusted client input.
     public struct Entry: Codable, Hashable, Sendable {
-        /// The page: its path, or the host and path of another website's.
+        /// The page's path, or the host and path of a referrer.
         public var name: String
-        /// How often.
+        /// The number of hits.
         public var count: Int
 
-        /// So often, this page.
+        /// Creates an entry.
         public init(name: String, count: Int) { (self.name, self.count) = (name, count) }
     }
 
-    /// For how many seconds the node has counted, a day at most.
+    /// The length of the counting period in seconds, at most a day.
     public var seconds: UInt64
-    /// How many pages were opened.
+    /// The number of page views.
     public var opened: Int
-    /// How often somebody wanted something that isn't there.
+    /// The number of requests for something that doesn't exist.
     public var missed: Int
-    /// About how many visitors there were.
+    /// The estimated number of unique visitors.
     public var visitors: Int
-    /// By this, they can be counted together with those of other nodes: a letter for each number of a sketch; nil from a version
-    /// that doesn't tell.
+    /// The HyperLogLog sketch of the visitors, one letter per register, for merging with other nodes. Nil from an older
+    /// version.
     public var sketch: String?
-    /// Whether there were others, behind a proxy that doesn't say who they are.
+    /// Whether some visitors went uncounted behind a proxy that doesn't forward their addresses.
     public var hidesVisitors: Bool
-    /// The pages that were opened most often.
+    /// The most viewed pages.
     public var pages: [Entry]
-    /// What was wanted most often and isn't there.
+    /// The most requested paths that don't exist.
     public var missing: [Entry]
-    /// The pages of other websites from which most visitors came.
+    /// The most frequent referrers from other websites.
     public var referrers: [Entry]
 
-    /// What a node has counted.
+    /// Creates one node's statistics.
     public init(
         seconds: UInt64, opened: Int, missed: Int, visitors: Int, hidesVisitors: Bool = false, pages: [Entry],
         missing: [Entry], referrers: [Entry]
@@ -47,39 +47,39 @@ public struct VisitCounts: Codable, Hashable, Sendable {
     }
 }
 
-/// What visitors did in the last day, on all nodes that could be asked: the answer to `bramble status --visits`.
+/// The last day's visit statistics of all reachable nodes, as returned by `bramble status --visits`.
 ///
-/// Field names in JSON are stable, as those of ``StatusReport`` are.
+/// JSON field names are stable, like those of ``StatusReport``.
 public struct VisitReport: Codable, Hashable, Sendable {
-    /// A node, and what it has counted.
+    /// One node's contribution to the statistics.
     public struct Node: Codable, Hashable, Sendable {
-        /// Its name.
+        /// The node name.
         public var name: String
-        /// For how many seconds it has counted, a day at most; nil if it couldn't be asked.
+        /// The length of the node's counting period in seconds, at most a day; nil if the node was unreachable.
         public var seconds: UInt64?
-        /// How many pages it has sent.
+        /// The number of page views that the node served.
         public var opened: Int?
     }
 
-    /// The version of this form.
+    /// The schema version of this report.
     public var version = 1
-    /// The nodes that are there, the one that answers first.
+    /// The live nodes, the reporting node first.
     public var nodes: [Node]
-    /// How many pages were opened.
+    /// The number of page views.
     public var opened: Int
-    /// How often somebody wanted something that isn't there.
+    /// The number of requests for something that doesn't exist.
     public var missed: Int
-    /// There were about so many visitors, or more: those of the node that had most.
+    /// The estimated lower bound of unique visitors: the merged estimate, or else the highest count of any node.
     public var visitorsAtLeast: Int
-    /// There were about so many visitors, or fewer: whoever came to two nodes counts twice here.
+    /// The estimated upper bound of unique visitors: the merged estimate, or else the sum over all nodes.
     public var visitorsAtMost: Int
-    /// Whether there were others, behind a proxy that doesn't say who they are.
+    /// Whether some visitors went uncounted behind a proxy that doesn't forward their addresses.
     public var hidesVisitors: Bool
-    /// The pages that were opened most often.
+    /// The most viewed pages.
     public var pages: [VisitCounts.Entry]
-    /// What was wanted most often and isn't there.
+    /// The most requested paths that don't exist.
     public var missing: [VisitCounts.Entry]
-    /// The pages of other websites from which most visitors came.
+    /// The most frequent referrers from other websites.
     public var referrers: [VisitCounts.Entry]
 
     enum CodingKeys: String, CodingKey {
@@ -89,8 +89,8 @@ public struct VisitReport: Codable, Hashable, Sendable {
         case hidesVisitors = "hides_visitors"
     }
 
-    /// The sum of what these nodes have counted; nil for one that couldn't be asked. `visitors` is how many they had together, if
-    /// that is known.
+    /// Sums the statistics of `nodes`, whose counts are nil if unreachable. `visitors` is the merged estimate of unique
+    /// visitors, if known.
     public init(_ nodes: [(name: String, counts: VisitCounts?)], visitors: Int? = nil) {
         self.nodes = nodes.map { Node(name: $0.name, seconds: $0.counts?.seconds, opened: $0.counts?.opened) }
         let counts = nodes.compactMap(\.counts)
@@ -99,7 +99,7 @@ public struct VisitReport: Codable, Hashable, Sendable {
         visitorsAtLeast = counts.map(\.visitors).max() ?? 0
         visitorsAtMost = Self.sum(counts.map(\.visitors))
         if let visitors {
-            // Each of these numbers is a little off.
+            // All three numbers are estimates, so clamp the merged one to the bounds.
             visitorsAtLeast = min(max(visitors, visitorsAtLeast), visitorsAtMost)
             visitorsAtMost = visitorsAtLeast
         }
@@ -109,7 +109,7 @@ public struct VisitReport: Codable, Hashable, Sendable {
         referrers = Self.sum(counts.map(\.referrers))
     }
 
-    /// What other nodes say may be anything.
+    /// Sums with saturation and ignores negative values, because other nodes' numbers aren't validated.
     private static func sum(_ numbers: [Int]) -> Int {
         numbers.reduce(0) { sum, number in
             let (next, overflow) = sum.addingReportingOverflow(max(0, number))

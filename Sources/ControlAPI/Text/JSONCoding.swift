@@ -1,8 +1,8 @@
 internal import FoundationEssentials
 
-/// JSON as it leaves and enters the process: sorted keys, no escaped slashes, one line unless asked otherwise.
+/// JSON encoding and decoding with Bramble's conventions: sorted keys, unescaped slashes, one line by default.
 public enum JSONCoding {
-    /// The value as UTF-8.
+    /// Encodes `value` as UTF-8 bytes.
     public static func encode(_ value: some Encodable, isPretty: Bool = false) throws -> [UInt8] {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
@@ -10,12 +10,12 @@ public enum JSONCoding {
         return Array(try encoder.encode(value))
     }
 
-    /// The value as text.
+    /// Encodes `value` as a string.
     public static func string(_ value: some Encodable, isPretty: Bool = false) throws -> String {
         String(decoding: try encode(value, isPretty: isPretty), as: UTF8.self)
     }
 
-    /// The value that these bytes stand for.
+    /// Decodes a value from JSON bytes.
     public static func decode<Value: Decodable>(_ valueType: Value.Type, from bytes: some Sequence<UInt8>) throws
         -> Value
     {

@@ -1,15 +1,17 @@
-/// Any JSON value: what came is kept, whether this version knows it or not.
+/// An arbitrary JSON value, which preserves fields that this version doesn't know.
 public enum JSONValue: Codable, Hashable, Sendable {
     case null
     case flag(Bool)
+    /// An integer that fits in `Int64`.
     case whole(Int64)
+    /// An integer above `Int64.max`.
     case large(UInt64)
     case number(Double)
     case text(String)
     case list([JSONValue])
     case object([String: JSONValue])
 
-    /// Reads whatever value there is.
+    /// Decodes any JSON value.
     public init(from decoder: any Decoder) throws {
         let container = try decoder.singleValueContainer()
         if container.decodeNil() {
@@ -31,7 +33,7 @@ public enum JSONValue: Codable, Hashable, Sendable {
         }
     }
 
-    /// Writes the value as it came.
+    /// Encodes the value as it was decoded.
     public func encode(to encoder: any Encoder) throws {
         var container = encoder.singleValueContainer()
         switch self {

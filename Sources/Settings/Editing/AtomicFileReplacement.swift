@@ -1,14 +1,15 @@
 internal import Glibc
 internal import LinuxPlatform
 
-/// A file's new content, on disk beside it: `commit` puts it in the file's place in one step, so that a cut of power
-/// leaves the old file or the new one. What it refuses leaves the file as it was.
+/// Replaces a file atomically through a temporary file in the same directory.
+///
+/// `commit` renames it into place, so a power cut leaves either the old or the new file. An error leaves the old one.
 public struct AtomicFileReplacement {
     private let path: String
     private let temporaryPath: String
 
-    /// Writes the content to disk. A file that is made new is for its owner only, as it may hold a secret; another keeps
-    /// its mode. A symbolic link stays one.
+    /// Writes `bytes` to the temporary file. A new file is owner-only because it may hold a secret; an existing file
+    /// keeps its mode, minus access for others. Symbolic links are followed, not replaced.
     public init(of path: String, with bytes: [UInt8]) throws(FileEditError) {
         self.path = RealPath.resolve(path)
         temporaryPath = "\(self.path).new-\(getpid())"
@@ -22,7 +23,7 @@ public struct AtomicFileReplacement {
         }
     }
 
-    /// Puts it in the file's place.
+    /// Renames the temporary file over the target and syncs the directory.
     public func commit() throws(FileEditError) {
         guard rename(temporaryPath, path) == 0 else {
             let failure = Self.errnoError("replace \(path)")
@@ -35,15 +36,15 @@ public struct AtomicFileReplacement {
         close(descriptor)
     }
 
-    /// Leaves the file as it was.
+    /// Deletes the temporary file and leaves the target unchanged.
     public func discard() { unlink(temporaryPath) }
 
     private static func write(_ bytes: [UInt8], to file: consuming Descriptor, as path: String) throws(FileEditError) {
         var status = stat()
         if stat(path, &status) == 0 {
-            // On a FAT partition there are no owners and modes: what cannot be kept there is not lost. A key is nobody else's.
+            // Errors are ignored because FAT has no owners or modes. Access for others is removed to protect the key.
             _ = fchmod(file.rawValue, status.st_mode & 0o7770)
-            // The daemon has read such a file as one of the others, and must still be able to.
+            // The daemon read such a file through the "other" bits, so it needs group access now.
             let isWorldReadable = status.st_gid == 0 && status.st_mode & S_IROTH != 0
             _ = fchown(
                 file.rawValue, status.st_uid,

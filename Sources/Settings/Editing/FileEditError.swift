@@ -1,12 +1,12 @@
-/// Why a file that a person wanted changed was left alone.
+/// The reason why a requested edit left a file unchanged.
 public struct FileEditError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// What is wrong, and what to do.
+    /// The problem and how to fix it.
     public let description: String
 
-    /// A refusal in these words.
+    /// Creates an error with the given message.
     public init(_ description: String) { self.description = description }
 
-    /// The same refusal, with these sentences behind it.
+    /// Returns the error with the non-nil sentences appended to its message.
     public func appending(_ sentences: String?...) -> FileEditError {
         FileEditError(([description] + sentences.compactMap { $0 }).joined(separator: " "))
     }

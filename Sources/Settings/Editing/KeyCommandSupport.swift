@@ -1,63 +1,62 @@
 internal import NodeCore
 public import Wire
 
-/// What `bramble key` says.
+/// Generates and looks up cluster keys for the `bramble key` commands.
 public enum KeyCommandSupport {
-    /// A key that was just made.
+    /// A newly generated cluster key.
     public struct NewKey: Sendable {
         private let key: ClusterKey
 
-        /// Makes one from the system's random source.
+        /// Generates a key from the system's random source.
         public init() { self.init(.generate()) }
 
         init(_ key: ClusterKey) { self.key = key }
 
-        /// The key as people copy it. A secret.
+        /// The key in its text form. Secret.
         public var text: String { key.text }
 
-        /// What may be shown.
+        /// The key's fingerprint, which is safe to display.
         public var fingerprint: String { key.fingerprint }
 
-        /// The lines for bramble.toml. A secret.
+        /// The `[cluster]` section for bramble.toml with this key. Secret.
         public var tomlSnippet: String { "[cluster]\nkey = \"\(key.text)\"\n" }
 
-        /// Puts the key into the file at `path`: see `KeyInsertion`.
+        /// Inserts the key into the file at `path` (see `KeyInsertion`).
         public func write(toFileAt path: String) throws(KeyInsertion.Failure) {
             try KeyInsertion.insert(key, intoFileAt: path)
         }
     }
 
-    /// The key that a card is to be given to join this node's cluster: the newest that the node has. A secret.
+    /// This node's newest cluster key, which a new SD card needs in order to join the cluster. Secret.
     public struct CurrentKey: Sendable {
         private let key: ClusterKey
-        /// Whether the configuration file names this key, and names it first.
+        /// Whether this key is the first key in the configuration file.
         public let isInFile: Bool
 
-        /// The key in force on the node of this configuration; nil without one. Throws if the node's own files cannot be
-        /// read.
+        /// Loads the newest key of the configured node; nil if it has none. Throws if the node's files can't be read.
         public init?(of configuration: Configuration) throws {
             guard let ring = try KeyCommandSupport.loadKeyRing(of: configuration) else { return nil }
             key = ring.newest.key
             isInFile = key == configuration.cluster.sealingKeys?.newest
         }
 
-        /// The key as people copy it. A secret.
+        /// The key in its text form. Secret.
         public var text: String { key.text }
 
-        /// What may be shown.
+        /// The key's fingerprint, which is safe to display.
         public var fingerprint: String { key.fingerprint }
 
-        /// The lines for bramble.toml. A secret.
+        /// The `[cluster]` section for bramble.toml with this key. Secret.
         public var tomlSnippet: String { "[cluster]\nkey = \"\(key.text)\"\n" }
     }
 
-    /// The fingerprints of the keys that the node of this configuration has, newest first; empty without a key. Throws if
-    /// the node's own files cannot be read.
+    /// Returns the fingerprints of the configured node's keys, newest first; empty if it has none. Throws if the node's
+    /// files can't be read.
     public static func fingerprints(of configuration: Configuration) throws -> [String] {
         try loadKeyRing(of: configuration)?.entries.map(\.key.fingerprint) ?? []
     }
 
-    /// What was read; where the user may not, the error says so.
+    /// Loads the node's effective keys. Throws `NodeFilePermissionError` if the user may not read them.
     private static func loadKeyRing(of configuration: Configuration) throws -> KeyRing? {
         guard configuration.cluster.sealingKeys != nil || configuration.cluster.allowsPairing else { return nil }
         do throws(NodeFilesError) {
@@ -69,6 +68,6 @@ public enum KeyCommandSupport {
         }
     }
 
-    /// The fingerprint of a key's text.
+    /// Parses a key's text form and returns its fingerprint.
     public static func fingerprint(ofKey text: String) throws(KeyError) -> String { try ClusterKey(text).fingerprint }
 }

@@ -1,12 +1,12 @@
 internal import Glibc
 internal import Wire
 
-/// Puts a cluster key into a `bramble.toml`, and leaves everything else in it as it is.
+/// Inserts a cluster key into a `bramble.toml` and preserves the rest of the file.
 public enum KeyInsertion {
-    /// Why a file was left alone.
+    /// The reason why the file was left unchanged.
     public typealias Failure = FileEditError
 
-    /// The text with the key under `[cluster]`; throws if it has a key already, or is no good otherwise.
+    /// Returns `text` with the key added under `[cluster]`. Throws if it already has a key or can't be edited.
     static func insert(_ key: ClusterKey, into text: String, file: String) throws(Failure) -> String {
         var editor = SettingEditor(text, file: file)
         for name in ["key", "keys"] where try editor.has("cluster", name) {
@@ -19,7 +19,7 @@ public enum KeyInsertion {
         return editor.text
     }
 
-    /// Inserts the key into the file at `path`, making the file if there is none: see `AtomicFileReplacement`.
+    /// Atomically inserts the key into the file at `path`, creating the file if needed.
     static func insert(_ key: ClusterKey, intoFileAt path: String) throws(Failure) {
         var saved = EncodedText("")
         if access(path, F_OK) == 0 || errno != ENOENT {

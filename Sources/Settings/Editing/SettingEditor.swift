@@ -1,26 +1,26 @@
-/// Changes single settings in the text of a `bramble.toml`, and leaves everything else in it as it is.
+/// Edits individual settings in the text of a `bramble.toml` and preserves everything else.
 ///
-/// A line is taken out or put in where the setting seems to stand, and then the parser says whether the text means what
-/// it should: a form that this does not understand is refused, never spoilt.
+/// Each edit adds or removes lines at the setting's likely position, then parses the result to verify it. Syntax that
+/// the editor can't handle causes an error and is never corrupted.
 public struct SettingEditor {
-    /// The text as it is now.
+    /// The text with all edits so far.
     public private(set) var text: String
-    /// How messages name the file.
+    /// The file name shown in messages.
     public let file: String
 
-    /// Edits this text.
+    /// Creates an editor for `text`.
     public init(_ text: String, file: String) {
         self.text = text
         self.file = file
     }
 
-    /// Whether the text has this setting; throws if it is no TOML.
+    /// Returns whether the text has the setting. Throws if the text isn't valid TOML.
     public func has(_ table: String, _ key: String) throws(FileEditError) -> Bool {
         Self.values(table, in: try parsed().root)?[key] != nil
     }
 
-    /// Gives the setting this value, which is TOML: in place of the one that it has, else below the comment that shows
-    /// it (`#key = …`), else at the head of its table.
+    /// Sets a setting to `value`, given in TOML syntax. Replaces the existing line, or else inserts one below the
+    /// commented-out example (`#key = …`) or at the top of the table.
     public mutating func set(_ table: String, _ key: String, to value: String) throws(FileEditError) {
         let document = try parsed()
         let setting = "\(key) = \(value)"
@@ -48,7 +48,7 @@ public struct SettingEditor {
         text = edited
     }
 
-    /// Takes the setting out; without it nothing changes.
+    /// Removes the setting, if present.
     public mutating func remove(_ table: String, _ key: String) throws(FileEditError) {
         let document = try parsed()
         guard var values = Self.values(table, in: document.root), values[key] != nil else { return }
@@ -80,7 +80,7 @@ public struct SettingEditor {
     private func unsupportedSyntaxError(_ document: TOMLDocument, _ table: String, _ setting: String) -> FileEditError {
         let key = setting.prefix { $0 != " " }
         let location = Self.lineSuffix(table, String(key), in: document)
-        // The value may be a secret.
+        // The message omits the value, which may be a secret.
         return FileEditError(
             "\(file)\(location): [\(table)] isn't on its own line here, so bramble can't set \(key). "
                 + "Write [\(table)] and each of its settings on its own line.")
@@ -95,14 +95,14 @@ public struct SettingEditor {
     }
 }
 
-/// Where a line may go. All work on bytes: a line that ends in CR LF ends in one character.
+/// Candidate edits. These work on bytes because Swift treats CR LF as a single `Character`.
 extension SettingEditor {
     private static let newline = UInt8(ascii: "\n")
-    /// How many lines a list may have.
+    /// The maximum number of lines that a multi-line value may span.
     private static let maxValueLines = 64
 
     private static func appending(_ table: String, _ setting: String, to text: String) -> String {
-        // As the lines before it end; Swift takes CR LF for one character.
+        // Match the file's existing line endings.
         let lineEnding = text.contains("\r\n") ? "\r\n" : "\n"
         let separator = text.isEmpty ? "" : (text.utf8.last == newline ? lineEnding : lineEnding + lineEnding)
         return text + separator + "[\(table)]\(lineEnding)\(setting)\(lineEnding)"
@@ -112,7 +112,7 @@ extension SettingEditor {
         text.utf8.split(separator: Self.newline, omittingEmptySubsequences: false).map(Array.init)
     }
 
-    /// The text without the lines of a setting, with another line in their place: the fewest lines first.
+    /// Returns candidate texts with the setting's lines replaced by `setting` (removed if nil), fewest lines first.
     private func replacements(of path: String, by setting: String?, in document: TOMLDocument) -> [String] {
         let lines = lines
         guard let line = document.locator.line(of: path), line <= lines.count else { return [] }
@@ -122,7 +122,7 @@ extension SettingEditor {
         }
     }
 
-    /// The text with a line more.
+    /// Returns candidate texts with `setting` inserted below its commented-out example or below the table header.
     private func insertions(of setting: String, key: String, table: String, in document: TOMLDocument) -> [String] {
         let lines = lines
         guard let header = document.locator.line(of: table), header <= lines.count else { return [] }

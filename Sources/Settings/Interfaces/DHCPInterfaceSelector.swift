@@ -1,10 +1,10 @@
 public import LinuxPlatform
 internal import Wire
 
-/// Where a DHCP server is asked for the cluster's address.
+/// Selects the interface on which the cluster leases its address by DHCP.
 public enum DHCPInterfaceSelector {
-    /// The interface of this name, or the first that is fit: it has a link and an IPv4 network. Wired before wireless
-    /// before what software made: a container's bridge has no DHCP server.
+    /// Returns the best interface with a link and an IPv4 subnet, considering only `name` if given. Prefers wired, then
+    /// wireless, then virtual, because a container bridge has no DHCP server.
     public static func choose(named name: String?, among interfaces: [Interface]) -> Interface? {
         let eligible = interfaces.filter { interface in
             interface.isRunning && interface.mac != nil && !networks(of: interface).isEmpty
@@ -13,7 +13,7 @@ public enum DHCPInterfaceSelector {
         return eligible.min { ($0.medium, $0.index) < ($1.medium, $1.index) }
     }
 
-    /// The IPv4 addresses of an interface that name a network; one that it gave itself for want of any is none.
+    /// Returns the interface's IPv4 addresses that have a subnet, excluding self-assigned ones (169.254.0.0/16).
     public static func networks(of interface: Interface) -> [(number: UInt32, prefix: UInt8)] {
         interface.addresses.compactMap { address in
             guard case .v4(let number) = address.ip, !address.isHostAddress, number >> 16 != 0xA9FE else { return nil }

@@ -2,20 +2,21 @@ public import LinuxPlatform
 public import NodeCore
 public import Wire
 
-/// What the configuration says of interfaces, applied to those that are there.
+/// Applies the configuration's interface settings to the network interfaces that exist.
 public struct InterfaceSelector: Sendable {
     private let floating: Configuration.Floating
     private let cluster: Configuration.Cluster
 
-    /// What this configuration says.
+    /// Creates a selector for `configuration`.
     public init(_ configuration: Configuration) {
         floating = configuration.floating
         cluster = configuration.cluster
     }
 
-    /// The interface that a floating address goes on: the named one, whatever its networks, else the one in whose network
-    /// the address lies. Nil if there is none. Every interface has the network of link-local addresses, so such a one goes
-    /// where its virtual router's other addresses are.
+    /// Returns the interface for a floating address; nil if there is none.
+    ///
+    /// This is the configured interface regardless of its subnets, or else the one whose subnet contains the address. A
+    /// link-local address matches every interface, so it follows its virtual router's other addresses.
     public func interface(for ip: IPAddress, in interfaces: [Interface]) -> Interface? {
         guard let name = floating.interface else {
             let routable = ip.isLinkLocal ? floating.addresses.first { !$0.isIPv4 && !$0.isLinkLocal } : nil
@@ -24,7 +25,7 @@ public struct InterfaceSelector: Sendable {
         return interfaces.first { $0.name == name && !$0.isLoopback }
     }
 
-    /// The interfaces to gossip on. Where nobody is to be called by broadcast or multicast, one without either will do.
+    /// Returns the interfaces to gossip on. In unicast-only mode they need no broadcast or multicast support.
     public func gossipInterfaces(_ interfaces: [Interface]) -> [Interface] {
         interfaces.filter {
             ($0.isForGossip || (cluster.unicastOnly && $0.isUp && !$0.isLoopback))
@@ -32,7 +33,8 @@ public struct InterfaceSelector: Sendable {
         }
     }
 
-    /// What stands against the whole node: that no interface to gossip on has a link, or that none has its name.
+    /// Returns the faults that make the whole node unhealthy: no gossip interface has a link, or none of the configured
+    /// ones exists.
     public func nodeFaults(_ interfaces: [Interface]) -> [Health.Reason] {
         if gossipInterfaces(interfaces).contains(where: \.isRunning) { return [] }
         let missing = Self.missingInterfaceMessages(cluster.interfaces, "[cluster] interfaces", in: interfaces)
@@ -40,8 +42,8 @@ public struct InterfaceSelector: Sendable {
         return [.linkDown("no network: no interface has a link (is the network cable plugged in?)")]
     }
 
-    /// What stands against every floating address on this node: the interface that they belong on is not there, or one
-    /// that the node must have a link of, too.
+    /// Returns the fault that keeps this node from holding any floating address: the configured interface is missing,
+    /// or a required tracked interface is missing or has no link.
     public func floatingAddressFault(_ interfaces: [Interface]) -> Health.Reason? {
         let configured = floating.interface.map { [$0] } ?? []
         if let text = Self.missingInterfaceMessages(configured, "[floating] interface", in: interfaces).first {
@@ -55,12 +57,12 @@ public struct InterfaceSelector: Sendable {
         return downTrackedInterfaces(interfaces).first.map { .linkDown("the tracked interface \($0) has no link") }
     }
 
-    /// What is taken from the priority for tracked interfaces without a link, or that are not there.
+    /// Returns the priority reduction for tracked interfaces that are missing or have no link.
     public func priorityPenalty(_ interfaces: [Interface]) -> UInt8 {
         UInt8(clamping: Int(floating.trackWeight) * downTrackedInterfaces(interfaces).count)
     }
 
-    /// What people should know and does not keep the node from its work: whole sentences.
+    /// Returns warnings, in full sentences, about interface problems that don't stop the node from working.
     public func warnings(_ interfaces: [Interface]) -> [String] {
         var texts = Self.missingInterfaceMessages(cluster.interfaces, "[cluster] interfaces", in: interfaces)
         if texts.count == cluster.interfaces.count { texts = [] }
@@ -79,19 +81,19 @@ public struct InterfaceSelector: Sendable {
 
     private static let trackInterfacesSetting = "[floating] track_interfaces"
 
-    /// The tracked interfaces that have no link or are not there.
+    /// Returns the tracked interfaces that are missing or have no link.
     private func downTrackedInterfaces(_ interfaces: [Interface]) -> [String] {
         floating.trackInterfaces.filter { name in !interfaces.contains { $0.name == name && $0.isRunning } }
     }
 
-    /// A text for each of these names that no interface has.
+    /// Returns a message for each name in `names` that matches no interface.
     static func missingInterfaceMessages(_ names: [String], _ setting: String, in interfaces: [Interface]) -> [String] {
         names.filter { name in !interfaces.contains { $0.name == name } }.map {
             "there is no interface named \($0) (\(setting)); \(describeAvailable(interfaces))"
         }
     }
 
-    /// The interfaces that there are, for people.
+    /// Lists the existing interfaces for use in a message.
     public static func describeAvailable(_ interfaces: [Interface]) -> String {
         let names = interfaces.filter { !$0.isLoopback }.map(\.name)
         return "this machine has " + (names.isEmpty ? "only loopback" : HumanFormat.list(names))

@@ -1,20 +1,20 @@
 internal import Glibc
 
-/// A file of the node's own that the user who asks may not read.
+/// The current user lacks permission to read one of the node's files.
 public struct NodeFilePermissionError: Error, CustomStringConvertible {
     private let operation: String
 
-    /// What this refusal is; nil if it is another.
+    /// Wraps an `EACCES` or `EPERM` failure; nil for any other error.
     public init?(_ error: NodeFilesError) {
         guard case .system(let operation, let code) = error, code == EACCES || code == EPERM else { return nil }
         self.operation = operation
     }
 
-    /// What happened and what to do.
+    /// The error and how to fix it.
     public var description: String {
         "this user isn't allowed to \(operation), because it contains the cluster's secrets. \(Self.advice)"
     }
 
-    /// What to do.
+    /// The suggested fix.
     public static let advice = "Use sudo, or run this as the service's user."
 }

@@ -5,16 +5,16 @@ public import Membership
 public import NodeCore
 public import Wire
 
-/// What a node keeps about itself on its data partition: its ID, its boot counter, the peers it has known, the address that
-/// the cluster was given, the cluster's keys, and what it has agreed on by pairing.
+/// A node's persistent state on the data partition: its ID, boot counter, known peers, DHCP lease, cluster keys and
+/// pairing state.
 ///
-/// The files are small texts. Each is replaced as a whole (temporary file, fsync, rename), so that a power cut leaves
-/// the old one or the new one. On a full disk the identity is written in its place.
+/// Each file is small and is replaced atomically (temporary file, fsync, rename), so a power cut leaves either the old
+/// or the new version. On a full disk the identity file is overwritten in place.
 public struct NodeFiles: Sendable {
-    /// The directory: `[node] data`.
+    /// The data directory (`[node] data`).
     public let directory: String
 
-    /// The files in this directory.
+    /// Creates an accessor for the files in `directory`.
     public init(directory: String) {
         self.directory = directory
     }
@@ -30,16 +30,18 @@ public struct NodeFiles: Sendable {
     private var drainingPath: String { directory + "/draining" }
     private var drainedAppsPath: String { directory + "/drained-apps" }
 
-    /// Reads the node ID, or makes one at first start; raises the boot counter and has it on the disk before it
-    /// returns. No datagram may be sent before that.
+    /// Loads the node ID, or creates one on first start, and durably increments the boot counter. No datagram may be
+    /// sent before this returns.
     public func startSession() throws(NodeFilesError) -> Session {
         do throws(SystemError) { try Directory.create(directory) } catch { throw .system(error.operation, error.code) }
         let stored = try readIdentity()
         return try saveIdentity(stored?.node ?? randomNodeID(), boot: (stored?.boot ?? 0) + 1)
     }
 
-    /// Replaces the node ID by a new one: another running node has the old one. That was on a copied card, and so was what
-    /// the node is known by where it pairs: it is made anew, too, and first, for nothing would make it anew later.
+    /// Replaces the node ID after another running node was found to have the same one.
+    ///
+    /// The ID came from a cloned SD card, and so did the pairing secret. The secret is replaced first, because nothing
+    /// would trigger that once the ID has changed.
     public func renewIdentity() throws(NodeFilesError) -> RenewedIdentity {
         var random = SystemRandomNumberGenerator()
         let fresh = PairingFile(using: &random)
@@ -49,21 +51,21 @@ public struct NodeFiles: Sendable {
         return RenewedIdentity(session: try saveIdentity(randomNodeID(), boot: 1), pairingSecret: fresh.secret)
     }
 
-    /// The peers that were kept; lines that cannot be read are passed over, for peers can be found again.
+    /// Loads the known peers. Malformed lines are skipped, because peers can be rediscovered.
     public func loadPeers() -> [KnownPeer] {
         guard let text = try? read(peersPath) else { return [] }
         return text.split(separator: "\n").compactMap { KnownPeer(line: String($0)) }
     }
 
-    /// Keeps these peers.
+    /// Saves the known peers.
     public func save(_ peers: [KnownPeer]) throws(NodeFilesError) {
         try write(peers.map { $0.line + "\n" }.joined(), to: peersPath)
     }
 
-    /// Whether the node was out of service when this was kept last.
+    /// The saved drain state: whether the node was out of service.
     public var isDraining: Bool { access(drainingPath, F_OK) == 0 }
 
-    /// Keeps whether the node is out of service: by a file that is there while it is.
+    /// Saves the drain state as a marker file that exists while the node is out of service.
     public func save(isDraining: Bool) throws(NodeFilesError) {
         guard isDraining != self.isDraining else { return }
         guard !isDraining else {
@@ -73,43 +75,43 @@ public struct NodeFiles: Sendable {
         try syncDirectory()
     }
 
-    /// The apps that were out of service on this node when this was kept last.
+    /// The saved names of the apps that are drained on this node.
     public var drainedApps: Set<String> {
         Set(((try? read(drainedAppsPath)) ?? "").split(separator: "\n").map(String.init))
     }
 
-    /// Keeps which apps are out of service on this node.
+    /// Saves the names of the apps that are drained on this node.
     public func save(drainedApps: Set<String>) throws(NodeFilesError) {
         guard drainedApps != self.drainedApps else { return }
         try write(drainedApps.sorted().map { $0 + "\n" }.joined(), to: drainedAppsPath)
     }
 
-    /// The text of the configuration with which the node started last, or which it took over since; nil if there is none.
+    /// Loads the text of the configuration most recently applied at startup or reload; nil if there is none.
     func loadLastConfiguration() -> String? { try? read(configurationPath) }
 
-    /// Keeps the text of a good configuration, for nobody but the owner to read: it has the cluster's key.
+    /// Saves the text of a valid configuration, owner-only because it contains the cluster key.
     public func save(configuration text: String) throws(NodeFilesError) {
         guard text != loadLastConfiguration() else { return }
         try write(text, to: configurationPath, mode: 0o600)
     }
 
-    /// The cluster's keys since they were rotated; nil if they never were. Throws for a file that is damaged.
+    /// Loads the key ring saved by key rotation; nil if the keys were never rotated. Throws if the file is corrupt.
     public func loadKeyRing() throws(NodeFilesError) -> KeyRing? {
         guard let text = try read(keysPath) else { return nil }
         guard let ring = KeyRing(text: text) else { throw .corruptKeys(keysPath) }
         return ring
     }
 
-    /// The keys in force where the configuration names these, or none: those that were rotated; or those of the file; or
-    /// the one of the group in which the node has paired. Nil if it has none yet.
+    /// Returns the keys in effect: the rotated keys, else the configured keys, else the key from pairing. Nil if the
+    /// node has no key yet.
     public func effectiveKeys(configured configuredKeys: SealingKeys?) throws(NodeFilesError) -> KeyRing? {
         if let stored = try loadKeyRing() { return stored.applying(file: configuredKeys).ring }
         if let configuredKeys { return KeyRing(configuredKeys) }
         return try loadPairing().map { KeyRing(SealingKeys($0.record.key)) }
     }
 
-    /// Keeps the cluster's keys, for nobody but the owner to read; nil sets those aside that are there, for they are
-    /// another cluster's, beside what was set aside before.
+    /// Saves the key ring, owner-only. Passing nil marks the saved keys as another cluster's: the file is renamed to an
+    /// unused `.set-aside` name.
     public func save(_ ring: KeyRing?) throws(NodeFilesError) {
         if let ring { return try write(ring.text, to: keysPath, mode: 0o600) }
         var backupPath = keysPath + ".set-aside"
@@ -122,11 +124,10 @@ public struct NodeFiles: Sendable {
         try syncDirectory()
     }
 
-    /// What the node keeps of pairing; made at first start, and on the disk before this returns. Throws for a file that is
-    /// damaged.
+    /// Loads the pairing state, or durably creates it on first start. Throws if the file is corrupt.
     ///
-    /// A node that has keys which were rotated is in a cluster: the file, if it is lost, damaged or tells of another one, is
-    /// made to fit them.
+    /// A node with a rotated `ring` is already in a cluster, so a pairing file that is missing, corrupt or from another
+    /// cluster is rewritten to match the ring.
     public func loadOrCreatePairing(matching ring: KeyRing? = nil) throws(NodeFilesError) -> PairingFile {
         let stored: PairingFile?
         do throws(NodeFilesError) {
@@ -144,31 +145,31 @@ public struct NodeFiles: Sendable {
         return file
     }
 
-    /// The same if there is one.
+    /// Loads the pairing state; nil if there is none. Throws if the file is corrupt.
     public func loadPairing() throws(NodeFilesError) -> PairingFile? {
         guard let text = try read(pairingPath) else { return nil }
         guard let file = PairingFile(text: text) else { throw .corruptPairing(pairingPath) }
         return file
     }
 
-    /// Keeps this of pairing, for nobody but the owner to read.
+    /// Saves the pairing state, owner-only.
     public func save(_ file: PairingFile) throws(NodeFilesError) { try write(file.text, to: pairingPath, mode: 0o600) }
 
-    /// What the node keeps of all that the nodes share; nil if there is none. Whether it is whole, its reader finds out.
+    /// Loads the encoded state that all nodes replicate; nil if there is none. The caller checks its integrity.
     public func loadSharedState() -> [UInt8]? { (try? readBytes(sharedStatePath)).flatMap { $0 } }
 
-    /// Keeps that, for nobody but the owner to read.
+    /// Saves the encoded replicated state, owner-only.
     public func save(sharedState bytes: [UInt8]) throws(NodeFilesError) {
         try write(bytes, to: sharedStatePath, mode: 0o600)
     }
 
-    /// What was kept of the cluster's lease; a damaged file is as good as none, for a server can be asked anew.
+    /// Loads the cluster's DHCP lease. A corrupt file counts as none, because a new lease can be requested.
     public func loadLease() -> LeaseRecord? { (try? read(leasePath)).flatMap { LeaseRecord(text: $0) } }
 
-    /// The address that the cluster had from a DHCP server.
+    /// Returns the address of the saved DHCP lease.
     public func leasedAddress() -> IPAddress? { loadLease()?.lease.map { .v4($0.address) } }
 
-    /// Keeps what is known of the cluster's lease.
+    /// Saves the cluster's DHCP lease.
     public func save(_ lease: LeaseRecord) throws(NodeFilesError) { try write(lease.text, to: leasePath) }
 
     private func randomNodeID() -> NodeID {
@@ -201,7 +202,7 @@ public struct NodeFiles: Sendable {
         return (node, boot)
     }
 
-    /// The text of a file; nil if there is none.
+    /// Reads a file as text; nil if it doesn't exist.
     private func read(_ path: String) throws(NodeFilesError) -> String? {
         try readBytes(path).map { String(decoding: $0, as: UTF8.self) }
     }
@@ -232,7 +233,7 @@ public struct NodeFiles: Sendable {
         let file = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
         guard file >= 0 else { throw .fromErrno("write \(temporary)") }
         let written = Glibc.write(file, bytes, bytes.count)
-        // A part that was written means that there was no room for the rest: the kernel names no reason then.
+        // A short write sets no errno; it means that the disk is full.
         let failure = written < 0 ? errno : written < bytes.count ? ENOSPC : fsync(file) != 0 ? errno : 0
         close(file)
         guard failure == 0 else {
@@ -243,8 +244,10 @@ public struct NodeFiles: Sendable {
         try syncDirectory()
     }
 
-    /// Writes over a small file where it is: on a full card there is no other place, and a node that can't count its starts
-    /// would serve nothing. It lies in one sector, which a card writes whole or not at all; empty lines fill it up.
+    /// Overwrites a small file in place, padded with newlines to its old length.
+    ///
+    /// A full disk has no space for a temporary file, and a node that can't increment its boot counter can't serve. The
+    /// file fits in one sector, which an SD card writes atomically.
     private func overwrite(_ path: String, with text: String) throws(NodeFilesError) {
         let file = open(path, O_WRONLY | O_CLOEXEC)
         guard file >= 0 else { throw .fromErrno("write \(path)") }
@@ -264,14 +267,14 @@ public struct NodeFiles: Sendable {
     }
 }
 
-/// What a node is that was not alone with its ID.
+/// The new identity of a node that had a duplicate node ID.
 public struct RenewedIdentity: Sendable {
-    /// The first session of the new ID.
+    /// The first session under the new ID.
     public let session: Session
-    /// A new X25519 key: 32 secret bytes.
+    /// The new X25519 private key (32 bytes).
     public let pairingSecret: [UInt8]
 
-    /// All of it.
+    /// Creates an identity from its parts.
     public init(session: Session, pairingSecret: [UInt8]) {
         (self.session, self.pairingSecret) = (session, pairingSecret)
     }

@@ -1,24 +1,24 @@
 internal import Glibc
 internal import LinuxPlatform
 
-/// Why the node's own files cannot be used. Nothing was changed: an older file is still whole.
+/// An error reading or writing the node's files. Any existing file is left intact.
 public enum NodeFilesError: Error, CustomStringConvertible {
-    /// A system call failed with this error number.
+    /// A system call failed; the payload is the attempted operation and the errno value.
     case system(String, Int32)
-    /// The identity is there but makes no sense.
+    /// The identity file at this path is corrupt.
     case corruptIdentity(String)
-    /// The keys are there but make no sense.
+    /// The key ring file at this path is corrupt.
     case corruptKeys(String)
-    /// The record of pairing is there but makes no sense.
+    /// The pairing file at this path is corrupt.
     case corruptPairing(String)
 
-    /// The failure of the last call, whose error number is read before the words are put together.
+    /// Makes an error from the current `errno`, which is read before `operation` is evaluated.
     static func fromErrno(_ operation: @autoclosure () -> String) -> NodeFilesError {
         let code = errno
         return .system(operation(), code)
     }
 
-    /// What happened, what still works and what to do.
+    /// The error, its impact and how to fix it.
     public var description: String {
         switch self {
         case .system(let operation, let code):

@@ -1,28 +1,28 @@
 public import NodeCore
 public import Wire
 
-/// What a node keeps of pairing: its X25519 key, its group, and the key of that.
+/// A node's saved pairing state: its X25519 key, its pairing group and that group's cluster key.
 public struct PairingFile: Hashable, Sendable {
-    /// Its X25519 key: 32 secret bytes.
+    /// The node's X25519 private key (32 bytes).
     public let secret: [UInt8]
-    /// Its group.
+    /// The node's pairing group.
     public private(set) var record: PairingRecord
 
-    /// What it is known by to nodes without a key in common.
+    /// The identity that this node presents to nodes with which it shares no cluster key.
     public var identity: PairingIdentity? { PairingIdentity(bytes: secret) }
 
-    /// A file of this node, in this group.
+    /// Creates the state from a private key and a group.
     public init(secret: [UInt8], record: PairingRecord) {
         (self.secret, self.record) = (secret, record)
     }
 
-    /// A fresh one.
+    /// Generates a new private key and a new group.
     public init(using random: inout some RandomNumberGenerator) {
         secret = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) }
         record = PairingRecord(using: &random)
     }
 
-    /// Reads the text that `text` writes; nil for anything else.
+    /// Parses the format of `text`; nil if it is malformed.
     init?(text: String) {
         var fields: [Substring: Substring] = [:]
         for line in text.split(separator: "\n") where !line.hasPrefix("#") {
@@ -42,7 +42,7 @@ public struct PairingFile: Hashable, Sendable {
         record.isConfigured = fields["configured"] == "true"
     }
 
-    /// The text as a file keeps it. A secret.
+    /// The file's contents. Secret.
     var text: String {
         """
         # This node's pairing, and the key that it got. Keep it secret. Written by bramble.

@@ -1,14 +1,15 @@
-/// A quote that word processors, chats and web pages put in place of a straight one. To TOML it is a letter like any other.
+/// A typographic quote that word processors, chat apps and web pages substitute for a straight one. TOML treats it as
+/// an ordinary character.
 struct CurlyQuote {
-    /// The quote as it stands in the file.
+    /// The quote character found in the file.
     let character: Character
 
-    /// In the order of Unicode: those of English, German and French, accents and primes that look like one, and those of
-    /// East Asia.
+    /// The recognized characters in Unicode order: English, German, French and East Asian quotes, plus look-alike
+    /// accents and primes.
     private static let knownQuotes: [(sign: Character, bytes: [UInt8])] =
         "`«´»‘’‚‛“”„‟′″‹›「」『』〝〞〟＂＇｀".map { ($0, Array(String($0).utf8)) }
 
-    /// The one that begins these bytes, if one does.
+    /// Matches a quote at the start of `bytes`.
     init?(atStartOf bytes: ArraySlice<UInt8>) {
         guard let first = bytes.first, first >= 0x80 || first == UInt8(ascii: "`"),
             let match = Self.knownQuotes.first(where: { bytes.starts(with: $0.bytes) })
@@ -16,14 +17,15 @@ struct CurlyQuote {
         character = match.sign
     }
 
-    /// The first one among these bytes.
+    /// Finds the first quote in `bytes`.
     init?(in bytes: ArraySlice<UInt8>) {
         let found = bytes.indices.lazy.compactMap { CurlyQuote(atStartOf: bytes[$0...]) }.first
         guard let found else { return nil }
         self = found
     }
 
-    /// The one that stands for a straight quote in a text: at either end of it, or between two texts that have become one.
+    /// Finds a quote that was meant as a string delimiter: at either end of `text`, or a double quote inside it where
+    /// two strings have merged.
     init?(around text: String) {
         let isSingle: (Character) -> Bool = { "‘’‚‛`´′‹›＇｀".contains($0) }
         let ends = [text.first, text.last].compactMap { $0 }
@@ -34,7 +36,7 @@ struct CurlyQuote {
 
     private static func isKnownQuote(_ character: Character) -> Bool { knownQuotes.contains { $0.sign == character } }
 
-    /// What is wrong: a sentence without its full stop.
+    /// The error message, without a full stop.
     var message: String {
         let isCurly = "‘’‚‛“”„‟".contains(character)
         return isCurly
@@ -42,7 +44,7 @@ struct CurlyQuote {
             : "\(character) isn't a straight quote (\")"
     }
 
-    /// What to do.
+    /// The suggested fix.
     var advice: String {
         "Word processors and chat apps insert \(character) automatically. Replace it, and all others like it, with \"."
     }

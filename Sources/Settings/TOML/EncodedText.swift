@@ -1,24 +1,23 @@
-/// A text as somebody's editor has saved it: in UTF-8, or in the UTF-16 that Windows calls Unicode.
+/// A file's text together with its encoding: UTF-8, or UTF-16 (which Windows calls "Unicode").
 ///
-/// What is changed in it is written in the same form, so that the editor finds its file as it was.
+/// Edited text is written back in the same encoding, so that the user's editor still opens it as before.
 public struct EncodedText: Hashable, Sendable {
-    /// How the text stands in the file.
     enum Encoding: Hashable, Sendable {
         case utf8
         case utf16(isLittleEndian: Bool)
     }
 
-    /// The text, without the mark that may stand before it.
+    /// The text, without a byte order mark.
     public var text: String
-    /// How it stands in the file.
+    /// The file's encoding.
     var encoding = Encoding.utf8
-    /// Whether a byte-order mark stands before it (U+FEFF).
+    /// Whether the file starts with a byte order mark (U+FEFF).
     var hasByteOrderMark = false
 
-    /// A new text.
+    /// Wraps new text, to be encoded as UTF-8.
     public init(_ text: String) { self.text = text }
 
-    /// Reads the bytes of a file; nil if they are no text in a form that is certain.
+    /// Decodes a file's bytes; nil if they aren't valid text in the detected encoding.
     public init?(_ bytes: [UInt8]) {
         let encoding: Encoding
         if bytes.starts(with: [0xFF, 0xFE]) {
@@ -34,7 +33,7 @@ public struct EncodedText: Hashable, Sendable {
         self.text = hasByteOrderMark ? String(text.unicodeScalars.dropFirst()) : text
     }
 
-    /// The file's bytes with this text.
+    /// The text in the file's original encoding.
     public var bytes: [UInt8] {
         let marked = hasByteOrderMark ? String(Self.byteOrderMark) + text : text
         guard case .utf16(let isLittleEndian) = encoding else { return Array(marked.utf8) }
@@ -46,8 +45,9 @@ public struct EncodedText: Hashable, Sendable {
 
     private static let byteOrderMark: Unicode.Scalar = "\u{FEFF}"
 
-    /// Without a mark UTF-16 shows by its zero bytes, which no text in UTF-8 has: read in the right order it has lines, or
-    /// what every setting has, and no zero; in the wrong one it has neither.
+    /// Detects the encoding of a file without a byte order mark.
+    ///
+    /// Zero bytes indicate UTF-16. The right byte order is the one that yields a newline or `=` and no NUL.
     private static func detectEncoding(_ bytes: [UInt8]) -> Encoding {
         guard bytes.contains(0) else { return .utf8 }
         let matches = [true, false].map(Encoding.utf16).filter { encoding in

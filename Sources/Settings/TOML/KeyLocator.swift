@@ -1,16 +1,16 @@
-/// Finds the line of each table, key and array element in the text of a TOML file.
+/// Finds the line number of each table, key and array element in TOML text.
 ///
-/// The parser tells lines only for errors of syntax. This doesn't have to find such errors, so it may
-/// be lenient: where it is mistaken, a message names a neighbouring line.
+/// The parser reports line numbers only for syntax errors. This scanner doesn't validate and can be lenient: at worst,
+/// a message names a neighbouring line.
 struct KeyLocator {
     private let bytes: [UInt8]
     private var position = 0
     private var line = 1
     private var lineByPath: [String: Int] = [:]
-    /// How many sections of each name were written as `[[name]]`.
+    /// The number of `[[name]]` sections seen so far, by name.
     private var arrayTableCounts: [String: Int] = [:]
 
-    /// Where the name begins, in bytes, in each `[section]` header that was there before.
+    /// The byte offset of the name in each `[section]` header that repeats an earlier one.
     private(set) var reopenedHeaders: [Int] = []
     private var seenHeaders: Set<[String]> = []
     /// The last line that sets each key.
@@ -23,11 +23,11 @@ struct KeyLocator {
         readDocument()
     }
 
-    /// The line of a path such as `floating.addresses[1]`, or of the nearest thing around it; nil if there is none.
+    /// Returns the line of a path such as `floating.addresses[1]`, or of its nearest ancestor; nil if there is none.
     func line(of path: String) -> Int? {
-        // The names of sections for hosts are in quotes.
+        // Host section names are quoted in paths, but recorded without quotes.
         var path = path.filter { $0 != "\"" }[...]
-        // Where only a section below it was written.
+        // Fallback for a table that appears only through its subtables.
         let firstChildLine = lineByPath.filter { $0.key.hasPrefix(path + ".") }.values.min()
         while true {
             if let line = lineByPath[String(path)] ?? firstChildLine { return line }
@@ -56,7 +56,7 @@ struct KeyLocator {
         }
     }
 
-    /// The path of a section whose name may be there again: the second `[[protect]]` is `protect[1]`, and so is what follows in it.
+    /// Adds the array index to a table's path: the second `[[protect]]` and its subtables are under `protect[1]`.
     private mutating func indexedPath(_ table: [String], _ isRepeated: Bool, at start: Int) -> [String] {
         guard let name = table.first else { return table }
         if isRepeated, table.count == 1 {
@@ -67,7 +67,7 @@ struct KeyLocator {
         return ["\(name)[\(count - 1)]"] + table.dropFirst()
     }
 
-    /// Reads `key = value`; always moves on by at least a byte.
+    /// Reads `key = value`; always advances by at least one byte.
     private mutating func readPair(in table: [String]) {
         let start = line
         let startPosition = position
@@ -139,7 +139,7 @@ struct KeyLocator {
         }
     }
 
-    /// Skips a string of one line or of several.
+    /// Skips a single-line or multi-line string.
     private mutating func skipString() {
         guard let quote = current else { return }
         let allowsEscapes = quote == UInt8(ascii: "\"")
@@ -151,7 +151,7 @@ struct KeyLocator {
                 advance()
             } else if byte == quote, !isMultiline || isEndOfMultilineString(quote) {
                 for _ in 0..<(isMultiline ? 3 : 1) { advance() }
-                // A long string may end in up to two quotes of its own.
+                // A multi-line string may end with up to two literal quotes.
                 while isMultiline, current == quote { advance() }
                 return
             } else {

@@ -1,9 +1,9 @@
-/// Lets a `[section]` be in a file more than once, which TOML forbids.
+/// Allows a `[section]` to appear more than once in a file, which TOML forbids.
 ///
-/// The shipped file has every section's header, and people paste snippets at its end. So each later header is moved below a
-/// top-level key of its own before parsing, and merged back afterwards. Line numbers stay the same.
+/// The shipped file has every section header, and users paste snippets at its end. Each repeated header is therefore
+/// nested under a unique top-level key before parsing and merged back afterwards. Line numbers are preserved.
 struct ReopenedSections {
-    /// The text for the parser.
+    /// The rewritten text to pass to the parser.
     let text: String
     private let locator: KeyLocator
 
@@ -19,7 +19,7 @@ struct ReopenedSections {
         (text, self.locator) = (String(decoding: bytes + source[start...], as: UTF8.self), locator)
     }
 
-    /// What the parser made of ``text``, with each section in one piece.
+    /// Returns the parse result of ``text`` with the repeated sections merged. Throws if a key is set twice.
     func merged(_ parsed: [String: TOMLNode]) throws(TOMLDocument.SyntaxError) -> [String: TOMLNode] {
         var root = parsed
         for index in locator.reopenedHeaders.indices {

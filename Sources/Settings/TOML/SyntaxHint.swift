@@ -1,8 +1,8 @@
 internal import Wire
 
-/// What people get wrong most often on a line that the parser refuses.
+/// Suggests fixes for the most common mistakes on a line that the parser rejects.
 enum SyntaxHint {
-    /// What to do about it; nil if it is none of these mistakes. `reason` is the parser's.
+    /// Returns a suggested fix; nil if no common mistake matches. `reason` is the parser's message.
     static func advice(for line: Substring, _ reason: String) -> String? {
         let code = line.prefix { $0 != "#" }
         let parts = code.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
@@ -20,7 +20,7 @@ enum SyntaxHint {
         switch words.count == 1 ? words.first?.lowercased() : nil {
         case "yes", "no", "true", "false": return "Write true or false, without quotes and in small letters."
         case "on": return "Write true, without quotes."
-        // Some settings have this word, and others false.
+        // Some settings take the string "off"; others take false.
         case "off": return "Write \"off\" in quotes, or false for a setting that is true or false."
         default: break
         }

@@ -1,16 +1,19 @@
-/// Keeps texts from the parser that it would end the process on instead of refusing them.
+/// Rejects input on which the TOML parser would abort the process instead of reporting an error.
 ///
-/// toml++ 3.4.0 fails an assertion on a `}` where a list's element should be, on a table's name that begins with
-/// something other than a letter of ASCII, a digit, `_`, `-` or a quote, and on what begins like a date or time and is
-/// none, such as an IPv6 address without quotes. No setting is a date: all of them are refused here. Beside that, in every valid TOML text the brackets outside
-/// of strings and comments match and names begin so; in an invalid one this reads as the parser does up to the first
-/// error, which is as far as the parser gets.
+/// toml++ 3.4.0 fails an assertion on:
+/// - a `}` in place of an array element;
+/// - a table name that doesn't start with an ASCII letter, a digit, `_`, `-` or a quote;
+/// - a value that starts like a date or time but isn't one, such as an unquoted IPv6 address.
+///
+/// No setting is a date, so all dates are rejected. Other valid TOML passes, because its brackets match and its table
+/// names start as required. Invalid text is scanned as the parser would scan it up to the first error, where the parser
+/// stops.
 struct SyntaxPrecheck {
     private let bytes: [UInt8]
     private var position = 0
     private var line = 1
 
-    /// The first place that must not get to the parser; nil if there is none.
+    /// Returns the first error that must not reach the parser; nil if there is none.
     static func firstError(in text: String) -> TOMLDocument.SyntaxError? {
         var check = SyntaxPrecheck(bytes: Array(text.utf8))
         return check.firstError()
@@ -44,7 +47,7 @@ struct SyntaxPrecheck {
                 openBrackets.append(byte)
             case UInt8(ascii: "{"): openBrackets.append(byte)
             case UInt8(ascii: "]"), UInt8(ascii: "}"):
-                // The closing brackets stand two after the opening ones in ASCII.
+                // In ASCII, each closing bracket is its opening bracket plus two.
                 if let last = openBrackets.popLast(), last != byte - 2 {
                     return error("the brackets don't match: [ needs ], and { needs }")
                 }
@@ -69,7 +72,7 @@ struct SyntaxPrecheck {
         return nil
     }
 
-    /// Whether what follows `[` or `[[` here begins a name, or is an error that the parser refuses itself.
+    /// Whether the `[` or `[[` here is followed by a valid name start, or by an error that the parser handles safely.
     private var isHeaderSafe: Bool {
         var rest = bytes[(position + 1)...]
         if rest.first == UInt8(ascii: "[") { rest = rest.dropFirst() }
@@ -77,12 +80,12 @@ struct SyntaxPrecheck {
         return KeyLocator.isBareKey(byte) && byte < 0x80 || [0x22, 0x27, 0x5D].contains(byte)
     }
 
-    /// Whether the bare value that begins here is a date or time, or begins like one.
+    /// Whether the bare value at the current position is a date or time, or starts like one.
     private var looksLikeDateOrTime: Bool {
         let terminators = Array(" \t\r\n,]}#".utf8)
         let value = bytes[position...].prefix { !terminators.contains($0) }
         if value.contains(UInt8(ascii: ":")) { return true }
-        // A hyphen belongs to a number at its beginning and after the e of an exponent.
+        // A number has a hyphen only at its start or after the e of an exponent.
         return value.indices.dropFirst().contains { index in
             value[index] == UInt8(ascii: "-") && value[index - 1] | 0x20 != UInt8(ascii: "e")
         }
@@ -105,10 +108,10 @@ struct SyntaxPrecheck {
         TOMLDocument.SyntaxError(line: line, reason: reason)
     }
 
-    /// Spaces that pages and word processors have, and that look like none or like any other.
+    /// Invisible and non-breaking spaces that come from web pages and word processors.
     private static let specialSpaces = ["\u{A0}", "\u{2007}", "\u{200B}", "\u{202F}", "\u{FEFF}"].map { Array($0.utf8) }
 
-    /// What stands here and was copied along with the text.
+    /// Returns an error for a copy-and-paste artifact at the current position: a code fence or a special space.
     private func pasteArtifactError(isLineStart: Bool) -> TOMLDocument.SyntaxError? {
         let rest = bytes[position...]
         if isLineStart, rest.starts(with: "```".utf8) {
@@ -130,7 +133,7 @@ struct SyntaxPrecheck {
 
     private static func isBlank(_ byte: UInt8) -> Bool { byte == UInt8(ascii: " ") || byte == UInt8(ascii: "\t") }
 
-    /// Whether reading what this begins has moved on already.
+    /// Whether `byte` starts a comment or string, which the scanner has already advanced past.
     private static func startsCommentOrString(_ byte: UInt8) -> Bool {
         byte == UInt8(ascii: "#") || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "'")
     }
@@ -139,7 +142,7 @@ struct SyntaxPrecheck {
         while let byte = current, byte != UInt8(ascii: "\n") { advance() }
     }
 
-    /// False if the string is to end on its line, and does not.
+    /// Skips a string. Returns false if a single-line string has no closing quote.
     private mutating func skipString(_ quote: UInt8) -> Bool {
         let isMultiline = isTripleQuote(quote)
         advance(isMultiline ? 3 : 1)
@@ -151,7 +154,7 @@ struct SyntaxPrecheck {
                 return true
             } else if byte == quote, isTripleQuote(quote) {
                 advance(3)
-                // Up to two quotes may belong to the text, right before the end.
+                // Up to two quotes just before the closing delimiter belong to the string.
                 for _ in 0..<2 where current == quote { advance() }
                 return true
             } else if byte == UInt8(ascii: "\n"), !isMultiline {

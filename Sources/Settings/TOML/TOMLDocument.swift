@@ -1,6 +1,6 @@
 internal import TOMLKit
 
-/// A TOML value, free of the parser that read it.
+/// A TOML value, independent of the parser library.
 public indirect enum TOMLNode: Hashable, Sendable {
     case string(String)
     case integer(Int64)
@@ -10,7 +10,7 @@ public indirect enum TOMLNode: Hashable, Sendable {
     case array([TOMLNode])
     case table([String: TOMLNode])
 
-    /// Its kind, for people.
+    /// The value's type, as worded in messages.
     var typeDescription: String {
         switch self {
         case .string: "text"
@@ -23,7 +23,7 @@ public indirect enum TOMLNode: Hashable, Sendable {
         }
     }
 
-    /// The value as it may stand in the file; cut if it is long. Nil for tables and times.
+    /// The value in TOML syntax, truncated if long; nil for tables, dates and times.
     var displayText: String? {
         switch self {
         case .string(let text): Self.quoted(text)
@@ -42,7 +42,7 @@ public indirect enum TOMLNode: Hashable, Sendable {
         return text.count <= 60 ? text : "[…]"
     }
 
-    /// A text in quotes, with whatever a terminal might obey made visible.
+    /// Quotes `text`, escapes control characters and truncates it to `limit` Unicode scalars.
     public static func quoted(_ text: String, limit: Int = 60) -> String {
         var quoted = "\""
         for scalar in text.unicodeScalars.prefix(limit) {
@@ -53,13 +53,13 @@ public indirect enum TOMLNode: Hashable, Sendable {
     }
 }
 
-/// A parsed TOML text, and where its keys stand.
+/// A parsed TOML document with the line numbers of its keys.
 struct TOMLDocument {
-    /// Why a text is no TOML.
+    /// The reason why a text isn't valid TOML.
     struct SyntaxError: Error {
         let line: Int?
         let reason: String
-        /// What to do about just this; nil if there is nothing but what always helps.
+        /// A fix specific to this error; nil if only the generic advice applies.
         var advice: String?
     }
 
@@ -67,7 +67,7 @@ struct TOMLDocument {
     let locator: KeyLocator
 
     init(_ text: String) throws(SyntaxError) {
-        // The parser takes C strings: at a zero byte it would stop and believe the rest is not there.
+        // The parser takes a C string and would silently ignore everything after a zero byte.
         if let end = text.utf8.firstIndex(of: 0) {
             let line = text.utf8[..<end].count { $0 == UInt8(ascii: "\n") } + 1
             throw SyntaxError(
@@ -90,8 +90,7 @@ struct TOMLDocument {
         root = try sections.merged(Self.table(table))
     }
 
-    /// What people do wrong most often, and what else the parser says, in plain words on one line; and what to do about it, where
-    /// that is known.
+    /// Rewrites a parser message as one line of plain language, with a suggested fix for common mistakes.
     private static func explain(
         _ reason: String, at line: Int, in text: String
     ) -> (reason: String, advice: String?) {
@@ -112,8 +111,7 @@ struct TOMLDocument {
         return ("this isn't TOML: " + detail.replacing("saw '\\n'", with: "but the line ends"), advice)
     }
 
-    /// Something that is there twice: a key, or a table that was also written with dotted keys or braces. Nil for any other
-    /// reason.
+    /// Explains a duplicate key, or a table also defined with dotted keys or braces; nil for any other error.
     private static func explainRedefinition(_ reason: String, in text: String) -> (reason: String, advice: String?)? {
         let words = reason.split(separator: "'", omittingEmptySubsequences: false)
         guard reason.contains("cannot redefine existing"), words.count > 1 else { return nil }

@@ -1,6 +1,6 @@
-/// Numbers as people say them.
+/// Formats durations, sizes, counts and lists for user-facing messages.
 public enum HumanFormat {
-    /// `45 s`, `3 min 20 s`, `2 h 5 min`, `4 d 3 h`.
+    /// Formats a duration: `45 s`, `3 min 20 s`, `2 h 5 min`, `4 d 3 h`.
     public static func duration(seconds: UInt64) -> String {
         switch seconds {
         case ..<60: "\(seconds) s"
@@ -10,7 +10,7 @@ public enum HumanFormat {
         }
     }
 
-    /// `512 bytes`, `34.5 kB`, `1.2 MB`: powers of ten, one digit after the point below 100.
+    /// Formats a size in decimal units, with one decimal place below 100: `512 bytes`, `34.5 kB`, `1.2 MB`.
     public static func size(_ bytes: UInt64) -> String {
         guard bytes >= 1000 else { return count(bytes, "byte") }
         var unit = 0
@@ -23,12 +23,12 @@ public enum HumanFormat {
         return tenths < 1000 ? "\(tenths / 10).\(tenths % 10) \(units[unit])" : "\(tenths / 10) \(units[unit])"
     }
 
-    /// `1 node`, `3 nodes`.
+    /// Formats a count with a singular or plural noun: `1 node`, `3 nodes`.
     public static func count(_ number: some BinaryInteger, _ noun: String) -> String {
         number == 1 ? "1 \(noun)" : "\(number) \(noun)s"
     }
 
-    /// `a`, `a and b`, `a, b and c`; or with another word before the last.
+    /// Joins words with commas and a final conjunction: `a`, `a and b`, `a, b and c`.
     public static func list(_ words: [String], _ conjunction: String = "and") -> String {
         guard words.count > 1, let last = words.last else { return words.first ?? "" }
         return words.dropLast().joined(separator: ", ") + " \(conjunction) " + last

@@ -1,5 +1,5 @@
 extension StringProtocol {
-    /// Without blanks and ends of lines at both ends.
+    /// The string without leading and trailing whitespace and newlines.
     public var trimmed: String {
         let start = drop(while: \.isWhitespace)
         return String(start.reversed().drop(while: \.isWhitespace).reversed())

@@ -1,6 +1,6 @@
-/// Text from outside, made fit for a terminal.
+/// Makes untrusted text safe to print on a terminal.
 public enum TerminalText {
-    /// The text with whatever a terminal might obey made visible.
+    /// Returns `text` with control, format and line separator characters escaped.
     public static func escape(_ text: String) -> String {
         var escaped = ""
         for scalar in text.unicodeScalars {

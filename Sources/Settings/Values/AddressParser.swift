@@ -1,18 +1,18 @@
 internal import Wire
 
-/// The kinds of settings that are addresses.
+/// Parses and validates settings whose values are IP addresses or networks.
 enum AddressParser {
-    /// A floating address, or how one comes about.
+    /// The source of a floating address: DHCP or a static value.
     enum FloatingAddressSource: Hashable {
-        /// The LAN's DHCP server is asked for one.
+        /// Leased from the LAN's DHCP server.
         case dhcp
         case fixed(IPAddress)
     }
 
-    /// An address that can be given to any node of the LAN, or "auto".
+    /// Parses a floating address: a unicast address that any node on the LAN can hold, or "auto".
     ///
-    /// A link-local address only in standard mode: there the first address of an IPv6 virtual router is one
-    /// (RFC 9568 §5.2.9).
+    /// Link-local addresses are allowed only in standard mode, where the first address of an IPv6 virtual router is
+    /// link-local (RFC 9568 §5.2.9).
     static func floating(_ node: TOMLNode, _ mode: Configuration.Floating.Mode) throws(SettingProblem)
         -> FloatingAddressSource
     {
@@ -33,7 +33,7 @@ enum AddressParser {
         return ip
     }
 
-    /// Where a node elsewhere listens.
+    /// Parses a static peer's address, with an optional port.
     static func peer(_ node: TOMLNode, defaultPort: UInt16) throws(SettingProblem) -> SocketAddress {
         let requirement = "must be an address, such as \"192.168.1.20\" or \"192.168.1.20:7373\""
         guard case .string(let text) = node else {
@@ -54,7 +54,7 @@ enum AddressParser {
         return peer
     }
 
-    /// A proxy, or a network of them.
+    /// Parses the address or network of a trusted proxy.
     static func proxy(_ node: TOMLNode) throws(SettingProblem) -> IPNetwork {
         let requirement =
             "must be the address of a proxy, such as \"192.168.1.5\", or a network of them, such as \"10.0.0.0/8\""
@@ -67,7 +67,7 @@ enum AddressParser {
         return network
     }
 
-    /// An address to listen on.
+    /// Parses an address to listen on.
     static func listenAddress(_ node: TOMLNode) throws(SettingProblem) -> IPAddress {
         let ip = try address(node, example: "\"192.168.1.20\" or \"::1\"")
         if case .v4(let number) = ip, number >= 0xE000_0000 {
@@ -88,7 +88,7 @@ enum AddressParser {
         throw SettingProblem(requirement, advice: advice(for: text))
     }
 
-    /// What people write most often in place of an address.
+    /// Suggests a fix for common mistakes: a prefix length, a port or a host name.
     private static func advice(for text: String) -> String? {
         if let slash = text.firstIndex(of: "/"), IPAddress(String(text[..<slash])) != nil {
             return "Leave out \(text[slash...]): bramble gets the network from the interface."
@@ -101,7 +101,7 @@ enum AddressParser {
         return hasLetters ? "Use the address: names aren't looked up." : nil
     }
 
-    /// What an address that no single node can have is there for; nil for any other.
+    /// Describes a special-purpose address (any, broadcast, loopback, multicast, reserved); nil for an ordinary one.
     private static func specialPurpose(of ip: IPAddress) -> String? {
         switch ip {
         case .v4(0), .v6(0, 0): "the address that means \"any\""

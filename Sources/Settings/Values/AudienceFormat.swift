@@ -1,7 +1,7 @@
 internal import Wire
 
-/// Who sees the node's status, as people write it: `"local"`, `"everyone"`, `"nobody"`, or the networks that see it beside
-/// the local ones.
+/// Parses and formats `show_status_to`: `"local"`, `"everyone"`, `"nobody"`, or a list of networks allowed in addition
+/// to the local ones.
 enum AudienceFormat {
     private static let requirement =
         "must be \"local\", \"everyone\", \"nobody\", or a list of networks that may see the status besides your own, such as "
@@ -37,7 +37,7 @@ enum AudienceFormat {
         return network
     }
 
-    /// The texts that stand for it; more than one make a list.
+    /// Returns the setting's string values; several values form a list.
     static func format(_ audience: Configuration.HTTP.Audience) -> [String] {
         switch audience {
         case .everyone: ["everyone"]

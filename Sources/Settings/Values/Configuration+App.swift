@@ -2,45 +2,45 @@ public import Balancing
 public import Wire
 
 extension Configuration {
-    /// A program of the user's that answers behind the floating address.
+    /// An `[[app]]` section: a user's program behind the reverse proxy.
     public struct App: Hashable, Sendable {
-        /// Its name.
+        /// The app's name.
         public var name = ""
-        /// Where its part of the site begins; empty if it answers for hosts.
+        /// The path prefix routed to the app on every host; empty if it is routed only by host.
         public var path = ""
-        /// The hosts for which it answers, whatever the path.
+        /// The hosts whose requests all go to the app.
         public var hosts: [HostName] = []
-        /// The paths of single hosts for which it answers.
+        /// The host and path prefix pairs routed to the app.
         public var routes: [HostPath] = []
-        /// The port at which it listens on each node that runs it.
+        /// The port that the app listens on, on each node that runs it.
         public var port: UInt16 = 0
-        /// The address that tells whether it is well; empty if it is well as soon as its port accepts connections.
+        /// The path of the HTTP health check; empty to check only that the port accepts connections.
         public var healthCheckPath = ""
-        /// Whether it gets addresses without `path`, or without the path of its route.
+        /// Whether the matched path prefix is removed before a request is forwarded.
         public var stripsPrefix = false
-        /// How requests are spread over the nodes.
+        /// The policy for distributing requests over the nodes.
         public var balancingPolicy = LoadBalancingPolicy.nearest
-        /// How many requests of one node a copy gets at once; nil for any number.
+        /// The maximum number of concurrent requests from one node to one upstream; nil for no limit.
         public var maxConcurrentRequests: Int?
-        /// The web servers that answer if no node can.
+        /// The external servers to use when no node can serve the app.
         public var backups: [WebOrigin] = []
-        /// How many bytes of memory its program may take, if it was published; nil for the usual share.
+        /// The memory limit of a published program, in bytes; nil for the default share.
         public var memoryLimit: Int?
-        /// How long a new program may take until it answers.
+        /// How long a newly started program may take to respond.
         public var startTimeout = Duration.seconds(60)
-        /// How long a connection to it may take.
+        /// How long connecting to an upstream may take.
         public var connectTimeout = Duration.seconds(1)
-        /// How long a request may wait until a copy has room for it.
+        /// How long a request may wait for an upstream with free capacity.
         public var queueTimeout = Duration.seconds(10)
-        /// How long it may take until its answer begins.
+        /// How long the app may take to start its response.
         public var responseTimeout = Duration.seconds(60)
-        /// How long nothing may come once the answer has begun.
+        /// How long a response may be idle once it has started.
         public var idleTimeout = Duration.seconds(3600)
 
-        /// An app with all defaults.
+        /// Creates an app with default settings.
         public init() {}
 
-        /// Its hosts and its routes, as routes.
+        /// `routes` plus a root route for each of `hosts`.
         var allRoutes: [HostPath] { hosts.map { HostPath(host: $0, path: "/") } + routes }
     }
 
@@ -129,7 +129,7 @@ extension Configuration {
         }
         for route in app.allRoutes {
             let owner = others.first { $0.allRoutes.contains(route) }?.name
-            // A site can leave one of its paths to an app.
+            // A host with its own site can still route a subpath to an app.
             let hasSite = route.path == "/" && hosts.contains { ([$0.host] + $0.aliases).contains(route.host) }
             let (key, host) = app.routes.contains(route) ? ("routes", "\(route)") : ("names", "\(route.host)")
             guard owner != nil || hasSite else { continue }
@@ -142,7 +142,7 @@ extension Configuration {
 }
 
 extension Configuration.App: CustomStringConvertible {
-    /// All that the settings say of it, in a line.
+    /// A one-line summary of the app's settings.
     public var description: String {
         let timeouts = [connectTimeout, responseTimeout, idleTimeout].map(DurationFormat.format).joined(separator: "/")
         let locations = [path].filter { !$0.isEmpty } + hosts.map(\.description) + routes.map(\.description)

@@ -18,7 +18,7 @@ extension Configuration.Git {
         reader.report("git.build", nil, problem)
     }
 
-    /// A branch by its short name; git itself says whether there is one.
+    /// Parses a short branch name. Whether the branch exists is left to git.
     private static func parseBranch(_ node: TOMLNode) throws(SettingProblem) -> String {
         let name = try SettingParser.string(node)
         let isValid = name.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7F } && name.first != "-" && name.utf8.count < 256
@@ -26,7 +26,7 @@ extension Configuration.Git {
         return name
     }
 
-    /// A path that stays in the repository, without what says nothing: `./docs/` is `docs`.
+    /// Parses and normalizes a path inside the repository: `./docs/` becomes `docs`.
     private static func parseFolder(_ node: TOMLNode) throws(SettingProblem) -> String {
         let path = try SettingParser.string(node)
         let parts = path.split(separator: "/").filter { $0 != "." }

@@ -1,27 +1,27 @@
 extension Configuration.HTTP {
-    /// How much visitors may ask of this node. The defaults suit a Pi with 512 MB.
+    /// The web server's connection limits, size limits and timeouts. The defaults suit a Pi with 512 MB.
     public struct Limits: Hashable, Sendable {
-        /// How many connections may be open.
+        /// The maximum number of open connections.
         public var maxConnections = 2048
-        /// How many of them one visitor may have.
+        /// The maximum number of open connections per client.
         public var maxConnectionsPerClient = 256
-        /// How long the head of a request may take to arrive.
+        /// How long a request head may take to arrive.
         public var requestTimeout = Duration.seconds(10)
         /// How long a connection may stay open without a request.
         public var idleTimeout = Duration.seconds(60)
-        /// How long a visitor may take next to nothing of an answer.
+        /// How long a client may stall while reading a response.
         public var writeTimeout = Duration.seconds(30)
-        /// How much of their answers visitors may leave in this node's memory, all together (bytes).
+        /// The maximum number of response bytes buffered for slow clients, in total.
         public var maxBufferedBytes = 64 << 20
-        /// The largest upload (bytes).
+        /// The maximum size of an upload, in bytes.
         public var maxUploadSize = 4 << 30
-        /// How long the next piece of an upload may take to arrive.
+        /// How long the next chunk of an upload may take to arrive.
         public var uploadTimeout = Duration.seconds(60)
     }
 }
 
 extension Configuration.HTTP.Limits {
-    /// Reads what `[http]` says of them.
+    /// Reads the limits from `[http]`.
     mutating func read(_ reader: inout SettingReader) {
         reader.read("http", "max_connections", into: &maxConnections) { node throws(SettingProblem) in
             try SettingParser.integer(node, in: 16...32000)
@@ -46,7 +46,7 @@ extension Configuration.HTTP.Limits {
         try SettingParser.duration(node, in: .seconds(1) ... .seconds(3600))
     }
 
-    /// Each with its key, and its value as it stands in the file.
+    /// Each limit's key and its value in TOML syntax.
     var settings: [(key: String, value: String)] {
         [
             ("max_connections", "\(maxConnections)"),
@@ -61,7 +61,7 @@ extension Configuration.HTTP.Limits {
     }
 }
 
-/// Sizes as people write them: `512KB`, `64MB`, `4GB`. A kilobyte has 1024 bytes here.
+/// Parses and formats sizes such as `512KB`, `64MB` and `4GB`, where 1 KB is 1024 bytes.
 enum SizeFormat {
     private static let units = [("GB", 30), ("MB", 20), ("KB", 10)]
 
@@ -80,7 +80,7 @@ enum SizeFormat {
         return number << unit.1
     }
 
-    /// In the largest unit of which it is a whole number.
+    /// Formats a size in the largest unit that divides it evenly.
     static func format(_ bytes: Int) -> String {
         let unit = units.first { bytes % (1 << $0.1) == 0 } ?? ("KB", 10)
         return "\(bytes >> unit.1)\(unit.0)"

@@ -2,29 +2,29 @@ internal import FoundationEssentials
 internal import Wire
 
 extension Configuration {
-    /// HTTPS.
+    /// The `[https]` section: TLS and certificates.
     public struct HTTPS: Hashable, Sendable {
-        /// Whether it is there.
+        /// Whether HTTPS is enabled.
         public var isEnabled = true
-        /// Its TCP port.
+        /// The TCP port.
         public var port: UInt16 = 443
-        /// The file with the certificate; empty for one of the cluster's own authority.
+        /// The path of the certificate file; empty to use a certificate from the cluster's own CA.
         public var certificateFile = ""
-        /// The file with its key.
+        /// The path of the certificate's private key file.
         public var keyFile = ""
-        /// The public names that a certificate is requested for, in small letters; empty for none.
+        /// The lowercased public names to request an ACME certificate for; empty for none.
         public var names: [String] = []
-        /// Who gives it: the address of an ACME directory (RFC 8555).
+        /// The directory URL of the ACME server (RFC 8555).
         public var acmeDirectoryURL = "https://acme-v02.api.letsencrypt.org/directory"
-        /// The address at which the issuer can reach the owner; empty for none.
+        /// The contact address for the ACME account; empty for none.
         public var email = ""
-        /// The ID of an account from the issuer's website (external account binding); empty for none.
+        /// The key ID for ACME external account binding (EAB); empty for none.
         public var eabKeyID = ""
-        /// That account's HMAC key. It's a secret.
+        /// The HMAC key for external account binding. Secret.
         public var eabHMACKey: [UInt8] = []
-        /// Whether visitors are sent there from HTTP.
+        /// Whether HTTP requests are redirected to HTTPS.
         public var redirectsHTTP = false
-        /// Whether browsers are told to use HTTPS only, for a year.
+        /// Whether HSTS tells browsers to use only HTTPS for a year.
         public var usesHSTS = false
     }
 }
@@ -60,7 +60,7 @@ extension Configuration.HTTPS {
         reader.report("https.\(present)", nil, problem)
     }
 
-    /// A name that somebody can be asked to certify: one of the public DNS.
+    /// Parses a public DNS name for which a CA can issue a certificate.
     private static func parsePublicName(_ node: TOMLNode) throws(SettingProblem) -> String {
         let name = try SettingParser.string(node).lowercased()
         guard !name.contains("*") else {
@@ -88,7 +88,7 @@ extension Configuration.HTTPS {
         return address
     }
 
-    /// Shows that the HMAC key has changed, without giving it away.
+    /// A short checksum that shows when the HMAC key changes without revealing it.
     var eabKeyChecksum: String {
         eabHMACKey.isEmpty ? "" : "secret \(eabHMACKey.reduce(UInt16(0)) { $0 &* 31 &+ UInt16($1) })"
     }
@@ -103,7 +103,7 @@ extension Configuration.HTTPS {
         return address
     }
 
-    /// Issuers show it in either alphabet of Base64, with or without padding.
+    /// Parses the HMAC key. CAs show it in Base64 or Base64url, with or without padding.
     private static func parseHMACKey(_ node: TOMLNode) throws(SettingProblem) -> [UInt8] {
         var text = try SettingParser.string(node).filter { $0 != "=" }.replacing("-", with: "+").replacing(
             "_", with: "/")
@@ -114,7 +114,7 @@ extension Configuration.HTTPS {
         return Array(key)
     }
 
-    /// The path of a file, or nothing for none.
+    /// Parses an absolute file path; an empty string means none.
     private static func parseOptionalPath(_ node: TOMLNode) throws(SettingProblem) -> String {
         try SettingParser.string(node).isEmpty ? "" : try SettingParser.absolutePath(node)
     }

@@ -1,8 +1,10 @@
 internal import Wire
 
 extension Configuration {
-    /// The hosts that an app's visitors ask for, the most likely one first. Its health check uses them: frameworks such as Django
-    /// refuse any other `Host`. `localhost` is last, for health paths that only answer there.
+    /// Returns the Host header values to try in an app's health check, most likely first.
+    ///
+    /// These are the hosts that clients use, because frameworks such as Django reject any other. `localhost` is last,
+    /// for health endpoints that respond only there.
     public func healthCheckHosts(of app: App) -> [String] {
         let routeHosts = app.allRoutes.map(\.host.description)
         guard !app.path.isEmpty else { return routeHosts + ["localhost"] }

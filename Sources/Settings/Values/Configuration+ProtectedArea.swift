@@ -24,21 +24,22 @@ extension Configuration {
 }
 
 extension Configuration {
-    /// Stands for the private pages and who may see them, in whatever order they are written; nil if there are none.
+    /// An order-independent hash of the protected paths and their users, for comparison between nodes; nil if there are
+    /// none.
     public var privatePagesFingerprint: UInt32? {
         guard !protect.isEmpty else { return nil }
         let areas = protect.map { area in
             area.path + " "
                 + area.users.sorted { $0.key < $1.key }.map { "\($0.key):\($0.value)" }.joined(separator: " ")
         }
-        // FNV-1a. 0 would stand for none.
+        // FNV-1a. 0 is reserved for "none".
         let text = areas.sorted().joined(separator: "\n").utf8
         return max(1, text.reduce(0x811C_9DC5) { ($0 ^ UInt32($1)) &* 0x0100_0193 })
     }
 }
 
 extension Configuration.ProtectedArea {
-    /// A path as people read it, without a slash at its end unless it is the whole site.
+    /// Parses a path without percent-encoding and removes any trailing slash, except for the root.
     fileprivate static func parsePath(_ node: TOMLNode) throws(SettingProblem) -> String {
         let path = try SettingParser.string(node)
         guard path.hasPrefix("/") else { throw SettingProblem("must start with /, such as \"/private\"") }
@@ -62,7 +63,7 @@ extension Configuration.ProtectedArea {
         return "/" + parts.joined(separator: "/")
     }
 
-    /// Names with their hashes, which no message repeats.
+    /// Parses user names and their password hashes. Error messages never include a hash.
     fileprivate static func parseUsers(_ node: TOMLNode) throws(SettingProblem) -> [String: String] {
         guard case .table(let users) = node else {
             throw SettingProblem(
@@ -94,10 +95,10 @@ extension Configuration.ProtectedArea {
 
     private static let hashAdvice = "`bramble password` makes the hash."
 
-    /// A higher cost would take a Pi seconds for each visitor.
+    /// The accepted bcrypt costs. A higher cost would take a Pi seconds per client.
     private static let allowedCosts = 4...14
 
-    /// What is wrong with a text as a bcrypt hash: `$2b$10$` and 53 characters.
+    /// Returns why `hash` isn't an acceptable bcrypt hash (`$2b$10$` plus 53 characters); nil if it is one.
     private static func validationError(forHash hash: String) -> String? {
         let parts = hash.split(separator: "$", omittingEmptySubsequences: false)
         guard parts.count == 4, parts[0].isEmpty, ["2a", "2b", "2y"].contains(parts[1]), parts[2].utf8.count == 2,

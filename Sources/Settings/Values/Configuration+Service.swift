@@ -2,20 +2,19 @@ internal import Balancing
 internal import Wire
 
 extension Configuration {
-    /// A TCP service that not every node has, such as the database that may be written to: the floating address leads to the
-    /// nodes whose check passes.
+    /// A `[[service]]` section: a TCP service that only some nodes provide, such as a primary database. Connections to
+    /// the floating address go to the nodes whose health check passes.
     public struct Service: Hashable, Sendable {
-        /// Its port at the floating addresses.
+        /// The service's port on the floating addresses.
         public var port: UInt16 = 0
-        /// Its port on the nodes.
+        /// The service's port on the nodes.
         public var targetPort: UInt16 = 0
-        /// The port of the web server on the same node that tells whether it is there; 0 if it is enough that its own port accepts
-        /// connections.
+        /// The local port of the HTTP health check; 0 to check only that the service's port accepts connections.
         public var checkPort: UInt16 = 0
-        /// What to ask there.
+        /// The path of the HTTP health check.
         public var checkPath = ""
 
-        /// A service with all defaults.
+        /// Creates a service with default settings.
         public init() {}
     }
 
@@ -71,15 +70,16 @@ extension Configuration {
 }
 
 extension Configuration.Service: CustomStringConvertible {
-    /// All that the settings say of it, in a line.
+    /// A one-line summary of the service's settings.
     public var description: String {
         "port \(port)" + (targetPort == port ? "" : " to \(targetPort)") + (checkPort == 0 ? "" : ", check \(checkURL)")
     }
 
-    /// The check as people write it.
+    /// The health check URL as written in the file; empty for none.
     public var checkURL: String { checkPort == 0 ? "" : "http://:\(checkPort)\(checkPath)" }
 
-    /// The service with a check such as `http://:8008/primary`: without a host, for each node asks itself.
+    /// Returns the service with a health check parsed from a URL such as `http://:8008/primary`. The URL has no host
+    /// because each node checks itself.
     fileprivate func withHealthCheck(from node: TOMLNode) throws(SettingProblem) -> Configuration.Service {
         let text = try SettingParser.string(node)
         let problem = SettingProblem(

@@ -1,10 +1,10 @@
 internal import Wire
 
-/// Durations as people write them: `20ms`, `1s`, `1.5s`.
+/// Parses and formats durations such as `20ms`, `1s` and `1.5s`.
 public enum DurationFormat {
-    /// Reads a number and a unit (`ms`, `s` or `min`), a blank between them or none; nil for anything else.
+    /// Parses a number followed by optional spaces and a unit (`ms`, `s` or `min`); nil for anything else.
     ///
-    /// At most nine digits before the point and six after it: no duration that a setting could want is longer.
+    /// Accepts at most nine digits before the decimal point and six after it, which is enough for any setting.
     public static func parse(_ text: String) -> Duration? {
         let number = text.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
         let unit = text[number.endIndex...].drop { $0 == " " }
@@ -25,7 +25,7 @@ public enum DurationFormat {
         return .nanoseconds(units * nanosecondsPerUnit) + .nanoseconds(millionths * (nanosecondsPerUnit / 1_000_000))
     }
 
-    /// Centiseconds as they are written in the file: `20ms`, `1s`, `1.5s`.
+    /// Formats centiseconds as in the configuration file: `20ms`, `1s`, `1.5s`.
     static func format(centiseconds: UInt16) -> String {
         if centiseconds < 100 { return "\(centiseconds)0ms" }
         let remainder = centiseconds % 100
@@ -34,7 +34,7 @@ public enum DurationFormat {
         return "\(centiseconds / 100).\(digits)s"
     }
 
-    /// A duration as it is written in the file: in seconds where that is a whole number, else in milliseconds.
+    /// Formats a duration as in the configuration file: in seconds if that is a whole number, else in milliseconds.
     public static func format(_ duration: Duration) -> String {
         let milliseconds = duration.wholeNanoseconds / 1_000_000
         return milliseconds % 1000 == 0 ? "\(milliseconds / 1000)s" : "\(milliseconds)ms"

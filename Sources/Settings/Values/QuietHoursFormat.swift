@@ -1,6 +1,6 @@
 public import NodeCore
 
-/// Quiet hours as people write them: `22:00-07:00`, or `never`.
+/// Parses and formats quiet hours: `22:00-07:00`, or `never`.
 public enum QuietHoursFormat {
     static func parse(_ node: TOMLNode) throws(SettingProblem) -> QuietHours? {
         let requirement = "must be two times, such as \"22:00-07:00\", or \"never\""
@@ -20,12 +20,12 @@ public enum QuietHoursFormat {
         return hours
     }
 
-    /// These hours as people write them.
+    /// Formats quiet hours as in the configuration file.
     public static func format(_ hours: QuietHours?) -> String {
         hours.map { "\(formatTime($0.start))-\(formatTime($0.end))" } ?? "never"
     }
 
-    /// A minute of the day as a clock shows it: `07:00`.
+    /// Formats minutes since midnight as a time of day: `07:00`.
     public static func formatTime(_ minute: Int) -> String { "\(twoDigits(minute / 60)):\(twoDigits(minute % 60))" }
 
     private static func twoDigits(_ number: Int) -> String { (number < 10 ? "0" : "") + "\(number)" }

@@ -1,6 +1,7 @@
 internal import Wire
 
-/// The kinds of values that settings have: each reads a node, or complains with what is allowed.
+/// Parsers for the value types of settings. Each converts a `TOMLNode` or throws a problem that names the allowed
+/// values.
 enum SettingParser {
     static func hostName(_ node: TOMLNode) throws(SettingProblem) -> HostName {
         guard let host = HostName(try string(node)) else {
@@ -48,7 +49,7 @@ enum SettingParser {
             requirement, advice: SpellingSuggester.closestMatch(text, among: names).map { "Did you mean \"\($0)\"?" })
     }
 
-    /// A time between advertisements, in centiseconds (RFC 9568 §5.2.7).
+    /// Parses a VRRP advertisement interval into centiseconds (RFC 9568 §5.2.7).
     static func advertisementInterval(_ node: TOMLNode) throws(SettingProblem) -> UInt16 {
         let requirement = "must be 10 ms to 40.95 s in steps of 10 ms, such as \"20ms\" or \"1s\""
         guard case .string(let text) = node else {
@@ -67,7 +68,7 @@ enum SettingParser {
         return value
     }
 
-    /// A duration within a range.
+    /// Parses a duration within `range`.
     static func duration(_ node: TOMLNode, in range: ClosedRange<Duration>) throws(SettingProblem) -> Duration {
         let bounds = [range.lowerBound, range.upperBound].map(DurationFormat.format)
         let requirement = "must be a time from \(bounds[0]) to \(bounds[1]), such as \"500ms\" or \"30s\""
@@ -81,7 +82,7 @@ enum SettingParser {
         return duration
     }
 
-    /// A program with its arguments, as a list of texts; an empty list is none.
+    /// Parses a program path and its arguments from a list of strings; an empty list means none.
     static func command(_ node: TOMLNode) throws(SettingProblem) -> [String] {
         let requirement =
             "must be a list with a program's path and its arguments, such as [\"/usr/local/bin/notify\", \"up\"]"
@@ -100,7 +101,7 @@ enum SettingParser {
         return arguments
     }
 
-    /// A key; what it says is never repeated in a message.
+    /// Parses a cluster key. Error messages never include the key.
     static func clusterKey(_ node: TOMLNode) throws(SettingProblem) -> ClusterKey {
         guard case .string(let text) = node else {
             throw SettingProblem(
@@ -114,7 +115,7 @@ enum SettingParser {
         }
     }
 
-    /// An absolute path.
+    /// Parses an absolute path.
     static func absolutePath(_ node: TOMLNode) throws(SettingProblem) -> String {
         let path = try string(node)
         guard path.hasPrefix("/") else { throw SettingProblem("must be a full path that starts with /") }
@@ -124,7 +125,7 @@ enum SettingParser {
         return path
     }
 
-    /// The path of a page of the site, without a slash at its beginning; nothing for none.
+    /// Parses the path of a page in the site and removes any leading slash; empty means none.
     static func sitePath(_ node: TOMLNode) throws(SettingProblem) -> String {
         let path = try string(node)
         let parts = path.split(separator: "/")
@@ -134,7 +135,7 @@ enum SettingParser {
         return parts.joined(separator: "/")
     }
 
-    /// The path of a socket, which the kernel keeps in 108 bytes with a zero at the end.
+    /// Parses a Unix socket path, which must fit in the kernel's 108 bytes including the NUL terminator.
     static func socketPath(_ node: TOMLNode) throws(SettingProblem) -> String {
         let path = try absolutePath(node)
         guard path.utf8.count <= 107 else {
@@ -144,7 +145,7 @@ enum SettingParser {
         return path
     }
 
-    /// A node's name: it goes into HTTP headers and gossip.
+    /// Parses a node name, which must be safe to use in HTTP headers and gossip.
     static func nodeName(_ node: TOMLNode) throws(SettingProblem) -> String {
         let name = try string(node)
         guard NodeName.isValid(name) else {
@@ -154,8 +155,8 @@ enum SettingParser {
         return name
     }
 
-    /// The first label of a name in `.local`, in small letters; nil for none. A host's name (RFC 1123 §2.1), not whatever RFC
-    /// 6763 allows: people type it.
+    /// Parses and lowercases the first label of a `.local` name; nil for none. Users type this name, so it must be a
+    /// host name label (RFC 1123 §2.1), which is stricter than RFC 6763.
     static func mdnsLabel(_ node: TOMLNode) throws(SettingProblem) -> String? {
         let requirement = "must be \"off\", or 1 to 63 letters, digits and hyphens, with no hyphen at either end"
         guard case .string(let text) = node else {
@@ -180,14 +181,14 @@ enum SettingParser {
     }
 }
 
-/// The names that nodes have for people.
+/// Validates and derives the display names of nodes.
 enum NodeName {
     static func isValid(_ name: String) -> Bool {
         guard (1...63).contains(name.utf8.count), let first = name.utf8.first else { return false }
         return isAlphanumeric(first) && name.utf8.allSatisfy { isAlphanumeric($0) || "-._".utf8.contains($0) }
     }
 
-    /// A name made of the host's: whatever a name may not have is left out.
+    /// Derives a node name from a host name by dropping the characters that aren't allowed.
     static func from(hostName: String) -> String {
         let validBytes = hostName.utf8.filter { isAlphanumeric($0) || "-._".utf8.contains($0) }.drop {
             !isAlphanumeric($0)

@@ -1,4 +1,4 @@
-/// What is wrong with a value, before it is known where it stands.
+/// A problem with a setting's value, before its file and line are attached.
 struct SettingProblem: Error {
     let message: String
     let advice: String?
@@ -8,27 +8,27 @@ struct SettingProblem: Error {
         self.advice = advice
     }
 
-    /// The same, unless the value is wrong for the curly quotes in it: then that is said.
+    /// Returns the problem with advice about curly quotes if the value contains any, or else unchanged.
     func withCurlyQuoteAdvice(for node: TOMLNode) -> SettingProblem {
         guard case .string(let text) = node, let quote = CurlyQuote(around: text) else { return self }
         return SettingProblem(self.message, advice: quote.advice)
     }
 }
 
-/// Reads settings out of a document, and collects everything that is wrong instead of stopping at the first.
+/// Reads typed settings from a TOML document and collects all problems instead of stopping at the first.
 ///
-/// It remembers each key that it was asked for: whatever else is in the file is unknown.
+/// The reader records every key that is requested, so that it can report all other keys as unknown.
 struct SettingReader {
     private let file: String
     private let document: TOMLDocument
     private var knownSections: [Section] = []
-    /// A section that settings were asked for.
+    /// A section and the keys that were requested from it.
     private struct Section {
         let name: String
         var keys: [String]
-        /// Whether a file may have several: `[[protect]]`.
+        /// Whether the section is an array of tables, such as `[[protect]]`.
         var isRepeated = false
-        /// Whether each is for something that is named in quotes: `[sites."blog.example.org"]`.
+        /// Whether the section has subtables with quoted names, such as `[sites."blog.example.org"]`.
         var hasNamedSubtables = false
 
         var header: String { isRepeated ? "[[\(name)]]" : hasNamedSubtables ? "[\(name).\"…\"]" : "[\(name)]" }
@@ -41,7 +41,7 @@ struct SettingReader {
         self.file = file
     }
 
-    /// Reads one value; without it, or if it is wrong, `target` stays as it is.
+    /// Reads one value into `target`, which stays unchanged if the key is missing or invalid.
     mutating func read<Value>(
         _ table: String, _ key: String, into target: inout Value, isSecret: Bool = false,
         _ convert: (TOMLNode) throws(SettingProblem) -> Value
@@ -54,7 +54,7 @@ struct SettingReader {
         }
     }
 
-    /// Reads a list; each wrong element and each that repeats an earlier one is a problem of its own.
+    /// Reads a list and reports each invalid or duplicate element separately.
     mutating func readList<Value: Hashable>(
         _ table: String, _ key: String, into target: inout [Value], isSecret: Bool = false,
         _ convert: (TOMLNode) throws(SettingProblem) -> Value
@@ -83,7 +83,8 @@ struct SettingReader {
         target = values
     }
 
-    /// Reads each section that is written as `[[name]]`. `read` gets the name that the others here want for it, such as `protect[0]`.
+    /// Calls `read` for each `[[name]]` section, passing the table path to use with the other methods, such as
+    /// `protect[0]`.
     mutating func forEachArrayTable(
         _ name: String, keys: [String], _ read: (inout SettingReader, _ section: String) -> Void
     ) {
@@ -107,8 +108,8 @@ struct SettingReader {
         }
     }
 
-    /// Reads each section that has a name of its own, such as `[sites."blog.example.org"]`. `read` gets the name, and what the others here
-    /// want for the section.
+    /// Calls `read` for each named subtable, such as `[sites."blog.example.org"]`, passing its name and the table path
+    /// to use with the other methods.
     mutating func forEachNamedTable(
         _ group: String, keys: [String], _ read: (inout SettingReader, _ name: String, _ section: String) -> Void
     ) {
@@ -129,7 +130,7 @@ struct SettingReader {
     /// Whether the file has this key.
     func has(_ table: String, _ key: String) -> Bool { values(of: table)?[key] != nil }
 
-    /// The settings of a section, which may be one of several with its name.
+    /// Returns the settings of a section, given as a plain, named or indexed table path.
     private func values(of section: String) -> [String: TOMLNode]? {
         if case .table(let values)? = document.root[section] { return values }
         let names = section.split(separator: ".", maxSplits: 1).map(String.init)
@@ -145,7 +146,7 @@ struct SettingReader {
         return values
     }
 
-    /// Whether something is wrong with a key whose path begins so.
+    /// Whether an error was reported for any key whose path starts with `prefix`.
     func hasErrors(in prefix: String) -> Bool {
         problems.contains { $0.severity == .error && $0.path?.hasPrefix(prefix) == true }
     }
@@ -160,7 +161,7 @@ struct SettingReader {
                 message: problem.message, advice: problem.advice))
     }
 
-    /// Reports each table and key that nothing asked for.
+    /// Reports every table and key that was never requested.
     mutating func reportUnknown() {
         for (name, node) in document.root.sorted(by: { $0.key < $1.key }) {
             guard let section = knownSections.first(where: { $0.name == name }) else {
@@ -218,7 +219,7 @@ struct SettingReader {
         }
     }
 
-    /// The section whose name is nearest to this one, as it is written.
+    /// Returns the header of the known section whose name is closest to `name`.
     private func closestSectionHeader(to name: String) -> String? {
         let nearest = SpellingSuggester.closestMatch(name, among: knownSections.map(\.name))
         return knownSections.first { $0.name == nearest }?.header
@@ -236,7 +237,8 @@ struct SettingReader {
         if let nearest = SpellingSuggester.closestMatch(key, among: table.keys) {
             return SettingProblem(message, advice: "Did you mean \(nearest)?")
         }
-        // A host's folder is no setting, and that of the main site is another one. Neither is a service's name the node's.
+        // Skip misleading suggestions: a host's `directory` isn't the main site's, and a service's `name` isn't the
+        // node's.
         if !table.hasNamedSubtables, !table.header.hasPrefix("[[") || key != "name",
             let owningSection = knownSections.first(where: { $0.keys.contains(key) })?.header
         {
@@ -245,6 +247,7 @@ struct SettingReader {
         return SettingProblem(message, advice: "Known settings: \(table.keys.joined(separator: ", ")).")
     }
 
+    /// Records the key as known and returns its value; nil if the file doesn't set it.
     private mutating func lookUp(_ table: String, _ key: String) -> TOMLNode? {
         if let index = knownSections.firstIndex(where: { $0.name == table }) {
             knownSections[index].keys.append(key)

@@ -1,6 +1,6 @@
-/// Finds what a person may have meant.
+/// Finds "did you mean" suggestions for a mistyped name.
 enum SpellingSuggester {
-    /// The candidate that is nearest to `name`, if it is near enough to be a slip of the fingers: the first of equals.
+    /// Returns the candidate closest to `name` if it is close enough to be a typo. The first one wins a tie.
     static func closestMatch(_ name: String, among candidates: [String]) -> String? {
         let target = normalized(name)
         let limit = max(1, target.count / 3)
@@ -12,7 +12,8 @@ enum SpellingSuggester {
         return best?.name
     }
 
-    /// How many letters must be added, removed, changed, or swapped with their neighbour (optimal string alignment).
+    /// Returns the number of insertions, deletions, substitutions and adjacent swaps between two strings (optimal
+    /// string alignment).
     static func editDistance(_ left: [UInt8], _ right: [UInt8]) -> Int {
         var twoRowsBack: [Int] = []
         var previous = Array(0...right.count)
@@ -32,7 +33,7 @@ enum SpellingSuggester {
         return previous.last ?? 0
     }
 
-    /// Case, hyphens and underscores are no difference; what is absurdly long is cut.
+    /// Lowercases `name`, removes hyphens, underscores and spaces, and considers only its first 64 bytes.
     private static func normalized(_ name: String) -> [UInt8] {
         name.utf8.prefix(64).compactMap { byte in
             switch byte {
