@@ -1,13 +1,13 @@
 public import Settings
 internal import WebServer
 
-/// What `bramble password` says.
+/// A user name and password hash, as `bramble password` prints them.
 public struct PasswordEntry: Sendable {
-    /// The password's hash. It is no secret among friends, but whoever has it can try passwords at home.
+    /// The bcrypt hash. It doesn't reveal the password, but allows offline guessing.
     public let hash: String
     private let name: String
 
-    /// Hashes a password for somebody with this name; it takes a moment.
+    /// Hashes the password of the user `name`, which takes a moment.
     public init(_ password: String, for name: String) throws(FileEditError) {
         guard !password.isEmpty else { throw FileEditError("the password is empty.") }
         guard !name.isEmpty, !name.contains(":"), name.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
@@ -28,7 +28,7 @@ public struct PasswordEntry: Sendable {
         }
     }
 
-    /// The lines for bramble.toml.
+    /// An example `[[protect]]` table with this user, for `bramble.toml`.
     public var tomlSnippet: String {
         let isBareKey = name.utf8.allSatisfy { byte in
             switch byte {

@@ -2,13 +2,12 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Synchronization
 
-/// A folder of a command's own, for files that it needs for a moment. It goes with this object.
+/// A private temporary directory that is deleted when this object is deinitialized.
 final class ScratchDirectory: Sendable {
-    /// Its path.
     let path: String
     private let isRemoved = Mutex(false)
 
-    /// Makes it where people want such files (`TMPDIR`), or in `/tmp`.
+    /// Creates the directory in `TMPDIR`, or else in `/tmp`.
     init() throws(SystemError) {
         let configured = TerminalInfo.environmentVariable("TMPDIR") ?? ""
         let parent = configured.hasPrefix("/") ? configured : "/tmp"
@@ -22,15 +21,15 @@ final class ScratchDirectory: Sendable {
 
     deinit { remove() }
 
-    /// The path of a file in it.
+    /// The path of a file in this directory.
     func filePath(_ name: String) -> String { "\(path)/\(name)" }
 
-    /// Removes it with its files, for a program that ends before this object does.
+    /// Deletes the directory and its contents now, for a process that exits before `deinit` runs.
     func remove() {
         isRemoved.withLock { isRemoved in
             guard !isRemoved else { return }
             isRemoved = true
-            // Another thread may still be writing into it.
+            // Rename it first, because another thread may still be writing into it.
             let renamed = path + ".removed"
             try? ChildProcess.run(["/usr/bin/rm", "-rf", "--", rename(path, renamed) == 0 ? renamed : path])
         }

@@ -25,7 +25,7 @@ struct Bramble: AsyncParsableCommand {
 
     static func main() async { await runCommand() }
 
-    /// Not on the main thread: that one must be free to take signals, also where the parent has blocked them.
+    /// Runs off the main thread, which must stay free to handle signals even if the parent process has blocked them.
     @concurrent private static func runCommand() async {
         do {
             var command = try parseAsRoot()

@@ -4,7 +4,7 @@ import OperatorTools
 import Settings
 import Wire
 
-/// Where the configuration is.
+/// The `--config` option: the path of the configuration file.
 struct ConfigurationOption: ParsableArguments {
     @Option(
         name: .long,
@@ -16,7 +16,7 @@ struct ConfigurationOption: ParsableArguments {
     var file: ConfigurationFile { ConfigurationFile(config) }
 }
 
-/// Which site is meant.
+/// The `--site` option: the host whose site a command applies to.
 struct SiteOption: ParsableArguments {
     @Option(
         name: .long,
@@ -27,7 +27,7 @@ struct SiteOption: ParsableArguments {
 }
 
 extension HostName {
-    /// Reads what a person has written for a host.
+    /// Parses a host name from the command line.
     static func parse(_ text: String) throws -> HostName {
         guard let host = HostName(text) else {
             throw ValidationError(
@@ -38,7 +38,7 @@ extension HostName {
     }
 }
 
-/// How to reach the daemon.
+/// The options that locate the daemon's control socket.
 struct DaemonOptions: ParsableArguments {
     @OptionGroup var configuration: ConfigurationOption
 
@@ -47,10 +47,10 @@ struct DaemonOptions: ParsableArguments {
     )
     var socket: String?
 
-    /// Asks at ``control``.
+    /// A client for the socket at ``controlPath``.
     var client: ControlClient { ControlClient(path: controlPath) }
 
-    /// The socket that was named, or that the configuration names, be it good or not, or the usual one if it cannot be read.
+    /// The control socket's path: from `--socket`, else from the configuration (even an invalid one), else the default.
     var controlPath: String {
         if let socket { return socket }
         let reading = configuration.file.read()
@@ -63,14 +63,14 @@ struct DaemonOptions: ParsableArguments {
         return reading.controlSocket
     }
 
-    /// Has the daemon do something, and prints its answer: `done` if it has no words for it.
+    /// Sends a request and prints the reply, or `defaultMessage` if the reply has no message.
     func execute(_ request: ControlRequest, json: Bool, defaultMessage: String, isQuiet: Bool = false) throws {
         let reply = try send(request)
         if isQuiet { return }
         json ? Output.writeLine(try JSONCoding.string(reply)) : Output.writeMessage(reply.message ?? defaultMessage)
     }
 
-    /// The daemon's answer. A refusal ends the command with 1, and a daemon that can't be reached with 2.
+    /// Sends a request. The command exits with 1 if it is rejected, and with 2 if the daemon can't be reached.
     func send(_ request: ControlRequest) throws -> ControlReply {
         do throws(ControlClient.Failure) {
             return try client.send(request)
@@ -85,12 +85,12 @@ struct DaemonOptions: ParsableArguments {
         }
     }
 
-    /// The node's site folder, as the settings name it.
+    /// The node's configured site folder.
     func siteFolder() throws -> String {
         try loadConfiguration(advice: " Write the path of your site's folder.").site.directory
     }
 
-    /// What the settings file says. Where it's no good, `advice` follows what is wrong in it.
+    /// Loads the configuration. If it is invalid, prints its problems and throws an error that ends with `advice`.
     func loadConfiguration(advice: String = "") throws -> Configuration {
         let reading = configuration.file.read()
         guard let configuration = reading.configuration else {

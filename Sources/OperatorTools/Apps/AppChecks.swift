@@ -3,7 +3,7 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// Whether the user's apps answer on this node, and where their backups lead.
+/// Checks for `bramble check`: whether each app responds on this node, and what its backup origins resolve to.
 enum AppChecks {
     static func findings(_ configuration: Configuration) -> [Finding] {
         configuration.apps.flatMap { app in

@@ -1,15 +1,15 @@
 public import ControlAPI
 internal import Settings
 
-/// All that is counted of one app, as people read it: a column for the whole app, and one for each copy.
+/// Renders the statistics of one app for `bramble app status`: a column for the totals and one for each upstream.
 public struct AppDetailsTable: Sendable {
-    /// The name of a line, and what it shows; nil where there is nothing to show.
+    /// A row's label and the function that formats its cell, which returns nil if there is no value.
     private typealias Row = (name: String, value: @Sendable (AppTrafficStats) -> String?)
 
     private let app: AppStatus
     private let terminal: TerminalInfo
 
-    /// A text for an output of this shape.
+    /// Creates a table of `app` that fits `terminal`.
     public init(_ app: AppStatus, terminal: TerminalInfo) { (self.app, self.terminal) = (app, terminal) }
 
     private static let summaryRows: [Row] = [
@@ -35,14 +35,14 @@ public struct AppDetailsTable: Sendable {
         durationRow("  average time", \.checkMilliseconds),
         countRow("times it went down", \.outages), ("  down in all", { HumanFormat.duration(seconds: $0.downSeconds) }),
     ]
-    /// What happens before any copy has a request.
+    /// Counters for queueing and rejection, which happen before a request reaches an upstream.
     private static let admissionRows: [Row] = [
         countRow("waited in the queue", \.queued), ("  most at once", { $0.mostWaiting?.description }),
         durationRow("  average wait", \.queueMilliseconds), countRow("turned away: all down or busy", \.turnedAway),
         countRow("turned away: no valid password", \.denied),
     ]
 
-    /// The text, with a line end after each line.
+    /// The rendered output. Every line ends with a newline.
     public var text: String {
         let limit = app.limit.map { ", at most \($0) at once from each node to a copy" } ?? ""
         let title = TerminalText.escape(

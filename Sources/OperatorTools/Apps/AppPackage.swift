@@ -5,29 +5,31 @@ internal import LinuxPlatform
 internal import Publishing
 internal import Settings
 
-/// A program, packed as all nodes get it: in one archive, with its links and with who may run what.
+/// An app's program, packed into one archive for replication. The archive preserves links and execute permissions.
 public struct AppPackage: Sendable {
-    /// Why a program can't be packed, for people.
+    /// An error while packing a program.
     public struct Failure: Error, CustomStringConvertible {
-        /// What is wrong, and what to do.
+        /// The user-facing message, with advice.
         public let description: String
     }
 
     private let scratch: ScratchDirectory
 
-    /// A folder with the archive in it, to be published.
+    /// The directory to publish, which contains the archive.
     public var folder: String { scratch.filePath("package") }
 
-    /// An empty one, in a temporary folder.
+    /// Creates an empty package in a temporary directory.
     public init() throws(Failure) {
         do throws(SystemError) { scratch = try ScratchDirectory() } catch { throw Failure(description: "\(error)") }
         for path in [folder, scratch.filePath("unpacked")] { mkdir(path, 0o755) }
     }
 
-    /// Packs a folder, an archive, or with `-` an archive from the standard input. The same files become the same package.
+    /// Packs a directory, an archive, or (for `-`) an archive on standard input.
+    ///
+    /// The output is reproducible: the same files give the same package.
     public func pack(_ source: String) throws(Failure) {
         let name = source == "-" ? "the archive" : TerminalText.escape(source)
-        // Child processes start in /.
+        // Child processes start in /, so the path must be absolute.
         let program =
             source != "-" && Self.isDirectory(source) ? RealPath.resolve(source) : try unpack(source, displayName: name)
         try Self.validateProgram(in: program, displayName: name)
@@ -48,7 +50,7 @@ public struct AppPackage: Sendable {
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
     }
 
-    /// Returns the folder with the program.
+    /// Extracts an archive and returns the program's root: the only top-level directory, if there is nothing else.
     private func unpack(_ source: String, displayName name: String) throws(Failure) -> String {
         guard source != "-" || isatty(STDIN_FILENO) == 0 else {
             throw Failure(
@@ -92,6 +94,7 @@ public struct AppPackage: Sendable {
         }
     }
 
+    /// Throws unless `folder` has an executable called `run` that Linux can start.
     private static func validateProgram(in folder: String, displayName name: String) throws(Failure) {
         guard access("\(folder)/run", F_OK) == 0, !isDirectory("\(folder)/run") else {
             throw Failure(
@@ -108,10 +111,10 @@ public struct AppPackage: Sendable {
         }
     }
 
-    /// Removes what was packed.
+    /// Deletes the package's temporary directory.
     public func remove() { scratch.remove() }
 
-    /// What people are told who name an app that the settings don't have.
+    /// The error message for an app name that is not in the configuration.
     public static func unknownAppMessage(_ name: String, among apps: [AppStatus]) -> String {
         let names = apps.map(\.name)
         let others = names.isEmpty ? "" : " They have \(HumanFormat.list(names))."

@@ -1,13 +1,13 @@
 internal import ControlAPI
 internal import Settings
 
-/// The apps and their copies, as people read them.
+/// Renders the apps and their upstreams for `bramble status`.
 struct AppStatusTable {
     let apps: [AppStatus]
     let terminal: TerminalInfo
 
     var lines: [String] {
-        // What is behind the others is left out first on a narrow terminal.
+        // On a narrow terminal, the rightmost columns are dropped first.
         var table = TextTable(
             header: ["  app", "node", "state", "for", "running", "last hour", "failed", "answers in", "sent", "at"])
         for app in apps {
@@ -42,7 +42,7 @@ struct AppStatusTable {
         .map { StyledText($0) }
     }
 
-    /// `up`, `up, release 4f894497`, or what is wrong.
+    /// The state cell of an upstream: `up`, `up, release 4f894497`, or its problem.
     static func stateText(_ upstream: AppStatus.Instance, of app: AppStatus) -> String {
         if let wanted = app.release, upstream.absent == nil, !upstream.node.isEmpty, upstream.release != wanted,
             upstream.refusedRelease != wanted
@@ -53,7 +53,7 @@ struct AppStatusTable {
         return upstream.state.rawValue + (upstream.release.map { ", release \(TerminalText.escape($0))" } ?? "")
     }
 
-    /// What has no place in the table.
+    /// The lines below the table: the app's backup origins and queued requests.
     private func footnotes(_ app: AppStatus) -> [String] {
         let name = TerminalText.escape(app.name)
         let backups = app.copies.filter(\.node.isEmpty).map { backup in
@@ -67,7 +67,7 @@ struct AppStatusTable {
         ]
     }
 
-    /// `12 ms, 95 %: 80 ms`
+    /// The median and 95th percentile of the response time, such as `12 ms, 95 %: 80 ms`.
     private static func latencyText(_ hour: AppTrafficStats) -> String {
         guard let median = hour.medianMilliseconds, let p95 = hour.p95Milliseconds else { return "-" }
         return "\(formatDuration(median)), 95 %: \(formatDuration(p95))"

@@ -1,41 +1,42 @@
 public import ControlAPI
 internal import Settings
 
-/// How far the nodes are with a new program of an app.
+/// The progress of rolling out a new release of an app's program to the nodes.
 public struct RolloutProgress: Codable, Hashable, Sendable {
-    /// How it stands.
+    /// The phase or result of the rollout.
     public enum State: String, Codable, Sendable {
-        /// The nodes change to it.
+        /// The nodes are still switching to the release.
         case changing
-        /// All nodes run it, but for those on which it doesn't answer.
+        /// All nodes run the release, except those on which it doesn't respond.
         case live
-        /// It doesn't answer, so the nodes keep what they had.
+        /// The release doesn't respond, so the nodes keep their previous one.
         case refused
-        /// Another release was published after it.
+        /// A newer release has superseded this one.
         case overtaken
     }
 
-    /// The app.
+    /// The app's name.
     public let app: String
-    /// The first digits of the release.
+    /// The prefix of the release's ID.
     public let release: String
-    /// How it stands.
+    /// The phase or result of the rollout.
     public let state: State
-    /// The nodes that run it.
+    /// The nodes that run the release.
     public let done: [String]
-    /// Those that don't yet.
+    /// The nodes that have not switched yet.
     public let waiting: [String]
-    /// Those on which it doesn't answer.
+    /// The nodes on which the release doesn't respond.
     public let refusing: [String]
-    /// Nodes whose settings don't have the app.
+    /// The nodes whose configuration lacks the app.
     public let missing: [String]
+    /// Whether the app had no release before this one.
     private let isFirst: Bool
 
-    /// What the report says of it. `before`: the release that the nodes had, if any.
+    /// Reads the progress from a status report. `previous` is the release before the rollout, if any.
     public init(of app: String, _ release: String, after previous: String?, in report: StatusReport) {
         let status = report.apps?.first { $0.name == app }
         let upstreams = (status?.copies ?? []).filter { !$0.node.isEmpty && $0.absent == nil }
-        // One that is out of service runs it, too.
+        // A draining upstream counts as updated, too.
         let isDone = { (upstream: AppStatus.Instance) in upstream.release == release && upstream.state != .down }
         (self.app, self.release, isFirst) = (app, release, previous == nil)
         done = upstreams.filter(isDone).map(\.name)
@@ -49,7 +50,7 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
         }
     }
 
-    /// What people are told.
+    /// The user-facing progress message.
     public var text: String {
         let name = TerminalText.escape(app)
         let onNodes = refusing.isEmpty ? "" : " on \(Self.list(refusing))"

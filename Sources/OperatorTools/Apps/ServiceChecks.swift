@@ -4,7 +4,7 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// Whether this node has the services that the floating address leads to. It need not have them.
+/// Checks which of the TCP services behind the floating address run on this node. A missing one is not a problem.
 enum ServiceChecks {
     static func findings(_ configuration: Configuration) -> [Finding] {
         guard !configuration.services.isEmpty else { return [] }

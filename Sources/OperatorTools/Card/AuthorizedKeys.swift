@@ -1,21 +1,21 @@
 internal import FoundationEssentials
 internal import Settings
 
-/// The public SSH keys of people who may log in, as they stand in `authorized_keys` (sshd(8)).
+/// The public SSH keys that may log in, in the format of `authorized_keys` (sshd(8)).
 struct AuthorizedKeys: Hashable, Sendable {
-    /// A line for each key, each once.
+    /// One line per key, without duplicates.
     private(set) var lines: [String] = []
 
-    /// What sshd takes today; DSA is not among it any more.
+    /// The key types that current sshd accepts, which excludes DSA.
     private static let keyTypes = [
         "ssh-ed25519", "ssh-rsa", "ecdsa-sha2-nistp256", "ecdsa-sha2-nistp384", "ecdsa-sha2-nistp521",
         "sk-ssh-ed25519@openssh.com", "sk-ecdsa-sha2-nistp256@openssh.com",
     ]
 
-    /// The text of the file.
+    /// The content of `authorized_keys`.
     var text: String { lines.map { $0 + "\n" }.joined() }
 
-    /// Takes the keys of a file: a public key's own, or an `authorized_keys`.
+    /// Adds the keys from the text of a `.pub` or `authorized_keys` file.
     mutating func add(_ text: String, file: String) throws(FileEditError) {
         if text.contains("PRIVATE KEY-----") || text.hasPrefix("PuTTY-User-Key-File") {
             throw FileEditError(
@@ -37,23 +37,23 @@ struct AuthorizedKeys: Hashable, Sendable {
         guard hasKey else { throw FileEditError("\(file) has no public SSH key in it.") }
     }
 
-    /// How many keys a text has that are not among these, whatever their options and comments are.
+    /// Counts the keys in `text` that are not among these, ignoring options and comments.
     func countKeys(onlyIn text: String) -> Int {
         let own = lines.map(Self.keyIdentity)
         let lines = text.split(whereSeparator: \.isNewline).map(\.trimmed).filter { !$0.isEmpty && !$0.hasPrefix("#") }
         return Set(lines.map(Self.keyIdentity)).subtracting(own).count
     }
 
-    /// What tells a line's key from others; of a line without one, all of it.
+    /// The base64 blob that identifies a line's key, or the whole line if it has no key.
     private static func keyIdentity(_ line: String) -> String { encodedKey(line)?.text ?? line }
 
-    /// Whether a line has a kind of key and then the whole of one (RFC 4253 §6.6).
+    /// Whether a line has a key type followed by a complete key of that type (RFC 4253 §6.6).
     private static func isValidKey(_ line: String) -> Bool {
         guard let key = encodedKey(line), let blob = Data(base64Encoded: key.text) else { return false }
         return fields(of: Array(blob)).map { $0.count > 1 && $0[0] == Array(key.kind.utf8) } ?? false
     }
 
-    /// The kind of key that a line has, and the word behind it: options may stand before them.
+    /// A line's key type and base64 blob, which may be preceded by options.
     private static func encodedKey(_ line: String) -> (kind: String, text: String)? {
         let words = words(of: line)
         guard let kind = words.firstIndex(where: { keyTypes.contains($0) }), kind <= 1, kind + 1 < words.count else {
@@ -62,8 +62,7 @@ struct AuthorizedKeys: Hashable, Sendable {
         return (words[kind], words[kind + 1])
     }
 
-    /// The words of a line; blanks in quotes part none, and a quote behind a backslash is a character like others, as sshd
-    /// reads options.
+    /// Splits a line at unquoted blanks. As in sshd's options, a backslash escapes a quote.
     private static func words(of line: String) -> [String] {
         var words = [""]
         var isQuoted = false
@@ -80,7 +79,7 @@ struct AuthorizedKeys: Hashable, Sendable {
         return words
     }
 
-    /// The fields of a key, each behind its length; nil if the last one is cut.
+    /// The length-prefixed fields of a key blob; nil if the last one is truncated.
     private static func fields(of bytes: [UInt8]) -> [[UInt8]]? {
         var fields: [[UInt8]] = []
         var rest = bytes[...]

@@ -2,33 +2,35 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Settings
 
-/// The files on the first partition of a card, wherever it is.
+/// Access to the files on a card's boot partition (the first, FAT one), mounted or not.
 protocol BootPartition {
-    /// How messages name the place.
+    /// The path, as shown in messages.
     var name: String { get }
-    /// What it is.
+    /// Whether this is an image, a device or a mount point.
     var kind: CardReport.Kind { get }
-    /// The file's bytes; nil if there is none.
+    /// The file's bytes; nil if it doesn't exist.
     func read(_ file: String) throws(FileEditError) -> [UInt8]?
-    /// Puts all of these files in place, and then removes those of these names. Throws, and leaves every one as it was, if one of them has no room or may not be
-    /// written; what fails later says which are replaced.
-    /// - Returns: whether what others could read is its owner's alone now, because one of the files is a secret.
+    /// Replaces `files`, then deletes the files called `names`.
+    ///
+    /// If a file doesn't fit or can't be written, this throws and changes nothing. A later error lists the files that
+    /// were already replaced.
+    /// - Returns: whether access was newly restricted to the owner, because one of the files is a secret.
     func write(_ files: [CardFile], removing names: [String]) throws(FileEditError) -> Bool
 }
 
-/// A file on the first partition.
+/// A file to write to the boot partition.
 struct CardFile: Hashable, Sendable {
     let name: String
     let bytes: [UInt8]
-    /// Whether it opens something.
+    /// Whether the file contains a key or other credential.
     var isSecret = false
 
-    /// All that can be written.
+    /// The names of all files that a customization can write.
     static let allNames = [CardCustomization.settingsFileName] + CardPart.allCases.compactMap(\.file)
 }
 
 extension Sequence<CardFile> {
-    /// What has become of the card when these have been replaced, and those of these names removed, and the next one failed.
+    /// Describes a partial failure, after these files were replaced and the files called `names` were removed.
     func partialWriteMessage(removing names: some Sequence<String> = []) -> String {
         let done = [("replaced", map(\.name)), ("removed", Array(names))].filter { !$0.1.isEmpty }
             .map { "Already \($0.0): \($0.1.joined(separator: ", "))." }
@@ -37,11 +39,11 @@ extension Sequence<CardFile> {
     }
 }
 
-/// The first partition of a card, mounted in a folder.
+/// A card's boot partition, accessed through its mount point.
 final class MountedBootPartition: BootPartition {
     let name: String
     let kind = CardReport.Kind.folder
-    /// Locked as long as this lives, so that no two runs write at once.
+    /// Holds a lock for this object's lifetime, so that two runs can't write at once.
     private let lockDescriptor: Descriptor
 
     init(_ path: String) throws(FileEditError) {
@@ -56,8 +58,8 @@ final class MountedBootPartition: BootPartition {
         try CardAccess.contents(of: "\(name)/\(file)")
     }
 
-    /// All are written beside the old ones first, and then take their places. Who may read them is not for them to say on
-    /// FAT, and elsewhere stays as it was.
+    /// Writes all files under temporary names, then renames them over the old ones. Permissions are not restricted: FAT
+    /// has none per file, and on other file systems they are preserved.
     func write(_ files: [CardFile], removing names: [String]) throws(FileEditError) -> Bool {
         var prepared: [AtomicFileReplacement] = []
         do throws(FileEditError) {
@@ -85,7 +87,7 @@ final class MountedBootPartition: BootPartition {
         return false
     }
 
-    /// Removes what a run has left that was killed.
+    /// Deletes the temporary files of a run that was killed.
     private func removeTemporaryFiles() {
         for entry in Directory.names(in: name) {
             let isOurs = CardFile.allNames.contains { file in
@@ -95,7 +97,7 @@ final class MountedBootPartition: BootPartition {
         }
     }
 
-    /// Throws if there is something that no file can replace.
+    /// Throws if `path` exists and is not a regular file.
     private func requireRegularFile(_ path: String) throws(FileEditError) {
         var status = stat()
         guard stat(path, &status) != 0 || status.st_mode & S_IFMT == S_IFREG else {

@@ -2,9 +2,9 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Settings
 
-/// Finds out what a person has named: an image, a card, or a folder.
+/// Opens a card's boot partition, and turns file errors into user-facing messages.
 enum CardAccess {
-    /// The first partition at `path`.
+    /// Opens the boot partition at `path`, which is an image, a block device or a mount point.
     static func openBootPartition(_ path: String) throws(FileEditError) -> any BootPartition {
         var status = stat()
         guard stat(path, &status) == 0 else { throw lastError("open", path) }
@@ -17,7 +17,7 @@ enum CardAccess {
         }
     }
 
-    /// The bytes of a small file; nil if there is none.
+    /// Reads a small file; nil if it doesn't exist.
     static func contents(of path: String) throws(FileEditError) -> [UInt8]? {
         let bytes: [UInt8]
         do throws(SystemError) {
@@ -32,7 +32,7 @@ enum CardAccess {
         return bytes
     }
 
-    /// The failure of the last call, whose error number is read before the path is put together.
+    /// The error of the last system call. `errno` is read before `path` is evaluated, which could overwrite it.
     static func lastError(_ verb: String, _ path: @autoclosure () -> String) -> FileEditError {
         let code = errno
         return makeError(verb, path(), code)

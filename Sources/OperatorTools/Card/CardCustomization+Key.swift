@@ -1,9 +1,9 @@
 internal import Settings
 internal import Wire
 
-/// The cluster's key on a card.
+/// Editing the cluster key in the card's `bramble.toml`.
 extension CardCustomization {
-    /// Puts the key in, or takes it off; `before` is what a node would read now.
+    /// Sets or removes the cluster key. `before` is the parsed configuration before the edit.
     func updateKey(
         _ editor: inout SettingEditor, _ before: Configuration.LoadResult, _ report: inout CardReport
     ) throws(FileEditError) {
@@ -31,11 +31,11 @@ extension CardCustomization {
         }
         report.key = newest.fingerprint
         report.olderKeys = keys.count - 1
-        // Cards with an older one are let in.
+        // Report the previous key only if it is dropped: cards with a key that is still listed can join.
         if let previous, !keys.contains(previous) { report.formerKey = previous.fingerprint }
     }
 
-    /// The keys to be written, the newest first.
+    /// The keys to write, newest first.
     private func keysToWrite() throws(FileEditError) -> [ClusterKey] {
         switch key {
         case nil: []
@@ -44,7 +44,7 @@ extension CardCustomization {
         }
     }
 
-    /// The keys in a text: a `bramble.toml`, or its lines about them, with words before them or not; or a key on each line.
+    /// Parses keys from a `bramble.toml`, from its key lines (which may follow other text), or from one key per line.
     private static func parseKeys(in text: String) throws(FileEditError) -> [ClusterKey] {
         let lines = text.split(whereSeparator: \.isNewline).map { $0.prefix { $0 != "#" }.drop(while: \.isWhitespace) }
             .filter { !$0.isEmpty }
@@ -60,10 +60,10 @@ extension CardCustomization {
         }
     }
 
-    /// As a node reads them, so that it is given those that another has.
+    /// Parses keys with the configuration parser, so that the card gets the same keys as a node with that file.
     private static func parseKeys(inSettings text: String) throws(FileEditError) -> [ClusterKey] {
         let table = "[cluster]\n"
-        // The last is for what `bramble key new` says.
+        // The last variant skips the introduction that `bramble key new` prints.
         let readings = [text, table + text, text.firstRange(of: table).map { String(text[$0.lowerBound...]) }]
             .compactMap { $0 }.map { Configuration.parse($0, file: "the file with the key", hostName: "") }
         if let problem = readings.compactMap(\.keyProblem).first {
@@ -78,7 +78,7 @@ extension CardCustomization {
 }
 
 extension Configuration.LoadResult {
-    /// Why a key that is there can't be used; nil if it can, or if there is none.
+    /// The error that makes the configured key unusable; nil if the key is valid or absent.
     fileprivate var keyProblem: ConfigurationProblem? {
         problems.first { $0.severity == .error && $0.path?.hasPrefix("cluster.key") == true }
     }

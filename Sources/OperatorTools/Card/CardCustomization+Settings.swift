@@ -1,13 +1,13 @@
 internal import Settings
 
-/// What it changes in `bramble.toml`.
+/// Editing the card's `bramble.toml`.
 extension CardCustomization {
     static let settingsFileName = "bramble.toml"
 
-    /// Between advertisements over Wi-Fi: an access point keeps messages to all back for a tenth of a second, or a few.
+    /// The advertisement interval for Wi-Fi, where access points delay broadcasts by 100 ms or a few times that.
     private static let wifiInterval = "200ms"
 
-    /// The new content of the card's `bramble.toml`; nil if it stays as it is.
+    /// The new content of the card's `bramble.toml`; nil if the file needs no write.
     func updatedSettings(on card: any BootPartition, _ report: inout CardReport) throws(FileEditError) -> EncodedText? {
         guard let bytes = try card.read(Self.settingsFileName) else {
             throw FileEditError(
@@ -32,19 +32,20 @@ extension CardCustomization {
         }
         try updateInterval(&editor, on: card, &report)
         let after = Configuration.parse(editor.text, file: Self.settingsFileName, hostName: "")
-        // What is taken off goes, whatever else is wrong.
+        // A pure removal succeeds even if the configuration is invalid.
         guard after.configuration != nil || (key == nil && addresses.isEmpty && network == nil) else {
             let problems = after.problems.map { $0.relocated(matching: before.problems).description }
             throw FileEditError("\(problems.joined(separator: "\n"))\nA node wouldn't accept these settings.")
         }
         report.warnings = after.problems.map(\.description)
-        // A secret is written all the same, for then others may not read the image any more.
+        // An unchanged key is still written, because writing a secret restricts the image's permissions.
         if editor.text == saved.text, key == nil { return nil }
         saved.text = editor.text
         return saved
     }
 
-    /// What a network without a cable asks for, where nobody has chosen; and what it asked for goes with it.
+    /// Sets the Wi-Fi advertisement interval unless the user has chosen one, and removes it along with the Wi-Fi
+    /// network.
     private func updateInterval(
         _ editor: inout SettingEditor, on card: any BootPartition, _ report: inout CardReport
     ) throws(FileEditError) {
@@ -53,7 +54,7 @@ extension CardCustomization {
             report.interval = Self.wifiInterval
         } else if network == nil, partsToRemove.contains(.wifi), (try? editor.has("floating", "interval")) == true,
             let file = try card.read("wpa_supplicant.conf"), !WiFiNetwork.isHandEdited(file),
-            // As it was written then; whoever has changed a letter of it wants it.
+            // Only the exact line written above: an edited one is the user's choice.
             editor.text.split(whereSeparator: \.isNewline).contains("interval = \"\(Self.wifiInterval)\"")
         {
             try editor.remove("floating", "interval")
@@ -67,8 +68,9 @@ extension CardCustomization {
 }
 
 extension ConfigurationProblem {
-    /// The same, with the line that it has among the problems of the text before it was changed; without one if it is new,
-    /// for a person would look for it in a file that has it not.
+    /// This problem with the line number that it has among the problems of the unedited file.
+    ///
+    /// A new problem gets no line number, because the user's file doesn't contain the edit.
     func relocated(matching original: [ConfigurationProblem]) -> ConfigurationProblem {
         let line = original.first { ($0.path, $0.value, $0.message) == (path, value, message) }?.line
         return ConfigurationProblem(

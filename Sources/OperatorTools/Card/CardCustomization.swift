@@ -1,32 +1,35 @@
 internal import Glibc
 public import Settings
 
-/// What people put on the first partition of Bramble's card image before they flash it: the cluster's key, the way into
-/// the Wi-Fi, SSH keys and the floating addresses. One image so made serves all cards.
+/// The changes that `bramble image customize` makes to the boot partition of a card or card image.
+///
+/// These are the cluster key, Wi-Fi credentials, SSH keys, time zone and floating addresses. One customized image
+/// serves all cards.
 public struct CardCustomization: Sendable {
-    /// The cluster's key.
+    /// The source of the cluster key.
     public enum KeySource: Hashable, Sendable {
-        /// The one that is there, or else one that is made now.
+        /// Keeps the card's key, or generates one if it has none.
         case new
-        /// Those in this text, the newest first.
+        /// Uses the keys in this text, newest first.
         case text(String)
     }
 
-    /// The key; nil to leave it as it is.
+    /// The cluster key to set; nil leaves it unchanged.
     public var key: KeySource?
-    /// The floating addresses, as `[floating] addresses` has them; empty to leave them as they are.
+    /// The value for `[floating] addresses`; empty leaves it unchanged.
     public var addresses: [String] = []
-    /// What is taken off before the rest is put on.
+    /// The parts to remove before anything is added.
     public var partsToRemove: Set<CardPart> = []
     var network: WiFiNetwork?
     private var authorizedKeys = AuthorizedKeys()
     private var timeZone: TimeZoneRule?
 
-    /// Changes nothing yet.
+    /// Creates a customization that changes nothing.
     public init() {}
 
-    /// Joins this wireless network. The pass phrase is asked for once the rest is good, and kept as the key that WPA derives
-    /// from it.
+    /// Sets the Wi-Fi network.
+    ///
+    /// `passphrase` is called only once the name and country are valid. Only the derived WPA key is stored.
     public mutating func setWiFi(
         name: String, country: String, passphrase: () throws(FileEditError) -> String
     ) throws(FileEditError) {
@@ -34,19 +37,20 @@ public struct CardCustomization: Sendable {
         network = try WiFiNetwork(name: name, passphrase: try passphrase(), country: country)
     }
 
-    /// Has the nodes go by the clocks of this time zone, such as `Europe/Berlin`.
+    /// Sets the nodes' time zone, such as `Europe/Berlin`.
     public mutating func setTimeZone(named name: String) throws(FileEditError) {
         timeZone = try TimeZoneRule(name: name)
     }
 
-    /// Lets in whoever has one of the keys whose public halves are in this text, from `file`.
+    /// Authorizes the public SSH keys in `text`. `file` names their source in error messages.
     public mutating func addSSHKeys(_ text: String, file: String) throws(FileEditError) {
         try authorizedKeys.add(text, file: file)
     }
 
-    /// Puts all of it on the card at `path`: an image, a card's device, or the folder where its first partition is
-    /// mounted. All is checked before anything is written, and what is there already is replaced, each file in one step.
-    /// No signal ends it halfway.
+    /// Applies the changes to `path`: an image, a card's block device, or the mount point of its boot partition.
+    ///
+    /// Everything is validated before the first write, and each file is replaced atomically. Termination signals are
+    /// ignored meanwhile.
     public func apply(to path: String) throws(FileEditError) -> CardReport {
         try TerminationSignals.withSignalsIgnored { () throws(FileEditError) in
             let card: any BootPartition
@@ -65,7 +69,7 @@ public struct CardCustomization: Sendable {
         }
     }
 
-    /// What is to be written, and the report of it.
+    /// Returns the files to write, and records the changes in `report`.
     private func prepare(_ card: any BootPartition, _ report: inout CardReport) throws(FileEditError) -> [CardFile] {
         var files: [CardFile] = []
         if let saved = try updatedSettings(on: card, &report) {

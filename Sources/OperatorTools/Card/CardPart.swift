@@ -1,6 +1,6 @@
-/// Something that a customization has put on a card, and that can be taken off again.
+/// A part of a card's customization that `--remove` can delete.
 public enum CardPart: String, Hashable, Sendable, Codable, CaseIterable {
-    /// The cluster's key, in `bramble.toml`.
+    /// The cluster key, in `bramble.toml`.
     case key
     /// The wireless network.
     case wifi
@@ -9,7 +9,7 @@ public enum CardPart: String, Hashable, Sendable, Codable, CaseIterable {
     /// The time zone.
     case timeZone = "time-zone"
 
-    /// The file that it is; nil for what is a part of one.
+    /// The file that holds this part; nil for the key, which is only a setting in a file.
     var file: String? {
         switch self {
         case .key: nil
@@ -19,7 +19,7 @@ public enum CardPart: String, Hashable, Sendable, Codable, CaseIterable {
         }
     }
 
-    /// What was taken off, and what comes of it.
+    /// The report line for removing this part, with its consequence.
     var removalMessage: String {
         switch self {
         case .key:

@@ -1,54 +1,54 @@
 internal import Settings
 
-/// What was put on a card or an image. No secret is in it.
+/// The result of customizing a card or image. Contains no secrets.
 public struct CardReport: Hashable, Sendable, Codable {
-    /// What a person can name.
+    /// The kinds of target.
     public enum Kind: String, Hashable, Sendable, Codable {
-        /// An image, for cards that are to be flashed.
+        /// An image file, to be flashed onto cards.
         case image
-        /// A card's device.
+        /// A card's block device.
         case card
-        /// The folder where the first partition of a card is mounted.
+        /// The mount point of a card's boot partition.
         case folder
     }
 
-    /// What was changed, as the person named it.
+    /// The target's path, as the user gave it.
     public let target: String
-    /// What that is.
+    /// The kind of target.
     public let kind: Kind
     /// The files that were written.
     public var files: [String] = []
-    /// What was taken off, and is not there any more.
+    /// The parts that were removed and not replaced.
     public var removed: [CardPart] = []
-    /// The fingerprint of the cluster's key, the newest; nil if it was left as it is.
+    /// The fingerprint of the newest cluster key; nil if the key was left unchanged.
     public var key: String?
-    /// How many older keys stand behind it, which open the cluster as well.
+    /// The number of older keys that are still accepted.
     public var olderKeys = 0
-    /// Whether that key was there before, though a new one was wanted.
+    /// Whether `--key new` kept the card's existing key.
     public var keepsKey = false
-    /// The fingerprint of another key that was there before.
+    /// The fingerprint of the key that was replaced, if any.
     public var formerKey: String?
-    /// The floating addresses; nil if they were left as they are.
+    /// The floating addresses; nil if unchanged.
     public var addresses: [String]?
-    /// The time between advertisements; nil if it was left as it is.
+    /// The advertisement interval; nil if unchanged.
     public var interval: String?
-    /// Whether that time was taken off again with the wireless network.
+    /// Whether the interval was removed along with the Wi-Fi network.
     public var removesInterval = false
-    /// The name of the wireless network; nil if that was left as it is.
+    /// The Wi-Fi network's name (SSID); nil if unchanged.
     public var network: String?
-    /// The country whose channels are used.
+    /// The Wi-Fi country code, which determines the allowed channels.
     public var country: String?
-    /// How many SSH keys let a person in; nil if they were left as they are.
+    /// The number of authorized SSH keys; nil if unchanged.
     public var sshKeys: Int?
-    /// How many other SSH keys let a person in before; nil if they were left as they are.
+    /// The number of previously authorized SSH keys that were dropped; nil if the keys were left unchanged.
     public var removedSSHKeys: Int?
-    /// The time zone by whose clocks nodes go; nil if that was left as it is.
+    /// The nodes' time zone; nil if unchanged.
     public var timeZone: String?
-    /// What a node would warn of.
+    /// The problems that a node would report in the card's configuration.
     public var warnings: [String] = []
-    /// Whether others could read it before, and its owner alone can now.
+    /// Whether the image's permissions were newly restricted to its owner.
     public var isHidden = false
-    /// Whether there is a packed copy beside the image, which has nothing of it.
+    /// Whether an `.xz` copy, which lacks these changes, lies next to the image.
     public var hasPackedCopy = false
 
     init(_ target: String, _ kind: Kind) { (self.target, self.kind) = (target, kind) }
@@ -63,7 +63,7 @@ public struct CardReport: Hashable, Sendable, Codable {
         }
     }
 
-    /// What was written, a line each, and what to do now.
+    /// The user-facing report: a line for each change, then what to do next.
     public var text: String {
         var lines: [String] = []
         if let key {

@@ -1,4 +1,4 @@
-/// The countries of ISO 3166-1, by their two letters.
+/// The two-letter country codes of ISO 3166-1.
 enum Countries {
     static let codes = Set(text.split { $0.isWhitespace }.map(String.init))
 

@@ -2,9 +2,9 @@ internal import Glibc
 internal import LinuxPlatform
 public import Settings
 
-/// A small text file that a person has named on the command line; `-` is the standard input.
+/// Reads a small text file named on the command line; `-` means standard input.
 public enum InputFile {
-    /// Its text; throws if it is not there, is no text, or is far too large for what it is named for.
+    /// Reads the whole file. Throws if it is missing, is not text, or is larger than 64 KiB.
     public static func readText(_ path: String) throws(FileEditError) -> String {
         let bytes: [UInt8]
         do throws(SystemError) {
@@ -22,7 +22,7 @@ public enum InputFile {
         return text
     }
 
-    /// Its only line, without the end.
+    /// Reads a file that must have exactly one line, and returns that line without its newline.
     public static func readSingleLine(_ path: String) throws(FileEditError) -> String {
         let lines = try readText(path).split(whereSeparator: \.isNewline)
         guard lines.count == 1, let line = lines.first else {
@@ -34,7 +34,7 @@ public enum InputFile {
 
     private static func open(_ path: String) throws(SystemError) -> Descriptor {
         if path == "-" { return try Descriptor(dup(STDIN_FILENO), "read standard input") }
-        // A pipe is waited for: whoever names one has something at its other end.
+        // No O_NONBLOCK: a user who names a pipe has a writer at its other end, so wait for it.
         return try Descriptor(Glibc.open(path, O_RDONLY | O_CLOEXEC), "read \(path)")
     }
 

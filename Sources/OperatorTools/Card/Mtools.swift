@@ -2,12 +2,13 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Settings
 
-/// The programs of mtools, at work on one partition; and a folder of their own, for what goes in and out.
+/// Runs mtools programs on one FAT partition, with a scratch directory for the files copied in and out.
 final class Mtools {
     private let scratch: ScratchDirectory
+    /// The partition's offset on the disk, in bytes.
     private let offset: UInt64
 
-    /// Longer than it takes to write a few files to the slowest card.
+    /// The time limit for one mtools program: enough to write a few files to the slowest card.
     private static let timeout = Duration.seconds(60)
 
     init(disk: String, offset: UInt64) throws(FileEditError) {
@@ -17,33 +18,34 @@ final class Mtools {
             throw FileEditError("can't \(error.operation): \(error.reason).")
         }
         self.offset = offset
-        // By a name without "@@", which would end it.
+        // Link to the disk, because mtools would cut its path at an "@@".
         symlink(disk, scratchPath("disk"))
     }
 
-    /// The path of a file of this folder.
+    /// The path of a file in the scratch directory.
     func scratchPath(_ name: String) -> String { scratch.filePath(name) }
 
-    /// Makes a file in this folder.
+    /// Writes a file to the scratch directory.
     func writeScratchFile(_ name: String, _ bytes: [UInt8]) throws(FileEditError) {
         try AtomicFileReplacement(of: scratchPath(name), with: bytes).commit()
     }
 
-    /// The names in the partition's root.
+    /// The entries of the partition's root directory.
     func listRoot() throws(FileEditError) -> [String] {
         let output = try run("mdir", ["-a", "-b", "::"])
-        // What it says of a device's geometry stands before the first, on the same line.
+        // For a device, mdir prints its geometry before the first entry, on the same line.
         return output.split(separator: "\n").compactMap { line in
             line.firstRange(of: "::/").map { String(line[$0.upperBound...]) }
         }
     }
 
-    /// Runs one of the programs on the partition, and answers with what it prints.
+    /// Runs an mtools program on the partition and returns its output.
     @discardableResult
     func run(_ program: String, _ arguments: [String]) throws(FileEditError) -> String {
         let command = [try Self.findExecutable(program), "-i", "\(scratchPath("disk"))@@\(offset)"] + arguments
         var (exitReason, output) = try Self.run(command)
-        // A terminal's signals are for its whole foreground: they end a program that has not left that yet, before it has begun.
+        // Terminal signals go to the whole foreground process group, and can kill a child before it has left the group
+        // and started its work. Retry in that case.
         while case .signalled(let signalNumber) = exitReason, TerminationSignals.signals.contains(signalNumber) {
             (exitReason, output) = try Self.run(command)
         }
@@ -63,7 +65,7 @@ final class Mtools {
     }
 
     private static func run(_ command: [String]) throws(FileEditError) -> (ChildProcess.ExitStatus, String) {
-        // Nothing of a person's own settings: they could mean another disk.
+        // Ignore the user's mtools configuration, which could select another disk.
         let environment = ["MTOOLSRC=/dev/null", "MTOOLS_SKIP_CHECK=1", "LC_ALL=C.UTF-8"]
         do throws(SystemError) {
             return try waitForExit(try ChildProcess(command, environment: environment))

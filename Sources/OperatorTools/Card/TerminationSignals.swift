@@ -1,11 +1,11 @@
 internal import Glibc
 internal import Settings
 
-/// Work that a signal must not end halfway, for it would leave secrets where they do not belong.
+/// Protects work that must not be interrupted, because that would leave secrets behind in temporary files.
 enum TerminationSignals {
     static let signals = [SIGINT, SIGQUIT, SIGTERM, SIGHUP]
 
-    /// Does it. Who wants to end the process meanwhile is not heard: it takes seconds, and then says what was done.
+    /// Runs `work` with these signals ignored, not deferred: the work takes only seconds and then reports its result.
     static func withSignalsIgnored<Result>(_ work: () throws(FileEditError) -> Result) throws(FileEditError) -> Result {
         var ignoreAction = sigaction()
         ignoreAction.__sigaction_handler.sa_handler = SIG_IGN

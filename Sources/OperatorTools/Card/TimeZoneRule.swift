@@ -1,16 +1,15 @@
 internal import Settings
 
-/// A time zone as the rule that it follows today, such as `CET-1CEST,M3.5.0,M10.5.0/3` (POSIX, TZ): a card that knows the
-/// rule needs no list of the world's zones.
+/// A time zone as its current POSIX TZ rule, such as `CET-1CEST,M3.5.0,M10.5.0/3`, so that the card needs no tzdata.
 struct TimeZoneRule: Hashable, Sendable {
-    /// What people call it, such as `Europe/Berlin`.
+    /// The IANA name, such as `Europe/Berlin`.
     let name: String
     let rule: String
 
-    /// Where the zones of this computer are.
+    /// The location of this computer's time zone database.
     static let defaultDirectory = "/usr/share/zoneinfo"
 
-    /// The zone of this name, by what this computer knows of it.
+    /// Looks up the zone in this computer's time zone database.
     init(name: String, directory: String = defaultDirectory) throws(FileEditError) {
         let parts = name.split(separator: "/", omittingEmptySubsequences: false)
         let isValidName = parts.allSatisfy { part in
@@ -21,7 +20,7 @@ struct TimeZoneRule: Hashable, Sendable {
                             || [0x2B, 0x2D, 0x5F].contains(byte))
                 }
         }
-        // A part of the world, such as Europe, is a folder, and no zone either.
+        // A region such as Europe is a directory, and is rejected like an unknown zone.
         let bytes = isValidName ? try? CardAccess.contents(of: "\(directory)/\(name)") : nil
         guard let bytes, let rule = Self.parseRule(in: bytes) else {
             throw FileEditError(
@@ -32,10 +31,10 @@ struct TimeZoneRule: Hashable, Sendable {
         self.rule = rule
     }
 
-    /// Variables for the daemon's environment, as systemd reads them (systemd.exec(5), EnvironmentFile=).
+    /// The environment file that sets TZ for the daemon (systemd.exec(5), EnvironmentFile=).
     var text: String { "# \(name), as `bramble image customize` wrote it.\nTZ=\(rule)\n" }
 
-    /// The last line of the zone's file, between two ends of lines (RFC 9636 §3.3); nil if there is none.
+    /// The TZ string in the footer of a TZif file (RFC 9636 §3.3); nil if there is none.
     private static func parseRule(in bytes: [UInt8]) -> String? {
         let newline = UInt8(ascii: "\n")
         guard bytes.starts(with: "TZif".utf8), bytes.last == newline,

@@ -2,22 +2,21 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Settings
 
-/// An image of a card, or a card: its first partition is read and written by mtools, without mounting it and without
-/// root.
+/// The boot partition of a card image or block device, accessed through mtools without mounting and without root.
 final class UnmountedBootPartition: BootPartition {
     let name: String
     let kind: CardReport.Kind
     private let path: String
     private let mtools: Mtools
-    /// Open until all is written. Of a device it is a claim (open(2), O_EXCL): a desktop mounts a card as soon as somebody
-    /// has closed it, and would read and write below mtools.
+    /// Held open until all writes are done. On a device this is an exclusive open (open(2), O_EXCL): a desktop
+    /// automounts a card as soon as it is closed, and would then access it concurrently with mtools.
     private let lockDescriptor: Descriptor
 
-    /// The disk at `path`; throws if it is none of ours, is cut, or may not be written.
+    /// Opens and locks the disk at `path`. Throws if it is not a Bramble image, is truncated, or is not writable.
     init(_ path: String) throws(FileEditError) {
         var status = stat()
         let isDevice = stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFBLK
-        // A device that is mounted is refused with EBUSY (open(2)).
+        // Opening a mounted device fails with EBUSY (open(2)).
         let descriptor = open(path, O_RDWR | O_CLOEXEC | (isDevice ? O_EXCL : 0))
         guard descriptor >= 0 else { throw CardAccess.lastError("write", path) }
         lockDescriptor = Descriptor(owning: descriptor)
@@ -39,8 +38,7 @@ final class UnmountedBootPartition: BootPartition {
         mtools = try Mtools(disk: self.path, offset: start)
     }
 
-    /// Keeps other runs away. mtools has locks of its own (flock(2)), and these are of another kind (fcntl(2)), so that the two
-    /// do not meet.
+    /// Locks out other runs of this command. Uses fcntl(2) so as not to conflict with the flock(2) locks of mtools.
     private static func acquireLock(_ descriptor: Int32, _ path: String) throws(FileEditError) {
         var lock = flock()
         lock.l_type = Int16(F_WRLCK)
@@ -49,20 +47,20 @@ final class UnmountedBootPartition: BootPartition {
     }
 
     func read(_ file: String) throws(FileEditError) -> [UInt8]? {
-        // mcopy says of a file that is not there what it says of other trouble: mdir is asked first.
+        // mcopy reports a missing file like any other error, so check with mdir first.
         guard try mtools.listRoot().contains(where: { $0.lowercased() == file }) else { return nil }
         try mtools.run("mcopy", ["-n", "::\(file)", mtools.scratchPath("read")])
         return try CardAccess.contents(of: mtools.scratchPath("read"))
     }
 
-    /// All go onto the partition under other names first, as far as there is room, and then take the old ones' places.
+    /// Copies all files to the partition under temporary names, then renames them over the old ones.
     func write(_ files: [CardFile], removing names: [String]) throws(FileEditError) -> Bool {
         var didRestrict = false
         do throws(FileEditError) {
             try rejectDirectories(files)
-            // What a run has left that was killed.
+            // Clean up after a run that was killed.
             removeTemporaryFiles()
-            // It stays so if there is no room: what was written is then free, and can be read until something else is there.
+            // Not undone if the copy runs out of space: the partial data stays readable in the free blocks.
             if files.contains(where: \.isSecret) { didRestrict = try restrictPermissions() }
             for file in files { try mtools.writeScratchFile("\(file.name).new", file.bytes) }
             if !files.isEmpty {
@@ -94,7 +92,7 @@ final class UnmountedBootPartition: BootPartition {
         return didRestrict
     }
 
-    /// Lets nobody but its owner read an image from now on, and answers whether others could before.
+    /// Removes group and world permissions from an image file, and returns whether it had any.
     private func restrictPermissions() throws(FileEditError) -> Bool {
         var status = stat()
         guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_mode & 0o077 != 0 else {
@@ -108,14 +106,15 @@ final class UnmountedBootPartition: BootPartition {
         return true
     }
 
-    /// Throws if there is a folder where a file is to be: what is to replace it would go into it. mdir puts a slash behind it.
+    /// Throws if a directory has the name of a file to write, because the file would be moved into it. mdir marks
+    /// directories with a trailing slash.
     private func rejectDirectories(_ files: [CardFile]) throws(FileEditError) {
         let folders = files.flatMap { ["\($0.name)/", "\($0.name).new/"] }
         guard let folder = try mtools.listRoot().first(where: { folders.contains($0.lowercased()) }) else { return }
         throw FileEditError("\(name): \(TerminalText.escape(folder)) isn't a file. Remove or rename it.")
     }
 
-    /// Takes away what has not got into place; says so if it can't.
+    /// Deletes leftover `.new` files. Returns a warning if some may remain.
     @discardableResult
     private func removeTemporaryFiles() -> String? {
         let temporary = CardFile.allNames.map { "\($0).new" }
@@ -128,19 +127,19 @@ final class UnmountedBootPartition: BootPartition {
     }
 }
 
-/// What the first sector of a disk says (the MBR).
+/// Parses a disk's master boot record (MBR).
 enum PartitionTable {
     static let mbrSize = 512
     private static let sectorSize: UInt64 = 512
-    /// Bramble's disks have this one: image/card/genimage.cfg.
+    /// The disk signature of Bramble's images, set in image/card/genimage.cfg.
     private static let diskSignature: [UInt8] = [0x42, 0x4D, 0x52, 0x42]
-    /// How packed files begin, and what unpacks them.
+    /// The magic numbers of compressed files, each with the command that decompresses it.
     private static let compressionFormats: [(head: [UInt8], command: String)] = [
         ([0xFD, 0x37, 0x7A, 0x58, 0x5A, 0x00], "xz --decompress --keep"), ([0x1F, 0x8B], "gunzip --keep"),
         ([0x50, 0x4B, 0x03, 0x04], "unzip"),
     ]
 
-    /// Where the first partition begins (bytes).
+    /// Validates the MBR and returns the byte offset of the first partition.
     static func firstPartitionOffset(in firstSector: [UInt8], diskSize: UInt64, file: String) throws(FileEditError)
         -> UInt64
     {
@@ -153,7 +152,7 @@ enum PartitionTable {
             throw FileEditError("\(file) isn't a card image: it has no partition table.")
         }
         guard Array(firstSector[440..<444]) == diskSignature else {
-            // Where FAT12, FAT16 and FAT32 have their names.
+            // The offsets of the file system type in a FAT12/FAT16 and a FAT32 boot sector.
             if [54, 82].contains(where: { firstSector[$0...].starts(with: "FAT".utf8) }) {
                 throw FileEditError(
                     "\(file) is only one partition. Use the whole card, such as /dev/sdb.")

@@ -2,15 +2,15 @@ internal import Crypto
 internal import Settings
 internal import Wire
 
-/// A wireless network and the way in, as wpa_supplicant reads it.
+/// A Wi-Fi network and its credentials, for wpa_supplicant.
 struct WiFiNetwork: Hashable, Sendable {
     let name: String
-    /// ISO 3166 says which channels are allowed where.
+    /// The ISO 3166 country code, which determines the allowed channels.
     let country: String
     private let preSharedKey: [UInt8]
 
-    /// A network of this name (its SSID) with this pass phrase: 8 to 63 characters, or the 64 hexadecimal digits of the
-    /// key itself. The country is two letters.
+    /// Creates a network from its SSID, passphrase and two-letter country code. The passphrase is 8 to 63 characters,
+    /// or the key itself as 64 hexadecimal digits.
     init(name: String, passphrase: String, country: String) throws(FileEditError) {
         self.name = name
         self.country = try Self.validate(name: name, country: country)
@@ -19,7 +19,7 @@ struct WiFiNetwork: Hashable, Sendable {
 
     private static let generatedMarker = "as `bramble image customize` wrote it"
 
-    /// Whether a person has written this `wpa_supplicant.conf`, or something into it.
+    /// Whether the user has written or edited this `wpa_supplicant.conf`.
     static func isHandEdited(_ bytes: [UInt8]) -> Bool {
         let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
         guard let first = lines.first else { return false }
@@ -28,8 +28,8 @@ struct WiFiNetwork: Hashable, Sendable {
             || settings != ["country", "network", "\tssid", "\tscan_ssid", "\tpsk", "}"]
     }
 
-    /// `wpa_supplicant.conf`. The pass phrase is not in it, but what is in it opens the network as well. A network that
-    /// hides its name is found too, for it is asked for by name (`scan_ssid`).
+    /// The content of `wpa_supplicant.conf`. It has the derived key instead of the passphrase, but is just as secret.
+    /// `scan_ssid` probes by name, which also finds hidden networks.
     var text: String {
         """
         # \(TerminalText.escape(name)), \(Self.generatedMarker). Keep it secret: anyone with the psk can join the network.
@@ -43,13 +43,13 @@ struct WiFiNetwork: Hashable, Sendable {
         """
     }
 
-    /// The name in quotes, or in hexadecimal if it has anything that a quoted one may not.
+    /// The SSID in quotes, or in hexadecimal if it has characters that can't be quoted.
     private var encodedSSID: String {
         let isPlain = name.utf8.allSatisfy { (0x20...0x7E).contains($0) && $0 != 0x22 && $0 != 0x5C }
         return isPlain ? "\"\(name)\"" : Self.hexadecimal(Array(name.utf8))
     }
 
-    /// The country as ISO 3166 has it; throws if it is none, or if no network can have this name.
+    /// Validates the SSID's length and the country, and returns the uppercase ISO 3166 code.
     @discardableResult
     static func validate(name: String, country: String) throws(FileEditError) -> String {
         guard (1...32).contains(name.utf8.count) else {
@@ -62,8 +62,8 @@ struct WiFiNetwork: Hashable, Sendable {
             "\(TOMLNode.quoted(country)) isn't a country code. Use the two letters from ISO 3166, such as DE.\(advice)")
     }
 
-    /// The key that WPA derives from a pass phrase: PBKDF2 with HMAC-SHA1, 4096 rounds, and the name as the salt
-    /// (IEEE 802.11 annex J.4; RFC 8018 §5.2).
+    /// Derives the WPA pre-shared key: PBKDF2 with HMAC-SHA1, 4096 rounds, and the SSID as the salt (IEEE 802.11 annex
+    /// J.4; RFC 8018 §5.2).
     private static func deriveKey(_ passphrase: String, name: String) throws(FileEditError) -> [UInt8] {
         let bytes = Array(passphrase.utf8)
         let digits = passphrase.compactMap(\.hexDigitValue)

@@ -5,13 +5,16 @@ internal import Publishing
 internal import Settings
 internal import WebServer
 
-/// Whether browsers will accept the certificate that the settings name.
+/// Checks whether browsers will accept the configured certificate.
 enum CertificateCheck {
     private static let subject = "certificate"
     private static let unaffected = "the site over HTTP"
 
-    /// Nothing where the cluster makes all certificates itself. `now` is in seconds since 1970, nil on a machine that doesn't know the time.
-    /// - Parameter kept: what the node has on its disk of all that the nodes share.
+    /// Checks the certificate files or the ACME certificate. There are no findings if the cluster's own CA issues all
+    /// certificates.
+    ///
+    /// `storedState` is the replicated state from the node's disk. `now` is Unix time in seconds, or nil if the clock
+    /// is not set.
     static func findings(_ https: Configuration.HTTPS, storedState: [UInt8]? = nil, now: Int64?) -> [Finding] {
         guard https.isEnabled else { return [] }
         if !https.certificateFile.isEmpty { return [checkFiles(https, now)] }
@@ -19,7 +22,7 @@ enum CertificateCheck {
         return spec.names.isEmpty ? [] : [checkACME(spec, Issuance(persisted: storedState), now)]
     }
 
-    /// Whether the nodes have a certificate for their public names.
+    /// Checks whether an ACME certificate has been issued for the public names.
     private static func checkACME(_ spec: CertificateSpec, _ issuance: Issuance, _ now: Int64?) -> Finding {
         if let notice = issuance.warning(for: spec, at: now) {
             return .warning(subject, notice.problem, unaffected: unaffected, advice: notice.advice)

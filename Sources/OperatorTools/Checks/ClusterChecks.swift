@@ -3,9 +3,9 @@ internal import Membership
 internal import Settings
 internal import Wire
 
-/// What the other nodes of the cluster mean for this one, as far as its daemon or its disk knows.
+/// Checks that involve this node's peers, based on the daemon's report or on the peers saved to disk.
 enum ClusterChecks {
-    /// A finding for each trouble between this node and others.
+    /// A warning for each problem that the daemon reports between this node and its peers.
     static func findings(_ report: StatusReport?) -> [Finding] {
         (report?.troubles ?? []).map { problem in
             let text = problem.text.prefix(1).uppercased() + problem.text.dropFirst()
@@ -13,12 +13,11 @@ enum ClusterChecks {
         }
     }
 
-    /// The other nodes' own addresses, and the names of those that have them. Without a daemon to ask, they are those at
-    /// which this node heard them last.
+    /// The peers' names by their own IP addresses. Without a report, uses the last known addresses from disk.
     static func peerNamesByAddress(_ report: StatusReport?, _ configuration: Configuration) -> [IPAddress: String] {
         var names: [IPAddress: String] = [:]
         if let report {
-            // Where one that is gone was, another machine may be by now, or nobody.
+            // Skip offline members: their addresses may have been reassigned or be unused.
             for member in report.cluster.members where !member.isSelf && [.alive, .suspect].contains(member.state) {
                 if let address = IPAddress(member.host) { names[address] = member.name }
             }

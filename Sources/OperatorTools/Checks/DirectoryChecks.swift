@@ -4,10 +4,13 @@ internal import LinuxPlatform
 internal import Releases
 internal import Settings
 
-/// What must be on disk.
+/// Checks the site directory and the data directory.
 enum DirectoryChecks {
-    /// The site's directory: there, readable, with a first page; and what a release of it would lack. `data` is the node's data
-    /// directory: what the release there has is not left out.
+    /// Checks that the site directory exists, is readable and has an index page, and reports files that a release would
+    /// skip.
+    ///
+    /// `data` is the node's data directory. An unreadable file that its active release contains is an error, not
+    /// skipped.
     static func checkSite(_ path: String, data: String? = nil) -> Finding {
         let scan: SiteScan
         do throws(ImportError) {
@@ -65,7 +68,7 @@ enum DirectoryChecks {
         "Make it readable for the service: chmod -R a+rX \(site). Then run: sudo systemctl reload bramble."
     }
 
-    /// The first file or directory below a directory that cannot be read. Links are not followed.
+    /// The first unreadable file or directory below `directory`. Symbolic links are not followed.
     private static func firstUnreadable(
         in directory: String, _ openError: (String) -> Int32
     ) -> (file: String, code: Int32)? {
@@ -76,7 +79,7 @@ enum DirectoryChecks {
             let kind = status.st_mode & S_IFMT
             guard kind == S_IFREG || kind == S_IFDIR else { continue }
             let code = openError(path)
-            // A running daemon has just replaced it.
+            // A running daemon has just replaced the file.
             if code == ENOENT { continue }
             if code != 0 { return (path, code) }
             if kind == S_IFDIR, let found = firstUnreadable(in: path, openError) { return found }
@@ -86,7 +89,7 @@ enum DirectoryChecks {
 
     private static let unaffectedWithoutSite = "the node joins the cluster, but can't serve the site or become leader"
 
-    /// What opening a file or directory for reading comes to: 0, or the error number.
+    /// Tries to open a file or directory for reading. Returns 0 or the error number.
     static func openError(_ path: String) -> Int32 {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { return errno }
@@ -94,9 +97,9 @@ enum DirectoryChecks {
         return 0
     }
 
-    /// The data directory: there or to be made, writable, with room for a few releases.
+    /// Checks that the data directory exists or can be created, is writable, and has space for a few releases.
     ///
-    /// `owner` is who is to have what is in it.
+    /// `owner` is the user who should own its contents.
     static func checkData(_ path: String, owner: String = "root", freeBytes: (String) -> UInt64? = Directory.freeBytes)
         -> Finding
     {

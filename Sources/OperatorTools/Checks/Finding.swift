@@ -1,17 +1,17 @@
 internal import Settings
 
-/// One thing that `bramble check` looked at: how it is, and what to do about it.
+/// The result of one check of `bramble check`, with advice.
 public struct Finding: Hashable, Sendable, Codable {
-    /// How it is.
+    /// The severity of a finding.
     public enum Severity: String, Hashable, Sendable, Codable {
-        /// As it should be.
+        /// Nothing is wrong.
         case good
-        /// It works, but not as well as it could, or not for everybody.
+        /// The node works, but with limitations.
         case warning
         /// Something will not work.
         case problem
 
-        /// The mark that people see.
+        /// The symbol printed before the finding.
         public var symbol: String {
             switch self {
             case .good: "✓"
@@ -21,30 +21,30 @@ public struct Finding: Hashable, Sendable, Codable {
         }
     }
 
-    /// How it is.
+    /// The finding's severity.
     public var mark: Severity
-    /// What was looked at, in a word or two, such as `site`.
+    /// What was checked, in a word or two, such as `site`.
     public var subject: String
-    /// What was found.
+    /// The description of the result.
     public var found: String
-    /// What works in spite of it; nil for what is good.
+    /// What still works despite the problem; nil for a good finding.
     public var unaffected: String?
-    /// What to do; nil for what is good.
+    /// How to fix the problem; nil for a good finding.
     public var advice: String?
 
-    /// As it should be.
+    /// A finding that nothing is wrong.
     public static func good(_ subject: String, _ found: String) -> Finding {
         Finding(mark: .good, subject: subject, found: found)
     }
 
-    /// It works, but not as well as it could.
+    /// A finding that the node works, but with limitations.
     public static func warning(
         _ subject: String, _ found: String, unaffected: String? = nil, advice: String
     ) -> Finding {
         Finding(mark: .warning, subject: subject, found: found, unaffected: unaffected, advice: advice)
     }
 
-    /// Something will not work.
+    /// A finding that something will not work.
     public static func problem(
         _ subject: String, _ found: String, unaffected: String? = nil, advice: String
     ) -> Finding {
@@ -52,17 +52,17 @@ public struct Finding: Hashable, Sendable, Codable {
     }
 }
 
-/// Everything that `bramble check` found.
+/// All findings of `bramble check`.
 public struct CheckReport: Hashable, Sendable, Codable {
     /// The configuration file that was read; nil if there is none.
     public var file: String?
-    /// What was found, the configuration first.
+    /// The findings, starting with those about the configuration.
     public var findings: [Finding]
 
-    /// Whether everything will work: `bramble check` then exits with 0.
+    /// Whether there are only good findings and warnings, so that `bramble check` exits with 0.
     public var hasPassed: Bool { findings.allSatisfy { $0.mark != .problem } }
 
-    /// The report as people read it.
+    /// Renders the findings and a summary line.
     public func text(terminal: TerminalInfo) -> String {
         var lines = findings.flatMap { Self.lines($0, terminal: terminal) }
         let problems = findings.count { $0.mark == .problem }

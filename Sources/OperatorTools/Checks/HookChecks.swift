@@ -2,9 +2,9 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Settings
 
-/// Whether the user's hooks could be run.
+/// Checks that the user's hooks can be run.
 enum HookChecks {
-    /// A finding for each hook that is configured.
+    /// A finding for each configured hook.
     static func findings(_ hooks: Configuration.Hooks) -> [Finding] {
         HookKind.allCases.compactMap { kind in
             kind.command(in: hooks).first.map { checkProgram($0, subject: "hook \(kind.key)") }
@@ -13,7 +13,7 @@ enum HookChecks {
 
     private static let unaffected = "the floating address still moves"
 
-    /// Whether a program is there, can be executed, and cannot be changed by everyone.
+    /// Checks that a program exists, is executable, and is not world-writable.
     static func checkProgram(_ path: String, subject: String) -> Finding {
         var status = stat()
         guard stat(path, &status) == 0 else {
@@ -39,7 +39,8 @@ enum HookChecks {
         return .good(subject, path)
     }
 
-    /// The file, or the directory above it, that everyone may write to; a sticky directory keeps a file from others.
+    /// The file or its first ancestor that is world-writable. Sticky directories don't count: they protect their
+    /// entries.
     private static func worldWritablePath(_ path: String, _ mode: mode_t) -> String? {
         if mode & S_IWOTH != 0 { return path }
         var ancestor = path

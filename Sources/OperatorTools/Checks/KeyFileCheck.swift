@@ -1,12 +1,13 @@
 internal import Glibc
 internal import LinuxPlatform
 
-/// Who can read the file that holds the cluster's key.
+/// Checks the permissions of the configuration file, which holds the cluster key.
 enum KeyFileCheck {
-    /// The boot partition is FAT, which knows no owners: there is nothing to change.
+    /// The boot partition is FAT, which has no file permissions to fix.
     private static let bootPartitionPrefix = "/boot/"
 
-    /// A problem where the one who looks, who is the service, cannot read it; `owner` is to have it.
+    /// Reports a problem if the file is unreadable. Call it with the service's file permissions; `owner` is the
+    /// service's user.
     static func checkReadable(_ path: String?, owner: String) -> [Finding] {
         guard let path, case let code = DirectoryChecks.openError(path), code != 0 else { return [] }
         return [
@@ -17,7 +18,7 @@ enum KeyFileCheck {
         ]
     }
 
-    /// A warning where everybody on this machine can read the key; nil where not, or where there is no file.
+    /// A warning if the file is world-readable; nil if it isn't, or doesn't exist.
     static func checkNotWorldReadable(_ path: String?) -> Finding? {
         var status = stat()
         guard let path, !path.hasPrefix(bootPartitionPrefix), stat(path, &status) == 0, status.st_mode & S_IROTH != 0

@@ -4,30 +4,30 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// Whether a DHCP server would give the cluster an address.
+/// Checks whether a DHCP server would lease a floating address to the cluster.
 enum LeaseCheck {
-    /// What came of asking.
+    /// The result of the DHCP probe.
     enum Outcome: Hashable, Sendable {
-        /// The daemon has an address already.
+        /// The daemon already has a lease for this address.
         case leased(String)
         /// A server offers this address.
         case offered(UInt32, by: UInt32)
-        /// An offer came that cannot be taken.
+        /// An offer arrived but can't be used.
         case unusableOffer(DHCPLease.OfferError)
-        /// Nobody answered.
+        /// No server responded on this interface.
         case noResponse(on: String)
-        /// There is no interface to ask on.
+        /// No interface is suitable for the probe.
         case noInterface
-        /// The interface that is to be used is not there; what is.
+        /// The configured interface doesn't exist. `present` describes those that do.
         case interfaceNotFound(String, present: String)
-        /// The system refuses what is needed.
+        /// A system call failed, for example for lack of permission.
         case systemError(String)
     }
 
-    /// How long an answer is waited for: servers first ask the network whether an address is free, for up to 3 s.
+    /// How long to wait for an offer. Servers first probe whether the address is free, for up to 3 s.
     static let timeout = Duration.seconds(4)
 
-    /// The finding that an outcome is; beside configured addresses or in place of them.
+    /// The finding for a probe's outcome. `configured` lists the static floating addresses, if any.
     static func finding(_ outcome: Outcome, staticAddresses configured: [IPAddress] = []) -> Finding {
         let subject = "floating address"
         let context = configured.isEmpty ? "none is set" : "one more should come from a DHCP server"
@@ -63,7 +63,7 @@ enum LeaseCheck {
         }
     }
 
-    /// Asks in the cluster's name who would give it an address, and takes none.
+    /// Broadcasts a DHCPDISCOVER with the cluster's identity, without taking a lease.
     static func probe(_ configuration: Configuration, _ key: ClusterKey, among interfaces: [Interface]) -> Outcome {
         if let name = configuration.floating.interface, !interfaces.contains(where: { $0.name == name }) {
             return .interfaceNotFound(name, present: InterfaceSelector.describeAvailable(interfaces))
@@ -94,7 +94,7 @@ enum LeaseCheck {
         }
     }
 
-    /// Searches until an offer has come: the request that would follow is not sent.
+    /// Waits for an offer, and returns nil on timeout. The DHCPREQUEST that would follow is not sent.
     private static func waitForOffer(_ client: DHCPClient, _ socket: DHCPSocket) throws(SystemError) -> Outcome? {
         var client = client
         let startTime = MonotonicClock.now()

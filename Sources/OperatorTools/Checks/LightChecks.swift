@@ -1,8 +1,8 @@
 internal import Settings
 
-/// Whether there is something to show signals with.
+/// Checks that the hardware for the status lights is present.
 enum LightChecks {
-    /// What there is: names in /dev, and names in /sys/class/leds.
+    /// Checks the configured output against the entries of /dev (`devices`) and /sys/class/leds (`leds`).
     static func finding(
         _ output: Configuration.Lights.Output, devices: [String], leds: [String]
     ) -> Finding {

@@ -1,12 +1,12 @@
 internal import ControlAPI
 internal import Settings
 
-/// Whether this node answers visitors at the floating addresses while another one holds them. A running daemon has found out.
+/// Checks whether this node serves clients at floating addresses that another node holds. Needs a running daemon.
 enum LoadSharingCheck {
     static func finding(_ report: StatusReport?, _ configuration: Configuration) -> Finding? {
         guard let sharing = report?.sharing else { return nil }
         let subject = "visitors"
-        // That is what somebody wants.
+        // No warning if the configuration rules out load sharing.
         guard let problem = sharing.problem, configuration.floating.sharesLoad, configuration.floating.mode == .sealed,
             !configuration.floating.usesVirtualMAC
         else { return .good(subject, "answered by \(sharing.text)") }

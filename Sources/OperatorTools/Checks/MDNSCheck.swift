@@ -2,9 +2,9 @@ internal import ControlAPI
 internal import LinuxPlatform
 internal import Settings
 
-/// Whether the cluster's name can be published on the LAN.
+/// Checks whether the cluster's mDNS name can be published on the LAN.
 enum MDNSCheck {
-    /// Nil where none is to be. A running daemon knows; otherwise avahi-daemon is looked for.
+    /// Uses the running daemon's report, or else looks for avahi-daemon. Returns nil if no name is to be published.
     static func finding(_ configuration: Configuration) -> Finding? {
         guard let label = configuration.floating.publishedName else { return nil }
         let daemon = try? ControlClient(path: configuration.node.controlSocket).status()
@@ -12,7 +12,7 @@ enum MDNSCheck {
         return finding("\(label).local", problem: avahiProblem())
     }
 
-    /// What a daemon's word means.
+    /// The finding for a running daemon's mDNS status.
     static func finding(_ report: MDNSReport) -> Finding {
         switch report.state {
         case .taken, .unavailable: finding(report.name, problem: report.problem ?? report.text)
@@ -20,7 +20,7 @@ enum MDNSCheck {
         }
     }
 
-    /// What avahi-daemon's presence means.
+    /// The finding for `name`. `problem` says why it can't be published, or is nil if it can.
     static func finding(_ name: String, problem: String?) -> Finding {
         guard let problem else {
             return .good("name", "\(name), published by avahi-daemon once this node has a floating address")
@@ -32,6 +32,7 @@ enum MDNSCheck {
                 + "to \"off\".")
     }
 
+    /// The reason that avahi-daemon can't be reached; nil if it can.
     private static func avahiProblem() -> String? {
         do throws(SystemError) {
             let client = try AvahiClient()

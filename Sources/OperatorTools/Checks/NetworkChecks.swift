@@ -2,9 +2,9 @@ internal import LinuxPlatform
 internal import Settings
 internal import Wire
 
-/// Whether the network is what the configuration takes it to be.
+/// Checks that the network matches the configuration.
 enum NetworkChecks {
-    /// The interfaces that gossip would use.
+    /// Checks the interfaces that gossip would use.
     static func checkGossipInterfaces(_ names: [String], in interfaces: [Interface]) -> [Finding] {
         guard !names.isEmpty else {
             let usable = interfaces.filter(\.isForGossip).map(\.name)
@@ -39,7 +39,7 @@ enum NetworkChecks {
         return .good(subject, "up")
     }
 
-    /// An interface that is named and not there.
+    /// The finding for a configured interface that doesn't exist.
     private static func missingInterface(
         _ name: String, _ subject: String, in interfaces: [Interface], unaffected: String, setting: String
     ) -> Finding {
@@ -48,7 +48,7 @@ enum NetworkChecks {
             unaffected: unaffected, advice: "Correct the name in \(setting). `ip -brief link` lists the interfaces.")
     }
 
-    /// The interfaces whose links the node must have.
+    /// Checks that the tracked interfaces exist and have a link.
     static func checkTrackedInterfaces(_ floating: Configuration.Floating, in interfaces: [Interface]) -> [Finding] {
         let effect =
             floating.trackWeight == 0
@@ -67,7 +67,7 @@ enum NetworkChecks {
         }
     }
 
-    /// A floating address on the interface that the configuration names, whatever that one's networks.
+    /// Checks a floating address on an explicitly configured interface, where it need not be in any subnet.
     private static func checkAddressOnInterface(
         _ address: IPAddress, _ subject: String, _ name: String, in interfaces: [Interface]
     ) -> Finding {
@@ -105,8 +105,11 @@ enum NetworkChecks {
             unaffected: "the other addresses and the cluster", advice: "Choose an address that a device can have.")
     }
 
-    /// A floating address: inside the network of an interface, and neither the machine's own nor its router's, nor that of
-    /// another node, whose names `others` has. They may be gone for long, if they are only `remembered`.
+    /// Checks that a floating address is in an interface's subnet and doesn't belong to this machine, a gateway or a
+    /// peer.
+    ///
+    /// If `peersAreCached`, the addresses in `peerNames` come from disk and may be stale, so a conflict is only a
+    /// warning.
     static func checkFloatingAddress(
         _ address: IPAddress, on name: String? = nil, in interfaces: [Interface], gateways: [IPAddress] = [],
         peerNames: [IPAddress: String] = [:], peersAreCached: Bool = false

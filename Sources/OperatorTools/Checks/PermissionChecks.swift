@@ -1,9 +1,9 @@
 internal import Glibc
 internal import LinuxPlatform
 
-/// What the kernel lets this process do.
+/// Checks the capabilities and resource limits of this process.
 enum PermissionChecks {
-    /// A capability by its number (linux/capability.h).
+    /// A capability and its bit number (linux/capability.h).
     enum Capability: UInt64 {
         case netAdmin = 12
         case netRaw = 13
@@ -16,7 +16,7 @@ enum PermissionChecks {
         return line.flatMap { UInt64($0.dropFirst(7).drop { $0 == " " || $0 == "\t" }, radix: 16) }
     }
 
-    /// Adding and removing addresses.
+    /// Checks the permission to add and remove IP addresses.
     static func checkNetAdmin(capabilities: UInt64?, isDaemonRunning: Bool) -> Finding {
         if has(.netAdmin, capabilities) { return .good("addresses", "this user can add and remove them") }
         return missingCapability(
@@ -25,7 +25,8 @@ enum PermissionChecks {
         )
     }
 
-    /// Announcing an address: `errorNumber` is what opening a packet socket came to, 0 for success.
+    /// Checks the permission to announce addresses. `errorNumber` is the result of opening a packet socket, 0 for
+    /// success.
     static func checkPacketSocket(errorNumber: Int32, isDaemonRunning: Bool) -> Finding {
         if errorNumber == 0 { return .good("announcements", "this user can send them") }
         guard errorNumber == EPERM || errorNumber == EACCES else {
@@ -44,7 +45,7 @@ enum PermissionChecks {
 
     private static let slowTakeoverText = "the node is a member and serves the site, but takes over slowly"
 
-    /// Real-time scheduling: by capability, or by a limit of the user's.
+    /// Checks that real-time scheduling is allowed, by CAP_SYS_NICE or RLIMIT_RTPRIO.
     static func checkRealTime(capabilities: UInt64?, priorityLimit: UInt64) -> Finding {
         if has(.sysNice, capabilities) || priorityLimit > 0 {
             return .good("real time", "the node thread can run at real-time priority")
@@ -74,7 +75,7 @@ enum PermissionChecks {
         (capabilities ?? 0) >> capability.rawValue & 1 == 1
     }
 
-    /// Opens a packet socket for a moment: 0, or the error number.
+    /// Opens and closes a packet socket. Returns 0 or the error number.
     static func tryPacketSocket() -> Int32 {
         let descriptor = socket(AF_PACKET, Int32(SOCK_RAW.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { return errno }
@@ -82,7 +83,7 @@ enum PermissionChecks {
         return 0
     }
 
-    /// The highest real-time priority that this process may take without a capability.
+    /// The highest real-time priority allowed without a capability (RLIMIT_RTPRIO).
     static func priorityLimit() -> UInt64 {
         var limit = rlimit()
         return getrlimit(.init(__RLIMIT_RTPRIO.rawValue), &limit) == 0

@@ -2,15 +2,15 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Wire
 
-/// Whether the ports are free.
+/// Checks that the daemon's ports are free.
 enum PortChecks {
-    /// What binding a port came to.
+    /// The result of binding a port.
     enum BindResult: Hashable {
         case free
         case failed(Int32)
     }
 
-    /// The UDP port of gossip.
+    /// Checks the UDP port for gossip.
     static func checkGossip(_ port: UInt16, isDaemonRunning: Bool, outcome: BindResult) -> Finding {
         finding(
             "udp port \(port)", isDaemonRunning, outcome, unaffected: "the other nodes, and the site there",
@@ -19,7 +19,7 @@ enum PortChecks {
             bindErrorAdvice: "Set [cluster] port to 1024 or more on every node, or use sudo.")
     }
 
-    /// The TCP port of lifelines. A node does without it, only not as well: a warning at most.
+    /// Checks the TCP port for lifelines. A node works without them, so this is at most a warning.
     static func checkLifeline(_ port: UInt16, isDaemonRunning: Bool, outcome: BindResult) -> Finding {
         var finding = finding(
             "tcp port \(port)", isDaemonRunning, outcome,
@@ -31,7 +31,7 @@ enum PortChecks {
         return finding
     }
 
-    /// The TCP port at which the other nodes get releases.
+    /// Checks the TCP port from which peers download releases.
     static func checkReleases(_ port: UInt16, isDaemonRunning: Bool, outcome: BindResult) -> Finding {
         finding(
             "tcp port \(port)", isDaemonRunning, outcome,
@@ -41,7 +41,7 @@ enum PortChecks {
             bindErrorAdvice: "Set [cluster] port to 1024 or more on every node, or use sudo.")
     }
 
-    /// The TCP port of the web server.
+    /// Checks the HTTP port.
     static func checkHTTP(_ port: UInt16, isDaemonRunning: Bool, outcome: BindResult) -> Finding {
         finding(
             "http port \(port)", isDaemonRunning, outcome, unaffected: "the node is a member, but can't become leader",
@@ -50,7 +50,7 @@ enum PortChecks {
             bindErrorAdvice: "Use sudo, give the service CAP_NET_BIND_SERVICE, or set [http] port to 1024 or more.")
     }
 
-    /// The TCP port for HTTPS. Without it, the site is still there over HTTP: a warning at most.
+    /// Checks the HTTPS port. The site stays available over HTTP, so this is at most a warning.
     static func checkHTTPS(_ port: UInt16, isDaemonRunning: Bool, outcome: BindResult) -> Finding {
         var finding = finding(
             "https port \(port)", isDaemonRunning, outcome, unaffected: "the site over HTTP",
@@ -77,8 +77,8 @@ enum PortChecks {
         .problem(subject, "can't be opened: \(SystemError(operation: "", code: code).reason)", advice: advice)
     }
 
-    /// Binds the port for a moment, and gives it back. Only addresses that this machine has can be tried; a floating
-    /// one that is elsewhere now counts as free.
+    /// Binds the port and releases it again. A floating address that is not on this machine can't be bound and counts
+    /// as free.
     static func tryBind(_ port: UInt16, isUDP: Bool, addresses: [IPAddress] = []) -> BindResult {
         let tried = addresses.isEmpty ? [.v4(0)] : addresses
         for address in tried {
@@ -94,7 +94,7 @@ enum PortChecks {
         guard descriptor >= 0 else { return .failed(errno) }
         defer { close(descriptor) }
         var enabled: Int32 = 1
-        // Connections of a server that has just stopped do not count as a use of its port.
+        // Lingering connections of a server that has just stopped must not make the port look busy.
         if !isUDP { setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &enabled, socklen_t(MemoryLayout<Int32>.size)) }
         guard bindSocket(descriptor, ip, port) == 0 else { return .failed(errno) }
         guard isUDP || listen(descriptor, 1) == 0 else { return .failed(errno) }

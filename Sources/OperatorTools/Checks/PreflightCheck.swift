@@ -6,10 +6,12 @@ internal import NodeCore
 public import Settings
 internal import Wire
 
-/// `bramble check`: reads the configuration, then looks at the machine that it is for.
+/// Implements `bramble check`: validates the configuration, then checks this machine against it.
 public enum PreflightCheck {
-    /// Looks at everything. Changes nothing; takes a second at most if the daemon does not answer, and
-    /// some seconds more if no DHCP server does: `tell` is told what is waited for.
+    /// Runs all checks without changing anything.
+    ///
+    /// An unresponsive daemon or DHCP server delays the result by some seconds. The wait for DHCP is announced through
+    /// `onProgress`.
     public static func run(_ file: ConfigurationFile, onProgress: (String) -> Void = { _ in }) -> CheckReport {
         run(file, as: ServiceUser(), onProgress: onProgress)
     }
@@ -58,7 +60,7 @@ public enum PreflightCheck {
         return CheckReport(file: file.path, findings: findings)
     }
 
-    /// A finding for each problem of the file, or one that says that there is none.
+    /// A finding for each problem in the configuration file, or a single good one.
     static func checkConfiguration(_ reading: Configuration.LoadResult, path: String?, isDaemonRunning: Bool)
         -> [Finding]
     {
@@ -78,7 +80,7 @@ public enum PreflightCheck {
         return findings.isEmpty ? [.good("configuration", path ?? "bramble.toml")] : findings
     }
 
-    /// Whether there is a key.
+    /// Checks that the node has a cluster key, or can get one by pairing.
     static func checkKey(_ configuration: Configuration) -> Finding {
         guard let sealingKeys = configuration.cluster.sealingKeys else {
             if configuration.cluster.allowsPairing { return checkPairing(configuration) }
@@ -93,7 +95,7 @@ public enum PreflightCheck {
         return .good("cluster key", "\(sealingKeys.newest.fingerprint)\(text)")
     }
 
-    /// A node without a key in its file pairs.
+    /// Checks the pairing state of a node that has no key in its configuration.
     private static func checkPairing(_ configuration: Configuration) -> Finding {
         do throws(NodeFilesError) {
             let files = NodeFiles(directory: configuration.node.dataDirectory)
@@ -121,7 +123,7 @@ public enum PreflightCheck {
             advice: forbidden == nil ? "See above." : NodeFilePermissionError.advice)
     }
 
-    /// What there is to say of the keys that the node keeps since they were rotated.
+    /// Compares the configured keys with the key ring stored after a rotation; nil if none is stored.
     private static func checkStoredKeys(_ configuration: Configuration, _ configuredKeys: SealingKeys) -> Finding? {
         do throws(NodeFilesError) {
             guard let stored = try NodeFiles(directory: configuration.node.dataDirectory).loadKeyRing() else {
@@ -156,7 +158,7 @@ public enum PreflightCheck {
         }
     }
 
-    /// Whether a daemon runs here.
+    /// Checks whether a daemon is running on this machine, and fetches its status report.
     static func checkDaemon(at path: String) -> (isRunning: Bool, finding: Finding, report: StatusReport?) {
         do throws(ControlClient.Failure) {
             let status = try ControlClient(path: path).status()
@@ -188,7 +190,7 @@ public enum PreflightCheck {
         ]
     }
 
-    /// Whether this node could get a release from each of the others. Only a daemon knows who is there.
+    /// Probes the release port of each alive peer. Needs a running daemon for the member list.
     private static func checkPeerReleasePorts(_ report: StatusReport?, _ configuration: Configuration) -> [Finding] {
         let members = (report?.cluster.members ?? []).filter {
             !$0.isSelf && $0.state == .alive && $0.sharesSite == true
@@ -235,7 +237,7 @@ public enum PreflightCheck {
         ]
     }
 
-    /// A running daemon knows; otherwise a server is asked.
+    /// Reports the running daemon's DHCP lease, or else probes for a server.
     private static func checkLease(_ configuration: Configuration, onProgress: (String) -> Void) -> [Finding] {
         guard configuration.floating.usesDHCP,
             configuration.cluster.sealingKeys != nil || configuration.cluster.allowsPairing
@@ -258,7 +260,7 @@ public enum PreflightCheck {
         return [finding]
     }
 
-    /// In whose name a server is asked: the cluster's, or where it has no key that can be read, nobody's.
+    /// The key from which the probe's DHCP identity derives: the cluster's, or a random one if none can be read.
     private static func leaseKey(_ configuration: Configuration) -> (key: ClusterKey, isOwn: Bool) {
         if let key = configuration.cluster.sealingKeys?.newest { return (key, true) }
         let paired = try? NodeFiles(directory: configuration.node.dataDirectory).loadPairing()?.record.key

@@ -3,9 +3,9 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// Whether this node can get releases from the others.
+/// Checks whether this node can connect to its peers' release port.
 enum ReleasePortCheck {
-    /// What is wrong with the ways to these nodes, as `bramble check` says it. `answers` are by the nodes' names.
+    /// Summarizes the TCP probe results, which are keyed by node name; nil if there are none.
     static func finding(_ results: [String: RemotePortProber.Outcome], port: UInt16) -> Finding? {
         let closed = results.filter { $0.value != .accepted }
         guard !results.isEmpty else { return nil }

@@ -2,17 +2,18 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Settings
 
-/// As whom the service runs: what root may read says nothing of what the daemon may.
+/// The user that the systemd service runs as. File checks use its permissions, since root can read more than the
+/// daemon.
 struct ServiceUser {
-    /// Where systemd looks for units: the first that has one counts.
+    /// The unit search path of systemd, in order of precedence.
     static let unitDirectories = [
         "/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system",
     ]
     private static let unitName = "bramble.service"
 
-    /// Whose rights over files count; nil where this process judges by its own.
+    /// The user whose file permissions apply; nil if this process can't switch users and checks with its own.
     private let user: FileCredentials.User?
-    /// The user that the unit names.
+    /// The value of `User=` in the unit, if set.
     private let configuredName: String?
 
     init(unitDirectories: [String] = Self.unitDirectories, canSwitchUser: Bool = FileCredentials.canImpersonate) {
@@ -21,13 +22,13 @@ struct ServiceUser {
         user = canSwitchUser ? configuredName.flatMap { FileCredentials.User($0) } ?? FileCredentials.User("0") : nil
     }
 
-    /// Looks at files as the service does.
+    /// Runs `work` with the service's file permissions.
     func withFilePermissions<Result>(_ work: () -> Result) -> Result {
         guard let user else { return work() }
         return FileCredentials.withCredentials(of: user, work)
     }
 
-    /// As whom files are looked at.
+    /// The finding that says whose permissions the file checks use.
     var finding: Finding {
         guard let user else {
             return .good("files", "checked with this user's permissions; `sudo bramble check` uses the service's")
@@ -44,10 +45,10 @@ struct ServiceUser {
             unaffected: "nothing: the daemon can't start", advice: "Create that user, or correct User= in the unit.")
     }
 
-    /// The owner that a file of the service's is to have.
+    /// The user who should own the service's files.
     var owner: String { user?.name ?? "root" }
 
-    /// What the unit and its drop-ins say last.
+    /// The effective `User=`: the last value in the unit and its drop-ins.
     private static func readUserName(in directories: [String]) -> String? {
         let main: String? = directories.map { $0 + "/" + unitName }.first { (path: String) in access(path, F_OK) == 0 }
         let dropIns = directories.reversed().reduce(into: [String: String]()) { found, directory in
@@ -60,7 +61,7 @@ struct ServiceUser {
         return values.last.flatMap { $0.isEmpty ? nil : $0 }
     }
 
-    /// The values of `User=` in a file of systemd's.
+    /// The values of `User=` in a unit or drop-in file.
     private static func userValues(in path: String) -> [String] {
         let bytes = (try? WholeFile.read(path, limit: 1 << 16)) ?? []
         return String(decoding: bytes, as: UTF8.self).split(separator: "\n").compactMap { line in

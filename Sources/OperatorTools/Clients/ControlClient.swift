@@ -3,18 +3,18 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Settings
 
-/// Asks the daemon on this machine.
+/// A blocking client for the local daemon's control socket.
 public struct ControlClient: Sendable {
-    /// Why there is no answer.
+    /// The reason that a request failed.
     public enum Failure: Error, Sendable, CustomStringConvertible {
-        /// The daemon cannot be reached, or does not answer in time.
+        /// The daemon can't be reached, or doesn't respond in time.
         case unreachable(path: String, reason: String)
-        /// The daemon refused, and says why.
+        /// The daemon rejected the request for the given reason.
         case rejected(String)
-        /// What came back is no reply.
+        /// The response is not a valid reply.
         case malformedResponse(path: String)
 
-        /// What happened and what to do, for people.
+        /// The user-facing message, with advice.
         public var description: String {
             switch self {
             case .unreachable(_, let reason): reason
@@ -29,13 +29,13 @@ public struct ControlClient: Sendable {
     private let path: String
     private let timeout: Duration
 
-    /// A client of the socket at `path`; no answer within `timeout` is a failure.
+    /// Creates a client for the socket at `path`. A request fails if there is no response within `timeout`.
     public init(path: String, timeout: Duration = .seconds(3)) {
         self.path = path
         self.timeout = timeout
     }
 
-    /// Sends one request and waits for its reply. A reply that says no is thrown as `Failure.refused`.
+    /// Sends one request and waits for its reply. An error reply is thrown as `Failure.rejected`.
     public func send(_ request: ControlRequest) throws(Failure) -> ControlReply {
         let line = try responseLine(for: request)
         guard let reply = try? JSONCoding.decode(ControlReply.self, from: line.utf8) else {
@@ -47,22 +47,22 @@ public struct ControlClient: Sendable {
         return reply
     }
 
-    /// The node's report.
+    /// Fetches the node's status report.
     public func status() throws(Failure) -> StatusReport {
         guard let status = try send(.status).status else { throw .malformedResponse(path: path) }
         return status
     }
 
-    /// The last day's visits on all nodes.
+    /// Fetches the last day's visit statistics of all nodes.
     public func visits() throws(Failure) -> VisitReport {
-        // It asks the others first.
+        // A longer timeout, because the daemon queries the other nodes first.
         guard let visits = try ControlClient(path: path, timeout: .seconds(15)).send(.visits).visits else {
             throw .malformedResponse(path: path)
         }
         return visits
     }
 
-    /// The node's report, and its JSON on one line with everything that came, fields of a later version too.
+    /// Fetches the status report, both decoded and as one line of JSON that keeps the unknown fields of newer daemons.
     public func statusWithJSON() throws(Failure) -> (report: StatusReport, json: String) {
         let line = try responseLine(for: .status)
         guard let reply = try? JSONCoding.decode(ControlReply.self, from: line.utf8) else {

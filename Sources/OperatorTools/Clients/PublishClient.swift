@@ -5,18 +5,19 @@ internal import Releases
 internal import Settings
 internal import Wire
 
-/// Hands a site to the daemon on this machine, as a command does.
+/// Publishes a site through the local daemon's publish socket.
 ///
-/// The daemon needs no access to the site: it gets the files open. If this ends before all has come, nothing is published.
+/// The client passes open file descriptors, so the daemon needs no access to the site. If the client exits before it
+/// has sent everything, nothing is published.
 public struct PublishClient: Sendable {
-    /// Why there is no report.
+    /// The reason that a request on the publish socket failed.
     public enum Failure: Error, Sendable, CustomStringConvertible {
-        /// The daemon can't be reached, or went away.
+        /// The daemon can't be reached, disconnected, or sent an invalid response.
         case unreachable(String)
-        /// There is nothing to publish.
+        /// The request can't be carried out, for example because the site is unreadable.
         case failed(String)
 
-        /// What happened and what to do, for people.
+        /// The user-facing message, with advice.
         public var description: String {
             switch self {
             case .unreachable(let reason), .failed(let reason): TerminalText.escape(reason)
@@ -26,11 +27,10 @@ public struct PublishClient: Sendable {
 
     private let path: String
 
-    /// A client of the daemon whose control socket is at `control`.
+    /// Creates a client for the daemon whose control socket is at `controlPath`.
     public init(controlPath: String) { path = PublishSocket.path(forControlSocket: controlPath) }
 
-    /// Publishes a folder, an archive, or what comes in by the standard input (`-`), and waits until that is done. `tell` learns
-    /// how far it is.
+    /// Publishes a directory, an archive, or (for `-`) an archive on standard input, and waits for the result.
     public func publish(
         _ site: String, _ request: PublishOptions, onProgress: @escaping (PublishProgress) -> Void
     ) throws(Failure) -> PublishReport {
@@ -80,23 +80,24 @@ public struct PublishClient: Sendable {
             try site.enumerateItems { connection.forward($0) }
             connection.send(.end)
         } catch {
-            // Where the daemon takes no more, it says why.
+            // If the daemon stopped reading, its report gives the reason.
             if error != .cancelled { throw .failed(PublishErrorMessage.text(error)) }
         }
         return try connection.receiveReport()
     }
 
-    /// A connection to the desk at `path`.
+    /// Connects to the publish socket at `path`.
     static func connect(to path: String) throws(Failure) -> UnixChannel {
         do throws(SystemError) { return try UnixChannel(path: path) } catch { throw .unreachable("\(error)") }
     }
 }
 
-/// The conversation with the daemon.
+/// The client side of one publish request.
 private final class PublishConnection {
     private let channel: UnixChannel
     private let onProgress: (PublishProgress) -> Void
     private var fileCount = 0
+    /// False once a send has failed, because the daemon has stopped reading.
     private var isWritable = true
 
     init(_ channel: UnixChannel, _ onProgress: @escaping (PublishProgress) -> Void) {
@@ -108,7 +109,7 @@ private final class PublishConnection {
         send(try? JSONCoding.string(opening), with: source)
     }
 
-    /// Sends what the walk through a folder finds; says whether the daemon takes more.
+    /// Forwards one item of the directory walk, and returns whether the daemon is still reading.
     func forward(_ item: SiteFolder.Item) -> Bool {
         switch item {
         case .file(let descriptor, let path):
@@ -130,7 +131,7 @@ private final class PublishConnection {
         do throws(SystemError) { try channel.send(line: line, with: file) } catch { isWritable = false }
     }
 
-    /// Waits for the daemon's last word.
+    /// Receives progress updates until the daemon's final report arrives.
     func receiveReport() throws(PublishClient.Failure) -> PublishReport {
         do {
             while let line = try channel.receiveLine() {

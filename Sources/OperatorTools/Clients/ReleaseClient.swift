@@ -3,16 +3,17 @@ internal import LinuxPlatform
 internal import Releases
 public import Wire
 
-/// Asks the daemon on this machine what is in releases.
+/// Compares and checks out releases through the local daemon's publish socket.
 public struct ReleaseClient: Sendable {
     private let path: String
 
-    /// A client of the daemon whose control socket is at `control`.
+    /// Creates a client for the daemon whose control socket is at `controlPath`.
     public init(controlPath: String) { path = PublishSocket.path(forControlSocket: controlPath) }
 
-    /// How two releases differ: by their numbers or the first digits of their IDs. Without the newer one it is the current, and without
-    /// the older one that before it.
-    /// `host` is the one whose own site is meant; nil for the main site.
+    /// Compares two releases, each given by its number or a prefix of its ID.
+    ///
+    /// `new` defaults to the current release, and `before` to the preceding one. `host` selects that host's own site;
+    /// nil is the main site.
     public func compare(
         _ before: String?, _ new: String?, of host: HostName? = nil
     ) throws(PublishClient.Failure) -> ReleaseDifference {
@@ -28,7 +29,7 @@ public struct ReleaseClient: Sendable {
         return difference
     }
 
-    /// Brings a folder up to date with the current release. `tell` learns how many files have come.
+    /// Updates a folder to the current release. `onProgress` gets the number of files received so far.
     public func checkOut(
         to folder: String, of host: HostName? = nil, isForced: Bool, onProgress: (Int) -> Void
     ) throws(PublishClient.Failure) -> CheckoutReport {
@@ -40,7 +41,7 @@ public struct ReleaseClient: Sendable {
             var checkout = try FolderCheckout(folder, isForced: isForced, packaged: packaged)
             var count = 0
             while let file = stream.next(storingErrorIn: &failure) {
-                // Only a file that is in the release comes open with its line.
+                // Only a file that is in the release comes with an open descriptor.
                 if file.new != nil, let content = stream.channel.takeFile() {
                     try checkout.updateFile(file.path, base: file.before, new: file.new, file: content.rawValue)
                 } else {
@@ -63,7 +64,7 @@ public struct ReleaseClient: Sendable {
     private static let partialCheckoutAdvice = "The files before it are up to date. To go on, run the command again."
 }
 
-/// What is said on one connection.
+/// The client side of one comparison request: a header, then a line for each file.
 private struct ComparisonStream {
     struct Entry {
         let path: String
@@ -108,6 +109,6 @@ private struct ComparisonStream {
         }
     }
 
-    /// Says that all is where it belongs.
+    /// Tells the daemon that the checkout is complete.
     func sendEnd() { try? channel.send(line: ComparisonLine.end.text) }
 }

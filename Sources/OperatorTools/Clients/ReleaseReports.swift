@@ -1,20 +1,20 @@
 public import Releases
 internal import Settings
 
-/// How two releases differ.
+/// The files that differ between two releases.
 public struct ReleaseDifference: Codable, Hashable, Sendable {
-    /// What people call the older release.
+    /// The display name of the older release.
     public var before: String
-    /// What they call the newer one.
+    /// The display name of the newer release.
     public var new: String
-    /// The files that only the newer one has.
+    /// The files that only the newer release has.
     public var added: [String] = []
-    /// The files that are different.
+    /// The files whose content differs.
     public var changed: [String] = []
-    /// The files that only the older one has.
+    /// The files that only the older release has.
     public var removed: [String] = []
 
-    /// For people, a line each.
+    /// The user-facing output: a summary, then a line for each file.
     public var lines: [String] {
         let files = added.map { ("+", $0) } + changed.map { ("~", $0) } + removed.map { ("-", $0) }
         let head = "From release \(before) to \(new): "
@@ -24,16 +24,16 @@ public struct ReleaseDifference: Codable, Hashable, Sendable {
     }
 }
 
-/// What a folder has got.
+/// The result of `bramble checkout`.
 public struct CheckoutReport: Codable, Hashable, Sendable {
-    /// The release that it is up to date with.
+    /// The release that was checked out.
     public var release: String
-    /// The folder, as it was written.
+    /// The folder's path, as the user gave it.
     public var folder: String
-    /// What was done.
+    /// The files that were written, removed and kept.
     public var files: FolderCheckout.Outcome
 
-    /// For people, a sentence or two a line.
+    /// The user-facing output.
     public var lines: [String] {
         let done = "\(HumanFormat.count(files.written, "file")) written, \(files.removed) removed"
         var lines = ["\(folder) is up to date with release \(release): \(done)."]

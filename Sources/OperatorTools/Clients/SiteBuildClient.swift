@@ -3,28 +3,29 @@ internal import Glibc
 internal import LinuxPlatform
 public import Settings
 
-/// Has a site built by the command in the settings.
+/// Builds a site with the configured build command, through the build service.
 ///
-/// That runs in a unit of its own, `bramble-build@.service`, which has none of the rights and keys of whoever asks. There is no
-/// other way: without that unit, nothing is built.
+/// The command runs in its own systemd unit, `bramble-build@.service`, without the caller's privileges or keys. There
+/// is no fallback: without that unit, nothing is built.
 public struct SiteBuildClient: Sendable {
     private let settings: Configuration.Git
     private let socketPath: String
 
-    /// Why there is no site.
+    /// The reason that a build failed.
     public struct Failure: Error, CustomStringConvertible {
-        /// What happened and what to do, for people.
+        /// The user-facing message, with advice.
         public let description: String
     }
 
-    /// A build as the settings say, by the service that listens at `socket`.
+    /// Creates a client for the build service that listens at `socketPath`.
     public init(_ settings: Configuration.Git, at socketPath: String) {
         self.settings = settings
         self.socketPath = socketPath
     }
 
-    /// Hands over the sources, which come by the standard input, and shows what the command prints on the standard error. When this
-    /// returns, the standard input is a tar archive of the built site.
+    /// Sends the sources from standard input to the service, and copies the build log to standard error.
+    ///
+    /// On return, standard input has been replaced by a tar archive of the built site.
     public func run() throws(Failure) {
         let isBuilt: Bool
         do throws(SystemError) {
@@ -41,7 +42,7 @@ public struct SiteBuildClient: Sendable {
         }
     }
 
-    /// Whether there is a site: it follows a zero byte, which ends what the command has printed.
+    /// Runs the build and returns whether it succeeded. On success, a zero byte ends the log and the archive follows.
     private func build(at service: borrowing UnixStream) throws(SystemError) -> Bool {
         let request = [
             "\(settings.buildTimeout.components.seconds)", settings.folder.isEmpty ? "." : settings.folder,

@@ -1,14 +1,14 @@
 public import ControlAPI
 internal import Settings
 
-/// What `bramble certificate` prints.
+/// Renders a certificate report for `bramble certificate`.
 public struct CertificateRenderer {
     private let report: CertificateReport
 
-    /// The text for this report.
+    /// Creates a renderer for `report`.
     public init(_ report: CertificateReport) { self.report = report }
 
-    /// Its lines, each with its line end.
+    /// The rendered output. Every line ends with a newline.
     public var text: String {
         let source = report.source == .cluster ? "this cluster's own authority" : "unknown"
         let names = report.names + (report.source == .cluster ? ["the nodes' addresses"] : [])

@@ -1,27 +1,26 @@
 public import ControlAPI
 internal import Settings
 
-/// How far a node has come on its way out of service or back, as one node's report shows it.
+/// The progress of draining or resuming a node, read from a status report.
 public struct DrainProgress: Codable, Hashable, Sendable {
     /// The node's ID.
     public var node: String
-    /// Its name.
+    /// The node's name.
     public var name: String
-    /// Whether it says that it is out of service.
+    /// Whether the node reports that it is out of service.
     public var isDraining: Bool
-    /// The floating addresses that it holds.
+    /// The floating addresses that the node holds.
     public var addresses: [String]
-    /// On how many connections it still answers a request; nil where that is not known: the report of another node does
-    /// not tell.
+    /// The number of connections with an unfinished request; nil for a remote node, whose count is not in the report.
     public var requestsInFlight: Int?
-    /// Whether another node is still answering visitors; nil if not, or if that is not known.
+    /// True if the node reports that it is still finishing requests; nil if it isn't, or if that is unknown.
     public var isFinishing: Bool?
-    /// Whether it is heard from.
+    /// Whether the node is alive or suspect, rather than dead or left.
     public var isHeard: Bool
-    /// The floating addresses that nobody holds: while no other node serves, the page is gone with this one.
+    /// The floating addresses without a holder, at which the site is unreachable.
     public var unheld: [String]
 
-    /// What the report says of the node with this ID; nil if nothing.
+    /// Reads the progress of the node with this ID; nil if the report has no such member.
     public init?(of id: String, in report: StatusReport) {
         guard let member = report.cluster.members.first(where: { $0.id == id }) else { return nil }
         node = id
@@ -34,16 +33,16 @@ public struct DrainProgress: Codable, Hashable, Sendable {
         isHeard = member.state == .alive || member.state == .suspect
     }
 
-    /// Whether it can be switched off without anybody's noticing.
+    /// Whether the node can be switched off without affecting clients.
     public var isDrained: Bool {
         isDraining && addresses.isEmpty && (requestsInFlight ?? 0) == 0 && isFinishing != true
     }
 
-    /// What it is doing, for people.
+    /// The user-facing progress message.
     public var text: String {
         let name = TerminalText.escape(name)
         guard isHeard else {
-            // The order may have arrived all the same: a node that hangs reads it when it goes on.
+            // The request may still have arrived: a hung node processes it when it recovers.
             return isDraining
                 ? "\(name) stopped answering. Before that, it was out of service."
                 : "\(name) stopped answering. It may still do what you asked when it comes back."

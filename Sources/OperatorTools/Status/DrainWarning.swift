@@ -2,13 +2,14 @@ public import ControlAPI
 internal import NodeCore
 internal import Settings
 
-/// What becomes of the site when the last node that serves it goes out of service, as a node's report shows it before.
+/// The warning shown before draining the last node that serves the site.
 public struct DrainWarning: Hashable, Sendable {
-    /// What will happen, for people: whole sentences.
+    /// The user-facing warning, in whole sentences.
     public let text: String
 
-    /// The forecast for the node that a person means, or with nil for the one that reports. Nil if nothing is lost: another
-    /// node goes on serving, or this one does not serve either; or if the node is not known.
+    /// Creates the warning for draining the node `name`, or the reporting node if `name` is nil.
+    ///
+    /// Returns nil if another node keeps serving, or if the node is unknown or not serving.
     public init?(of name: String?, in report: StatusReport) {
         let members = report.cluster.members
         let candidates = members.map(NodeLookup.Candidate.init)
@@ -37,7 +38,7 @@ public struct DrainWarning: Hashable, Sendable {
         self.text = text
     }
 
-    /// Whether the site is served there, as far as the node's word goes.
+    /// Whether the member reports that it serves the site.
     private static func isServing(_ member: MemberStatus) -> Bool {
         (member.state == .alive || member.isSelf) && member.isServing && !member.isDraining
     }

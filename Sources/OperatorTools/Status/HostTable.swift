@@ -1,15 +1,15 @@
 public import ControlAPI
 internal import Settings
 
-/// The hosts with a site of their own, as people read them.
+/// Renders the hosts that have their own site, for `bramble sites`.
 public struct HostTable: Sendable {
     private let hosts: [HostSiteStatus]
     private let terminal: TerminalInfo
 
-    /// A table for an output of this shape.
+    /// Creates a table of `hosts` that fits `terminal`.
     public init(_ hosts: [HostSiteStatus], terminal: TerminalInfo) { (self.hosts, self.terminal) = (hosts, terminal) }
 
-    /// The text, with a line end after each line.
+    /// The rendered output. Every line ends with a newline.
     public var text: String {
         guard !hosts.isEmpty else {
             return "All hosts have the main site. `bramble publish --site HOST FOLDER` gives one a site of its own.\n"

@@ -1,28 +1,28 @@
 public import ControlAPI
 internal import Settings
 
-/// How far a change of the cluster's key has come, as one node's report shows it.
+/// The progress of rotating the cluster key or dropping old keys, read from a status report.
 public struct KeyRotationProgress: Codable, Hashable, Sendable {
-    /// The fingerprint of the key that is to be used by all.
+    /// The fingerprint of the key that all nodes should use.
     public var key: String
-    /// That of the newest key: another, if another person began a rotation in the same moment, and that one's won.
+    /// The fingerprint of the newest key. It differs from `key` if a concurrent rotation won.
     public var newest: String
-    /// How many nodes are up.
+    /// The number of running nodes.
     public var nodes: Int
-    /// The nodes that are up and lack the key, or still open a key that is being dropped.
+    /// The running nodes that lack the key, or still accept a key that is being dropped.
     public var awaited: [String]
-    /// The nodes that are away and lack it.
+    /// The offline nodes that lack the key.
     public var away: [String]
-    /// Whether the node that was asked has it on its disk.
+    /// Whether the reporting node has saved the key to disk.
     public var isStored: Bool
-    /// Whether it is on its way there.
+    /// Whether the reporting node is still writing its keys to disk.
     public var isStoring: Bool
-    /// Whether all nodes that are up seal with it.
+    /// Whether all running nodes encrypt with the key.
     public var isSealing: Bool
-    /// Older keys that still open.
+    /// The fingerprints of the older keys that are still accepted.
     public var older: [String]
 
-    /// The progress of the rotation to the key of this fingerprint; nil for a report that does not tell.
+    /// Reads the progress towards the key with this fingerprint; nil if the report has no key status.
     public init?(of key: String, isDrop: Bool, in report: StatusReport) {
         guard let keys = report.cluster.keys else { return nil }
         self.key = key
@@ -30,23 +30,23 @@ public struct KeyRotationProgress: Codable, Hashable, Sendable {
         nodes = report.cluster.members.count { $0.state == .alive || $0.state == .suspect }
         awaited = (keys.lacking + (isDrop ? keys.notDropped : [])).filter(\.isUp).map { TerminalText.escape($0.name) }
         away = keys.lacking.filter { !$0.isUp }.map { TerminalText.escape($0.name) }
-        // A rotation that another person began in the same moment may have made the newest key.
+        // The key counts as stored even if a concurrent rotation has produced a newer one.
         isStored = keys.newest.fingerprint == key || keys.older.contains { $0.fingerprint == key }
         isStoring = keys.isStoring
         isSealing = keys.phase != .spreading
         older = keys.older.map(\.fingerprint)
     }
 
-    /// Whether every node that is up has the key and seals with it.
+    /// Whether every running node has the key and encrypts with it.
     public var isRotationComplete: Bool { isStored && !isStoring && isSealing && awaited.isEmpty }
 
-    /// Whether no older key opens anything on a node that is up.
+    /// Whether no running node accepts an older key any more.
     public var isDropComplete: Bool { isStored && !isStoring && older.isEmpty && awaited.isEmpty }
 
-    /// Whether it came to nothing: the node that was asked could not keep it.
+    /// Whether the reporting node failed to save the key.
     public var hasFailed: Bool { !isStored && !isStoring }
 
-    /// How it stands, for people.
+    /// The user-facing progress message.
     public func text(isDrop: Bool) -> String {
         let names = HumanFormat.list(awaited)
         if isDrop ? isDropComplete : isRotationComplete {

@@ -1,18 +1,18 @@
 public import ControlAPI
 internal import Settings
 
-/// The list of releases as people read it.
+/// Renders a list of releases for `bramble releases` and `bramble app releases`.
 public struct ReleaseTable: Sendable {
     private let releases: [ReleaseStatus]
     private let terminal: TerminalInfo
 
-    /// A table for an output of this shape.
+    /// Creates a table of `releases` that fits `terminal`.
     public init(_ releases: [ReleaseStatus], terminal: TerminalInfo) {
         self.releases = releases
         self.terminal = terminal
     }
 
-    /// The text, with a line end after each line.
+    /// The rendered output. Every line ends with a newline.
     public var text: String {
         guard !releases.isEmpty else {
             return "Nobody has published a site in this cluster yet. Each node serves its own site folder.\n"
@@ -40,7 +40,7 @@ public struct ReleaseTable: Sendable {
 }
 
 extension StatusReport {
-    /// Whether every node that is there serves the release of this number.
+    /// Whether this node and every alive member that reports a release number serve this release of the main site.
     public func isLive(release number: UInt64) -> Bool {
         site.number == number
             && cluster.members.allSatisfy {
@@ -48,7 +48,7 @@ extension StatusReport {
             }
     }
 
-    /// The names of the members that are off or can't be reached.
+    /// The names of the members that are dead or have left.
     public var offlineNodeNames: [String] {
         cluster.members.filter { $0.state != .alive && $0.state != .suspect }.map { TerminalText.escape($0.name) }
     }

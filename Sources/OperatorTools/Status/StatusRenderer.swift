@@ -2,21 +2,21 @@ public import ControlAPI
 internal import NodeCore
 internal import Settings
 
-/// A report as people read it: the most important line first.
+/// Renders a status report for `bramble status`, with the most important line first.
 public struct StatusRenderer: Sendable {
     private let report: StatusReport
     private let terminal: TerminalInfo
 
-    /// Renders for an output of this shape.
+    /// Creates a renderer whose output fits `terminal`.
     public init(_ report: StatusReport, terminal: TerminalInfo) {
         self.report = report
         self.terminal = terminal
     }
 
-    /// The text, with a line end after each line.
+    /// The rendered output. Every line ends with a newline.
     public var text: String { lines.map { $0 + "\n" }.joined() }
 
-    /// The lines, none wider than the output.
+    /// The rendered lines, none wider than the terminal.
     public var lines: [String] {
         var blocks = [headline + problemLines]
         if !report.cluster.members.isEmpty { blocks.append(memberTable) }
@@ -26,7 +26,7 @@ public struct StatusRenderer: Sendable {
         return Array(blocks.joined(separator: [""]))
     }
 
-    /// Whether the daemon waits until it can start: it has read no identity yet.
+    /// Whether the daemon is blocked at startup and has not loaded its node ID yet.
     private var isStartupBlocked: Bool { report.node.id.isEmpty }
 
     private var headline: [String] {
@@ -57,13 +57,13 @@ public struct StatusRenderer: Sendable {
 
     private func holderLabel(of holder: String, _ held: [FloatingStatus]) -> String {
         if let member = report.cluster.members.first(where: { $0.id == holder }) {
-            // A node alone has nobody to tell it where it is.
+            // A lone node has no peer from which to learn its own address.
             return member.host.isEmpty ? displayName(of: member) : "\(displayName(of: member)) (\(member.host))"
         }
         return held.compactMap(\.holderName).first ?? String(holder.prefix(8))
     }
 
-    /// The name, and the ID behind it if another member has the same name: by that people can name it.
+    /// The member's name, followed by its ID if the name is ambiguous, so that users can refer to it.
     private func displayName(of member: MemberStatus) -> String {
         NodeLookup.Candidate(member).displayName(among: report.cluster.members.map(NodeLookup.Candidate.init))
     }
@@ -104,7 +104,7 @@ public struct StatusRenderer: Sendable {
         ]
     }
 
-    /// The number, if it was published, and the beginning of the ID.
+    /// Formats a release as its number, if it was published, and the prefix of its ID.
     private static func releaseLabel(_ id: String?, _ number: UInt64?) -> String? {
         id.map { id in number.map { "\($0) (\(id.prefix(8)))" } ?? String(id.prefix(8)) }
     }
@@ -182,7 +182,7 @@ public struct StatusRenderer: Sendable {
     private var lightsText: String {
         let signal = report.node.signal.split(separator: "_").joined(separator: " ")
         let text = "\(signal) (\(report.lights.problem ?? report.lights.output))"
-        // For one who has forgotten the time zone.
+        // Show the node's local time, in case the user forgot to set the time zone.
         let clock = report.lights.clock.map { " (it's \($0) now)" } ?? ""
         if let end = report.lights.darkUntil { return "\(text), off during quiet hours until \(end)\(clock)" }
         if report.lights.isWaitingForClock == true {
@@ -216,7 +216,7 @@ public struct StatusRenderer: Sendable {
 }
 
 extension MemberStatus {
-    /// The colour that says how it is.
+    /// The colour for the member's state.
     var style: StyledText.Style {
         switch state {
         case .alive: isServing && !isDraining ? .success : .warning

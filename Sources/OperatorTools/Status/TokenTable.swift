@@ -1,15 +1,15 @@
 public import ControlAPI
 internal import Settings
 
-/// The list of tokens as people read it.
+/// Renders the tokens for `bramble token list`.
 public struct TokenTable: Sendable {
     private let tokens: [TokenStatus]
     private let terminal: TerminalInfo
 
-    /// A table for an output of this shape.
+    /// Creates a table of `tokens` that fits `terminal`.
     public init(_ tokens: [TokenStatus], terminal: TerminalInfo) { (self.tokens, self.terminal) = (tokens, terminal) }
 
-    /// The text, with a line end after each line.
+    /// The rendered output. Every line ends with a newline.
     public var text: String {
         guard !tokens.isEmpty else {
             return "There are no tokens. To make one, run `bramble token new --name laptop`.\n"

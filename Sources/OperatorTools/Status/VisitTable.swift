@@ -1,20 +1,20 @@
 public import ControlAPI
 internal import Settings
 
-/// The last day's visits as people read them.
+/// Renders the last day's visit statistics for `bramble status --visits`.
 public struct VisitTable: Sendable {
     private let report: VisitReport
     private let terminal: TerminalInfo
 
-    /// So many lines of each list are shown.
+    /// The number of entries shown per list.
     private static let maxRows = 10
-    /// A node that has counted for so long has counted for the day: the first of its hours may have been a short one.
+    /// The counting time that qualifies as a full day. It is 23 hours, because the first hourly bucket may be partial.
     private static let fullDaySeconds: UInt64 = 23 * 3600
 
-    /// A text for an output of this shape.
+    /// Creates a table of `report` that fits `terminal`.
     public init(_ report: VisitReport, terminal: TerminalInfo) { (self.report, self.terminal) = (report, terminal) }
 
-    /// The text, with a line end after each line.
+    /// The rendered output. Every line ends with a newline.
     public var text: String {
         var blocks = [([summary] + caveats).joined(separator: "\n") + "\n"]
         blocks += [

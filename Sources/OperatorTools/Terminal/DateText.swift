@@ -1,8 +1,8 @@
 internal import Glibc
 
-/// Dates as people write them in lists.
+/// Formats dates for tables.
 enum DateText {
-    /// `2026-12-20 18:30` in this machine's time zone, of seconds since 1970.
+    /// Formats Unix time in seconds as `2026-12-20 18:30`, in this machine's time zone.
     static func format(_ seconds: UInt64) -> String {
         var time = time_t(clamping: seconds)
         var parts = tm()

@@ -1,6 +1,6 @@
-/// Breaks text into lines between words.
+/// Word-wraps text.
 enum LineWrap {
-    /// Lines of at most `width` columns, all but the first indented; a word that is longer is cut.
+    /// Wraps `text` to `width` columns, indenting all lines but the first. A word that is too long is truncated.
     static func lines(of text: String, width: Int, indent: Int) -> [String] {
         var lines: [String] = []
         var line = ""

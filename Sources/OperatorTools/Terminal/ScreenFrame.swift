@@ -1,12 +1,14 @@
-/// Redraws a full screen without flicker: nothing is cleared before it is written over.
+/// Escape sequences that redraw the full screen without flicker, by overwriting instead of clearing.
 public struct ScreenFrame: Sendable {
-    /// To the alternate screen, with the cursor hidden: what was on the terminal stays untouched (xterm, DECSET 1049).
+    /// Switches to the alternate screen, which preserves the terminal's content, and hides the cursor (xterm, DECSET
+    /// 1049).
     public static let enterAlternateScreen = "\u{1B}[?1049h\u{1B}[?25l"
-    /// Back to the terminal as it was.
+    /// Restores the normal screen, the cursor and the text attributes.
     public static let leaveAlternateScreen = "\u{1B}[0m\u{1B}[?25h\u{1B}[?1049l"
 
-    /// One frame: the cursor home, each line with its rest erased, then everything below erased. What does not fit is
-    /// cut at the bottom, and the last line says so.
+    /// Renders one frame: moves the cursor home, overwrites each line, and erases everything below.
+    ///
+    /// Lines beyond `height` are cut off, and the last line says how many.
     public static func render(_ lines: [String], height: Int) -> String {
         var shown = lines
         if lines.count > height, height > 0 {

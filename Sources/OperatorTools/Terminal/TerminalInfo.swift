@@ -1,9 +1,9 @@
 internal import Glibc
 internal import Settings
 
-/// Text with a colour that a terminal may show.
+/// Text with a style that is applied if the terminal supports colours.
 struct StyledText: Hashable, Sendable {
-    /// The few colours that stand for something.
+    /// The text styles. The raw values are ANSI SGR codes.
     enum Style: String, Sendable {
         case plain = ""
         case success = "32"
@@ -21,10 +21,10 @@ struct StyledText: Hashable, Sendable {
         self.style = style
     }
 
-    /// How many columns it takes.
+    /// The width in columns.
     var width: Int { text.count }
 
-    /// At most `width` columns of it.
+    /// The text shortened to at most `width` columns, with an ellipsis.
     func truncated(to width: Int) -> StyledText {
         guard text.count > width else { return self }
         var result = self
@@ -32,32 +32,31 @@ struct StyledText: Hashable, Sendable {
         return result
     }
 
-    /// The text, with escape sequences if colours are wanted (ECMA-48 §8.3.117).
+    /// The text, wrapped in SGR escape sequences if `useColour` is set (ECMA-48 §8.3.117).
     func rendered(useColour: Bool) -> String {
         useColour && style != .plain ? "\u{1B}[\(style.rawValue)m\(text)\u{1B}[0m" : text
     }
 }
 
-/// What the output can show.
+/// The size and colour support of an output.
 public struct TerminalInfo: Hashable, Sendable {
-    /// Columns; no line gets longer.
+    /// The maximum line length, in columns.
     public var width: Int
-    /// Lines of the window; nil if the output is no terminal.
+    /// The window's height in lines; nil if the output is not a terminal.
     public var height: Int?
-    /// Whether colours are wanted.
+    /// Whether to use colours.
     public var hasColour: Bool
 
-    /// A shape of these measures.
+    /// Creates a description of an output. The defaults are those for a pipe or file.
     public init(width: Int = 100, height: Int? = nil, hasColour: Bool = false) {
         self.width = width
         self.height = height
         self.hasColour = hasColour
     }
 
-    /// The shape of what this descriptor leads to.
+    /// Detects the size and colour support of the output at `descriptor`.
     ///
-    /// Colours only on a terminal, and neither if `NO_COLOR` is set and not empty (no-color.org) nor if the terminal is
-    /// dumb.
+    /// Colours are used only on a terminal, and not if `NO_COLOR` is non-empty (no-color.org) or `TERM` is `dumb`.
     public static func detect(descriptor: Int32, environment: (String) -> String? = Self.environmentVariable)
         -> TerminalInfo
     {
@@ -69,7 +68,7 @@ public struct TerminalInfo: Hashable, Sendable {
             hasColour: wantsColour(environment))
     }
 
-    /// A text for whoever reads this descriptor: broken between words on a terminal, and left whole for a program.
+    /// Word-wraps `text` if `descriptor` is a terminal, and returns it unchanged otherwise.
     public static func wrap(_ text: String, for descriptor: Int32) -> String {
         guard isatty(descriptor) == 1 else { return text }
         let width = detect(descriptor: descriptor).width
@@ -82,6 +81,6 @@ public struct TerminalInfo: Hashable, Sendable {
         (environment("NO_COLOR") ?? "").isEmpty && environment("TERM") != "dumb"
     }
 
-    /// A variable of the environment.
+    /// The value of an environment variable.
     public static func environmentVariable(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
 }

@@ -6,8 +6,10 @@ struct TextTable {
 
     mutating func add(_ cells: [StyledText]) { rows.append(cells) }
 
-    /// The lines, none wider than `width`: first the last column is cut, then columns are left out from the right, and
-    /// only what then is still too wide is cut everywhere. The first columns are those that matter.
+    /// Renders the rows, none wider than `width`.
+    ///
+    /// The leftmost columns matter most. To fit, the last column is truncated, then columns are dropped from the right,
+    /// and only then is the widest one shrunk.
     func lines(width: Int, useColour: Bool) -> [String] {
         let widths = columnWidths(fitting: width)
         return rows.map {
@@ -35,7 +37,7 @@ struct TextTable {
     }
 
     private static let columnSpacing = 2
-    /// A column that is cut to less than this says nothing.
+    /// The last column is dropped rather than truncated below this width.
     private static let minLastColumnWidth = 16
 
     private static func totalWidth(_ widths: [Int]) -> Int {

@@ -21,7 +21,7 @@ struct App: ParsableCommand {
             """,
         subcommands: [Publish.self, Status.self, Releases.self, Rollback.self, Remove.self])
 
-    /// The app's name, as the settings have it.
+    /// Validates an app's name and returns the pseudo-host under which its program is published.
     static func host(_ name: String) throws -> HostName {
         guard let host = AppSite.host(of: name), AppSite.app(of: host) == name else {
             throw ValidationError("Write the name of an app from your settings, such as guestbook.")
@@ -196,7 +196,7 @@ struct App: ParsableCommand {
                 .rollBack(release: release, site: App.host(name)), json: json, defaultMessage: "going back",
                 isQuiet: json && !noWait)
             if noWait { return }
-            // The nodes agree on it first.
+            // Wait until the nodes have agreed on the release to run.
             let deadline = ContinuousClock.now + .seconds(20)
             while ContinuousClock.now < deadline {
                 if let release = try RolloutMonitor.fetchApp(name, from: options.client).release,

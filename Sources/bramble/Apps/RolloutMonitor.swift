@@ -3,16 +3,17 @@ import ControlAPI
 import Glibc
 import OperatorTools
 
-/// Watches the nodes change to another program of an app, one after the other.
+/// Polls the daemon while the nodes switch, one at a time, to another release of an app's program.
 struct RolloutMonitor {
     let name: String
-    /// The release that they had, if any.
+    /// The release before the rollout, if any.
     let previousRelease: String?
+    /// The time limit, in seconds.
     let timeout: Int
     let json: Bool
     let client: ControlClient
 
-    /// What the node on this machine says of an app. If there is none of this name, the command ends.
+    /// Fetches an app's status from the local daemon. The command exits with 1 if there is no such app.
     static func fetchApp(_ name: String, from client: ControlClient) throws -> AppStatus {
         let apps: [AppStatus]
         do throws(ControlClient.Failure) { apps = try client.status().apps ?? [] } catch {
@@ -23,12 +24,12 @@ struct RolloutMonitor {
         throw ExitCode(1)
     }
 
-    /// Shows how far they are with this release, until they are through.
+    /// Shows the rollout's progress until it succeeds, fails or times out.
     func waitForRollout(_ release: String) throws {
         let progressLine = ProgressLine()
         let deadline = ContinuousClock.now + .seconds(timeout)
         var last: RolloutProgress?
-        // Which node has refused a release may be known a moment later than that it was taken back.
+        // The name of the node that rejected a release may arrive shortly after the rollback itself.
         var pollsLeftForNodeName = 16
         while ContinuousClock.now < deadline {
             let report: StatusReport

@@ -53,13 +53,13 @@ struct Drain: ParsableCommand {
 
     func run() throws {
         if let app {
-            // The nodes tell each other once a second what they are waiting for.
+            // The nodes exchange their in-flight counts only once a second, so wait for fresh ones.
             let earliestEnd = ContinuousClock.now + .seconds(3)
             return try ChangeMonitor(waiting, options).apply(
                 app: app, .drainApp(app, node: node), successMessage: "no request is left. You can stop the program now"
             ) { $0.state != .up && $0.underWay == 0 && ContinuousClock.now > earliestEnd }
         }
-        // What the daemon can't say now, it says when it is asked to do it.
+        // If the status can't be fetched, skip the prompt: the drain request will report the error.
         if !yes, ConfirmationPrompt.isInteractive, let report = try? options.client.status(),
             let warning = DrainWarning(of: node, in: report),
             !ConfirmationPrompt.confirm(warning.text, "Take it out of service anyway?")
@@ -111,7 +111,7 @@ struct Resume: ParsableCommand {
     }
 }
 
-/// How long to wait for what was asked, and how to tell of it.
+/// The options of commands that wait for a change to take effect.
 struct WaitOptions: ParsableArguments {
     @Flag(name: .long, help: "Don't wait until it's done.")
     var noWait = false
@@ -127,14 +127,13 @@ struct WaitOptions: ParsableArguments {
     }
 }
 
-/// Asks for a change, and watches how it comes about.
+/// Sends a control request, and polls the daemon's status until the change has taken effect.
 struct ChangeMonitor {
     let waiting: WaitOptions
     private let client: ControlClient
 
-    /// Between two looks.
     private static let pollIntervalMicroseconds: UInt32 = 200_000
-    /// Connections are counted twenty times a second: two looks that agree are one that can be believed.
+    /// The number of consecutive polls that must show completion, because connections are counted only every 50 ms.
     private static let requiredConfirmations = 2
 
     init(_ waiting: WaitOptions, _ options: DaemonOptions) {
@@ -142,7 +141,7 @@ struct ChangeMonitor {
         client = options.client
     }
 
-    /// Asks; a refusal ends the command with 1, and a daemon that does not answer with 2.
+    /// Sends a request. The command exits with 1 if it is rejected, and with 2 if the daemon can't be reached.
     func send(_ request: ControlRequest) throws -> ControlReply {
         do throws(ControlClient.Failure) {
             return try client.send(request)
@@ -152,7 +151,7 @@ struct ChangeMonitor {
         }
     }
 
-    /// Asks for a node to be taken out of service or put back, and waits until `isDone`.
+    /// Sends a drain or resume request for a node, and waits until `isDone`.
     func apply(_ request: ControlRequest, until isDone: (DrainProgress) -> Bool) throws {
         let reply = try send(request)
         if !waiting.json, let message = reply.message { Output.writeMessage(message) }
@@ -178,7 +177,7 @@ struct ChangeMonitor {
         if !result.isDone { throw reportTimeout(nodeContinues: result.value?.isHeard != false) }
     }
 
-    /// The same for one app on a node.
+    /// Sends a drain or resume request for one app on a node, and waits until `isDone`.
     func apply(
         app name: String, _ request: ControlRequest, successMessage: String, until isDone: (AppStatus.Instance) -> Bool
     )
@@ -190,7 +189,7 @@ struct ChangeMonitor {
         var lastInFlight = 0
         if let id = reply.node, !waiting.noWait {
             let result = try poll { report -> (Bool, AppStatus.Instance?) in
-                // A node without the app has nothing that could be in the way.
+                // A node without the app has nothing to wait for.
                 let upstream = report.apps?.first { $0.name == name }?.copies.first { $0.node == id }
                 if let upstream, upstream.state == .draining, upstream.underWay != lastInFlight, !waiting.json {
                     lastInFlight = upstream.underWay
@@ -213,9 +212,9 @@ struct ChangeMonitor {
         }
     }
 
-    /// Looks at the status again and again until it is as it should be, or the time is up.
+    /// Polls the status until `evaluate` reports completion or the timeout expires. Returns the last value.
     func poll<Value>(_ evaluate: (StatusReport) -> (Bool, Value?)) throws -> (isDone: Bool, value: Value?) {
-        // No wall clock: a Pi sets it when it has found the time, by years.
+        // Use a monotonic clock: a Pi's wall clock can jump by years when it is first synchronized.
         let deadline = ContinuousClock.now + .seconds(waiting.timeout)
         var confirmations = 0
         var last: Value?
@@ -233,7 +232,8 @@ struct ChangeMonitor {
         }
     }
 
-    /// It takes too long; whether the nodes go on with it, as far as is known.
+    /// Prints the timeout message and returns exit code 3. `nodeContinues` says that the node is still working on the
+    /// change.
     func reportTimeout(nodeContinues: Bool = true) -> ExitCode {
         let hint = nodeContinues ? " The node carries on; `bramble status` shows the progress." : ""
         Output.writeDiagnostic("bramble: not done after \(waiting.timeout) s.\(hint)")

@@ -40,9 +40,8 @@ struct Identify: ParsableCommand {
 
     @OptionGroup var options: DaemonOptions
 
-    /// Between two looks.
     private static let pollIntervalMicroseconds: UInt32 = 100_000
-    /// Longer than the daemon goes on asking the other node.
+    /// Longer than the daemon keeps retrying its request to the other node.
     private static let timeout = Duration.seconds(10)
 
     func validate() throws {

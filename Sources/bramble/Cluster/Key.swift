@@ -117,13 +117,13 @@ struct KeyFingerprint: ParsableCommand {
     }
 }
 
-/// There is no key to show or to rotate.
+/// The error for a node that has no cluster key.
 struct MissingKeyError: Error, CustomStringConvertible {
     var description: String { "this node has no cluster key. `bramble key new` makes one." }
 }
 
 extension ConfigurationOption {
-    /// The configuration; prints what is wrong if there is no good one.
+    /// Loads the configuration. If it is invalid, prints its problems and exits with 1.
     func loadConfiguration() throws -> Configuration {
         let reading = file.read()
         guard let configuration = reading.configuration else {

@@ -71,7 +71,7 @@ struct KeyDrop: ParsableCommand {
     }
 }
 
-/// Asks for a change of keys, and watches how it comes about.
+/// Sends a request to rotate or drop keys, and reports the progress until it is complete.
 private struct KeyChangeMonitor {
     private let waiting: WaitOptions
     private let monitor: ChangeMonitor
@@ -81,7 +81,7 @@ private struct KeyChangeMonitor {
         monitor = ChangeMonitor(waiting, options)
     }
 
-    /// What it came to; nil if nobody waits for it.
+    /// Sends the request and returns the final progress; nil if the command doesn't wait.
     func apply(_ request: ControlRequest, isDrop: Bool) throws -> KeyRotationProgress? {
         let reply = try monitor.send(request)
         if !waiting.json, let message = reply.message { Output.writeMessage(message) }

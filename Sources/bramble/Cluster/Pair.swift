@@ -94,7 +94,7 @@ struct Admit: ParsableCommand {
     func run() throws { try pairing.send(.admit(fingerprint: fingerprint)) }
 }
 
-/// How a request is sent, and its answer shown.
+/// The options that the pairing commands share, with a helper that sends a request and prints the reply.
 struct PairingOptions: ParsableArguments {
     @Flag(name: .long, help: "Print the result as JSON, on one line.")
     var json = false

@@ -27,7 +27,7 @@ struct Resign: ParsableCommand {
 
     @OptionGroup var options: DaemonOptions
 
-    /// An address and the node that has it now.
+    /// A floating address and the node that holds it now.
     private struct AddressHolder: Codable {
         var address: String
         var holder: String?
@@ -59,7 +59,7 @@ struct Resign: ParsableCommand {
         if !result.isDone { throw monitor.reportTimeout() }
     }
 
-    /// The addresses that are to be given up, as they are before.
+    /// The floating addresses that this node holds and is asked to give up.
     private func addressesToResign(_ monitor: ChangeMonitor) throws -> [String] {
         let report: StatusReport
         do throws(ControlClient.Failure) {

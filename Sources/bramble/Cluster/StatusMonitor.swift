@@ -2,7 +2,7 @@ import ArgumentParser
 import Glibc
 import OperatorTools
 
-/// Shows the status every second, until a signal asks to stop.
+/// Implements `bramble status --watch`: shows the status every second until a termination signal arrives.
 struct StatusMonitor {
     let client: ControlClient
     let isJSON: Bool
@@ -26,7 +26,7 @@ struct StatusMonitor {
             if isJSON { return Output.writeLine(json) }
             draw(StatusRenderer(report, terminal: terminal).lines, terminal, isFullScreen: isFullScreen)
         } catch {
-            // The daemon may be starting again: go on asking.
+            // The daemon may be restarting, so keep polling.
             if isJSON { return Output.writeDiagnostic("bramble: \(error)") }
             draw(
                 ["bramble: \(error)", "", "Trying again every second. Press Ctrl-C to stop."], terminal,

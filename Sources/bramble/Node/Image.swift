@@ -121,7 +121,7 @@ struct ImageCustomize: ParsableCommand {
         if json { Output.writeLine(try JSONCoding.string(report)) } else { Output.write(report.text) }
     }
 
-    /// What was named, from all the files that it is in.
+    /// Builds the customization from the options, reading the files that they name.
     private func makeCustomization() throws(FileEditError) -> CardCustomization {
         var customization = CardCustomization()
         customization.partsToRemove = Set(remove)

@@ -94,7 +94,7 @@ struct Checkout: ParsableCommand {
 }
 
 extension PublishClient.Failure {
-    /// 2 if the daemon can't be reached, 1 otherwise.
+    /// Prints the error and returns the exit code: 2 if the daemon can't be reached, 1 otherwise.
     var reportedExitCode: any Error {
         if case .unreachable = self { return Output.report(self, code: 2) }
         return Output.report(self)

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Settings
 
-/// For the hook of the repository that people push to (`/usr/lib/bramble/publish-push`).
+/// A hidden command for the hook of the git repository that users push to (`/usr/lib/bramble/publish-push`).
 struct GitSettings: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "git-settings", abstract: "Print the settings for sites that are pushed with git.",

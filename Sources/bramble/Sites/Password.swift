@@ -36,7 +36,7 @@ struct Password: ParsableCommand {
         Output.write("\n" + entry.tomlSnippet)
     }
 
-    /// From the terminal, or the first line that another command writes.
+    /// Prompts on the terminal, or reads the first line of piped input.
     private static func readPassword() throws(FileEditError) -> String {
         guard isatty(STDIN_FILENO) == 1 else { return readLine() ?? "" }
         return try PassphrasePrompt.readConfirmed(

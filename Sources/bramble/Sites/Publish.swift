@@ -63,7 +63,7 @@ struct Publish: ParsableCommand {
     @Flag(name: .long, help: "Print the result as JSON, on one line.")
     var json = false
 
-    /// The socket of the service that builds what comes first, for the hook of the repository that people push to.
+    /// The socket of the build service, if the input must be built first. Used by the git push hook.
     @Option(name: .long, help: .hidden)
     var builder: String?
 
@@ -110,7 +110,7 @@ struct Publish: ParsableCommand {
         if !json { for line in report.text { Output.writeMessage(line) } }
     }
 
-    /// The standard input is the site's sources before, and the built site afterwards.
+    /// Builds the sources on standard input, and replaces standard input with the built site.
     private func build(usingSocket socket: String) throws {
         let buildClient = SiteBuildClient(try options.loadConfiguration().git, at: socket)
         do throws(SiteBuildClient.Failure) {

@@ -1,13 +1,13 @@
 import Glibc
 
-/// Says what becomes of a site when somebody stops the command that publishes it.
+/// SIGINT handlers for `bramble publish` that say what happens to the site after Ctrl-C.
 enum PublishInterruptHandler {
-    /// As long as its files are read, the site is not published without the command.
+    /// Installs the handler for while the files are being read, when an interrupt cancels publishing.
     static func installForReading() {
         signal(SIGINT) { _ in PublishInterruptHandler.exitWithMessage("\nbramble: stopped. Nothing was published.\n") }
     }
 
-    /// From then on, the nodes see to it.
+    /// Installs the handler for after the files are read, when the nodes continue without the command.
     static func installForReplication() {
         signal(SIGINT) { _ in
             PublishInterruptHandler.exitWithMessage(
@@ -16,7 +16,7 @@ enum PublishInterruptHandler {
         }
     }
 
-    /// The same for a draft.
+    /// Installs the handler for after a draft's files are read.
     static func installForDraftReplication() {
         signal(SIGINT) { _ in
             PublishInterruptHandler.exitWithMessage(
@@ -24,7 +24,7 @@ enum PublishInterruptHandler {
         }
     }
 
-    /// In a signal handler, little else is allowed.
+    /// Prints `text` and exits with 130, using only async-signal-safe calls.
     private static func exitWithMessage(_ text: StaticString) -> Never {
         _ = write(STDERR_FILENO, text.utf8Start, text.utf8CodeUnitCount)
         _exit(130)

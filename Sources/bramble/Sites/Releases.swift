@@ -134,7 +134,7 @@ struct Rollback: ParsableCommand {
 }
 
 extension ChangeMonitor {
-    /// Makes a release on the list live, and waits until it is; nil stands for the one before the current.
+    /// Activates a release or draft, and waits until it is live. Nil selects the release before the current one.
     fileprivate func activate(_ release: String?, of host: HostName?) throws {
         let reply = try send(.rollBack(release: release, site: host))
         if !waiting.json, let message = reply.message { Output.writeMessage(message) }

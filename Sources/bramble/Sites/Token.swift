@@ -19,7 +19,6 @@ struct Token: ParsableCommand {
             """,
         subcommands: [New.self, List.self, Revoke.self])
 
-    /// What the daemon answers.
     struct New: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Make a token, and print it once.",

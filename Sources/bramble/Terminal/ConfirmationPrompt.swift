@@ -1,13 +1,13 @@
 import Glibc
 
-/// A question that somebody at a terminal answers.
+/// A yes/no prompt on the terminal.
 enum ConfirmationPrompt {
-    /// Whether somebody can be asked: this command is in the foreground of a terminal, and what it says is seen there.
+    /// Whether standard input and standard error are terminals, and this process is in the foreground.
     static var isInteractive: Bool {
         isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1 && tcgetpgrp(STDIN_FILENO) == getpgrp()
     }
 
-    /// Says what is at stake, and asks; whatever is no yes is a no.
+    /// Prints `warning` and asks `question`. Any response other than yes counts as no.
     static func confirm(_ warning: String, _ question: String) -> Bool {
         Output.writeDiagnostic(warning)
         Output.write("\(question) [y/N] ", to: STDERR_FILENO)

@@ -2,14 +2,14 @@ import ArgumentParser
 import ControlAPI
 import Synchronization
 
-/// What a command with `--json` prints when it fails before it has a result, so that scripts always get JSON.
+/// The error that a command with `--json` prints if it fails without a result, so that scripts always get JSON.
 struct JSONFailure: Encodable {
     let ok = false
     let error: String
-    /// For the commands that publish: their refusals have this form.
+    /// Set for the publish commands, to match the format of their rejections.
     let outcome: PublishOutcome?
 
-    /// Prints it, unless nobody has asked for JSON, or the command has printed its own.
+    /// Prints `error` as JSON, unless `--json` is absent or the command has already written to standard output.
     static func print(_ error: any Error) {
         let arguments = CommandLine.arguments.dropFirst().prefix { $0 != "--" }
         let (hasPrinted, notes) = Output.history.withLock { $0 }
@@ -22,7 +22,7 @@ struct JSONFailure: Encodable {
     }
 }
 
-/// A publication's report as JSON. A refusal has `ok` and `error` besides, like that of every other command.
+/// Encodes a publish report. A rejection also gets the `ok` and `error` fields that all other commands use.
 struct PublishReportJSON: Encodable {
     let report: PublishReport
 

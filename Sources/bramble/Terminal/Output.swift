@@ -3,9 +3,9 @@ import Glibc
 import OperatorTools
 import Synchronization
 
-/// Writing to the standard output and error, unbuffered.
+/// Unbuffered writing to standard output and standard error.
 enum Output {
-    /// Whether anything went to the standard output, and the last notes.
+    /// Whether anything was written to standard output, and the last 20 diagnostics. Read by `JSONFailure`.
     static let history = Mutex<(hasPrinted: Bool, notes: [String])>((false, []))
 
     static func write(_ text: String, to descriptor: Int32 = STDOUT_FILENO) {
@@ -18,18 +18,19 @@ enum Output {
         }
     }
 
-    /// A line as it is.
+    /// Writes a line to standard output, unwrapped.
     static func writeLine(_ text: String) { write(text + "\n") }
 
-    /// Words for people.
+    /// Writes a user-facing message to standard output, word-wrapped on a terminal.
     static func writeMessage(_ text: String) { writeLine(TerminalInfo.wrap(text, for: STDOUT_FILENO)) }
 
+    /// Writes a message to standard error, word-wrapped on a terminal, and records it in `history`.
     static func writeDiagnostic(_ text: String) {
         history.withLock { $0.notes = $0.notes.suffix(19) + [text] }
         write(TerminalInfo.wrap(text, for: STDERR_FILENO) + "\n", to: STDERR_FILENO)
     }
 
-    /// Says what went wrong, and ends with this code.
+    /// Prints the error to standard error, and returns the exit code for the caller to throw.
     static func report(_ error: some Error, code: Int32 = 1) -> ExitCode {
         writeDiagnostic("bramble: \(error)")
         return ExitCode(code)

@@ -1,9 +1,9 @@
 import Glibc
 import Settings
 
-/// A secret that a person types.
+/// Reads a secret from the terminal without echoing it.
 enum PassphrasePrompt {
-    /// Asks for that of a Wi-Fi network.
+    /// Prompts for the passphrase of a Wi-Fi network.
     static func readWiFiPassphrase(for network: String) throws(FileEditError) -> String {
         try readConfirmed(
             "Passphrase for \(network): ", minBytes: 8, mismatchMessage: "the two passphrases are different.",
@@ -11,8 +11,8 @@ enum PassphrasePrompt {
                 "there is no terminal to ask for the Wi-Fi passphrase. Put it into a file and use --passphrase-file.")
     }
 
-    /// Asks twice on the terminal, and shows nothing of it. What has fewer bytes than `shortest` is given back at once, for
-    /// whoever gets it to refuse.
+    /// Prompts twice and requires both entries to match. An entry of fewer than `minBytes` is returned at once, for the
+    /// caller to reject.
     static func readConfirmed(
         _ prompt: String, minBytes: Int = 1, mismatchMessage: String, noTerminalMessage: String
     ) throws(FileEditError) -> String {
@@ -27,8 +27,8 @@ enum PassphrasePrompt {
 
     private static let signals = [SIGINT, SIGTERM, SIGHUP, SIGQUIT]
 
-    /// One line. Unlike getpass(3) it turns off nothing but the echo, so that Ctrl-C is heard, and whatever ends the command
-    /// leaves the terminal as it was.
+    /// Reads one line. Unlike getpass(3), this disables only the echo, so Ctrl-C still works, and it restores the
+    /// terminal before a signal ends the command.
     private static func readWithoutEcho(_ prompt: String, on terminal: Int32) -> String {
         var original = termios()
         tcgetattr(terminal, &original)
@@ -47,7 +47,7 @@ enum PassphrasePrompt {
         return String(decoding: line.prefix(max(count, 0)).prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
     }
 
-    /// The process, for this thread may be one that signals do not reach.
+    /// Re-raises the signal for the whole process, because this thread may have it blocked.
     private static func terminate(by signal: Int32) -> Never {
         kill(getpid(), signal)
         while true { pause() }

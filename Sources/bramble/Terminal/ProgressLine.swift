@@ -1,13 +1,13 @@
 import Glibc
 import OperatorTools
 
-/// One line of a terminal that is written over again and again. Where there is no terminal, nothing is shown.
+/// A progress line on standard error that is overwritten in place. Shows nothing unless standard error is a terminal.
 final class ProgressLine {
     private let isTerminal = isatty(STDERR_FILENO) == 1
     private var currentText = ""
     private var nextUpdate = ContinuousClock.now
 
-    /// Between two states of the line: nobody reads faster.
+    /// The minimum time between updates; faster ones would be unreadable.
     private static let updateInterval = Duration.milliseconds(100)
 
     func show(_ text: @autoclosure () -> String) {

@@ -1,22 +1,21 @@
 import Glibc
 import LinuxPlatform
 
-/// Signals that end the command, or tell that the window has changed, as something to wait for.
+/// Turns termination and window-size signals into events that can be polled (the self-pipe trick).
 ///
-/// A handler writes the signal's number into a pipe, which is all that a handler may safely do: the signal may reach any
-/// thread of the process.
+/// The handler only writes the signal's number to a pipe, which is async-signal-safe on whichever thread it runs.
 enum SignalPipe {
     private static let pipeEnds: (reading: Int32, writing: Int32) = {
         var ends: [Int32] = [-1, -1]
         guard pipe(&ends) == 0 else { return (-1, -1) }
-        // A handler must not block, should nobody read.
+        // The handler must not block if the pipe is full.
         for end in ends { _ = fcntl(end, F_SETFL, O_NONBLOCK) }
         return (ends[0], ends[1])
     }()
 
-    /// From now on these signals are waited for.
+    /// Installs the handler that forwards these signals to the pipe.
     static func install(for signals: [Int32] = [SIGINT, SIGTERM, SIGHUP, SIGWINCH]) {
-        // The pipe is made before the first signal can come.
+        // This also creates the pipe before the first signal can arrive.
         guard pipeEnds.writing >= 0 else { return }
         for number in signals {
             var action = sigaction()
@@ -31,7 +30,7 @@ enum SignalPipe {
         }
     }
 
-    /// The signal that comes within this time; nil if none does.
+    /// Waits for a signal and returns its number; nil on timeout.
     static func wait(milliseconds: Int32) -> Int32? {
         var watched = pollfd(fd: pipeEnds.reading, events: Int16(POLLIN), revents: 0)
         guard poll(&watched, 1, milliseconds) > 0 else { return nil }
@@ -39,7 +38,7 @@ enum SignalPipe {
         return read(pipeEnds.reading, &byte, 1) == 1 ? Int32(byte) : nil
     }
 
-    /// Waits until this descriptor can be read; the signal that comes before, if one does.
+    /// Waits until a signal arrives or `descriptor` is readable. Returns the signal, or nil for input.
     static func waitForSignal(orInputOn descriptor: Int32) -> Int32? {
         let events = Int16(POLLIN)
         var watched = [pollfd(fd: pipeEnds.reading, events: events, revents: 0)]
@@ -48,9 +47,9 @@ enum SignalPipe {
         return watched[0].revents & events != 0 ? wait(milliseconds: 0) : nil
     }
 
-    /// From now on, a signal that ends the command runs `cleanup` first, on a thread of its own.
+    /// Makes SIGINT, SIGTERM and SIGHUP run `cleanup` on a dedicated thread and then exit the process.
     static func onTermination(_ cleanup: @escaping @Sendable () -> Void) {
-        // Under nohup, a hangup must not end the command.
+        // Leave ignored signals ignored: under nohup, a hangup must not end the command.
         let signals = [SIGINT, SIGTERM, SIGHUP].filter { number in
             var action = sigaction()
             sigaction(number, nil, &action)
@@ -67,7 +66,7 @@ enum SignalPipe {
         }
     }
 
-    /// From now on these signals do what they do by themselves.
+    /// Restores the default action of these signals.
     static func restoreDefaults(_ signals: [Int32]) {
         for number in signals {
             var action = sigaction()
