@@ -4,10 +4,10 @@ extension SWIM {
     /// Handles a payload from a verified sender.
     ///
     /// - Parameters:
-    /// - payload: the plaintext, whose first byte is the kind (0x10…0x1F).
-    /// - source: the source address, to which responses are sent.
-    /// - sender: the session that sealed the datagram.
-    /// - now: the current time.
+    ///   - payload: the plaintext, whose first byte is the kind (0x10…0x1F).
+    ///   - source: the source address, to which responses are sent.
+    ///   - sender: the session that sealed the datagram.
+    ///   - now: the current time.
     public mutating func receive(
         _ payload: [UInt8], from source: SocketAddress, sender: Session, at now: Instant
     ) -> [Action] {

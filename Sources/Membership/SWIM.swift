@@ -61,13 +61,13 @@ public struct SWIM: Sendable {
     /// Creates the state of a node that has just started.
     ///
     /// - Parameters:
-    /// - session: the local session; its boot counter must already be synced to disk.
-    /// - info: the metadata that the node publishes.
-    /// - configuration: the tuning parameters, usually `.lan`.
-    /// - known: the peers from the last `Action.store`, of this run or an earlier one.
-    /// - seeds: configured addresses of peers that a broadcast may not reach.
-    /// - random: the source of all randomness.
-    /// - now: the current time.
+    ///   - session: the local session; its boot counter must already be synced to disk.
+    ///   - info: the metadata that the node publishes.
+    ///   - configuration: the tuning parameters, usually `.lan`.
+    ///   - known: the peers from the last `Action.store`, of this run or an earlier one.
+    ///   - seeds: configured addresses of peers that a broadcast may not reach.
+    ///   - random: the source of all randomness.
+    ///   - now: the current time.
     public init(
         session: Session, info: MemberInfo, configuration: Configuration, known: [KnownPeer], seeds: [SocketAddress],
         random: SeededGenerator, at now: Instant

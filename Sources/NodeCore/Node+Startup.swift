@@ -15,10 +15,10 @@ struct StartupInfo: Sendable {
 extension Node {
     /// Creates a node that has just started.
     /// - Parameters:
-    /// - session: This run's node ID, incremented boot counter and fresh salt.
-    /// - linkSecret: 32 random bytes for this run's challenges.
-    /// - known: The peers stored by a previous run.
-    /// - random: The source of all the node's random choices.
+    ///   - session: This run's node ID, incremented boot counter and fresh salt.
+    ///   - linkSecret: 32 random bytes for this run's challenges.
+    ///   - known: The peers stored by a previous run.
+    ///   - random: The source of all the node's random choices.
     public init(
         _ configuration: Configuration, session: Session, linkSecret: [UInt8], known: [KnownPeer],
         random: SeededGenerator, at now: Instant

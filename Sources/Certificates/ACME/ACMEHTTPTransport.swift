@@ -13,8 +13,8 @@ public enum ACMEHTTPTransport {
 
     /// Runs `body` with a transport, and closes its connections afterwards.
     /// - Parameters:
-    /// - userAgent: The program's name and version (RFC 8555 §6.1).
-    /// - trustRootsFile: A file of root certificates for verifying the ACME server; nil for the system's.
+    ///   - userAgent: The program's name and version (RFC 8555 §6.1).
+    ///   - trustRootsFile: A file of root certificates for verifying the ACME server; nil for the system's.
     public static func withTransport<Result: Sendable>(
         as userAgent: String, trusting trustRootsFile: String?,
         _ body: (@escaping ACMETransport) async throws(ACMEError) -> Result

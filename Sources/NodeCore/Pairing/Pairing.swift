@@ -75,12 +75,12 @@ public struct Pairing: Sendable {
 
     /// Creates the pairing state of a node that has just started.
     /// - Parameters:
-    /// - identity: The node's X25519 key, created at first start.
-    /// - record: The record of a previous run, or a fresh one that the daemon has already stored.
-    /// - name: The node's display name.
-    /// - isKeyConfigured: Whether the cluster key comes from the configuration.
-    /// - random: Jitter for announcements; not used for secrets.
-    /// - makeNonce: Returns a fresh nonce, from the system's random source except in simulations.
+    ///   - identity: The node's X25519 key, created at first start.
+    ///   - record: The record of a previous run, or a fresh one that the daemon has already stored.
+    ///   - name: The node's display name.
+    ///   - isKeyConfigured: Whether the cluster key comes from the configuration.
+    ///   - random: Jitter for announcements; not used for secrets.
+    ///   - makeNonce: Returns a fresh nonce, from the system's random source except in simulations.
     public init(
         identity: PairingIdentity, record: PairingRecord, name: String, isKeyConfigured: Bool = false,
         configuration: Configuration = .init(),

@@ -127,10 +127,10 @@ public struct SiteReplication: Sendable {
 
     /// Restores a node's replication state from its disk.
     /// - Parameters:
-    /// - session: This run of the node.
-    /// - keyFingerprints: The fingerprints of the cluster's current and former keys, newest first.
-    /// - persisted: The bytes of the last `Action.persist`; nil if there never was one.
-    /// - active: The last active release according to the object store.
+    ///   - session: This run of the node.
+    ///   - keyFingerprints: The fingerprints of the cluster's current and former keys, newest first.
+    ///   - persisted: The bytes of the last `Action.persist`; nil if there never was one.
+    ///   - active: The last active release according to the object store.
     public init(_ session: Session, keyFingerprints: [UInt64], persisted: [UInt8]?, active: ReleaseID?) {
         node = session.node
         persistence = PersistenceState(startingAt: UInt32(truncatingIfNeeded: session.salt) >> 1)
