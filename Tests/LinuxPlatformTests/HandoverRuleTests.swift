@@ -171,7 +171,7 @@ struct HandoverRuleTests {
 
 @Suite(
     "What the kernel knows of connections and neighbours", .enabled(if: noNamespaces == nil, "\(noNamespaces ?? "")"))
-struct ConnectionListTests {
+struct SocketDiagnosticsTests {
     @Test("a connection is under way until it is through, whichever kind of socket took it")
     func connections() async throws {
         try await inNewNamespace(withFilter: true) {

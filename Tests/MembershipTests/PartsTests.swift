@@ -35,7 +35,7 @@ struct SuspicionTests {
     }
 }
 
-struct AwarenessTests {
+struct LocalHealthMultiplierTests {
     @Test("health stays between 0 and the worst, and stretches timeouts")
     func bounds() {
         var awareness = LocalHealthMultiplier(maxScore: 7)
@@ -79,7 +79,7 @@ struct ProbeListTests {
     }
 }
 
-struct DisseminationTests {
+struct GossipQueueTests {
     static let nodes = (0..<5).map { NodeID(high: 0, low: $0) }
 
     private func fill(_ news: inout GossipQueue, size: Int, limit: Int = 3) -> [NodeID] {
@@ -131,7 +131,7 @@ struct DisseminationTests {
     }
 }
 
-struct CallsTests {
+struct HelloScheduleTests {
     @Test("pauses double up to the longest, give or take a quarter, for ever")
     func backOff() {
         var random = SeededGenerator(seed: 1)

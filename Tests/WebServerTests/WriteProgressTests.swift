@@ -43,7 +43,7 @@ struct WriteProgressTests {
 }
 
 @Suite("Processors")
-struct ProcessorsTests {
+struct CPUAffinityTests {
     @Test(
         "as many as the process may use",
         arguments: [

@@ -82,7 +82,7 @@ import Wire
     }
 }
 
-@Suite struct HookOutputTests {
+@Suite struct HookOutputBufferTests {
     @Test("lines are cut where they end, wherever the reads were")
     func lines() {
         var output = HookOutputBuffer()

@@ -52,7 +52,7 @@ struct WiFiNetworkTests {
     }
 }
 
-struct PublicKeysTests {
+struct AuthorizedKeysTests {
     static let ed25519 =
         "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGnj2cVzGCh3zPNwWRyV3qOArOOmUrF6DpQN1DGnGaCM anna@laptop"
     static let ecdsa =

@@ -20,7 +20,7 @@ extension CustomizeTests {
     func noRoom() throws {
         let image = try image(filling: 2_066_000)
         let before = (try image.names(), try image.read("bramble.toml"))
-        let keys = (0..<2000).map { "from=\"10.0.0.\($0)\" \(PublicKeysTests.ed25519)\n" }.joined()
+        let keys = (0..<2000).map { "from=\"10.0.0.\($0)\" \(AuthorizedKeysTests.ed25519)\n" }.joined()
         try TestFiles.write(
             String(keys.prefix(60_000).split(separator: "\n").dropLast().joined(separator: "\n")),
             to: directory.file("many.pub"))

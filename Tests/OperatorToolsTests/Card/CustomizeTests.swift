@@ -17,7 +17,7 @@ struct CustomizeTests {
     init() throws {
         directory = try TemporaryDirectory()
         try TestFiles.write("correct horse\n", to: directory.file("passphrase"))
-        try TestFiles.write(PublicKeysTests.ed25519 + "\n", to: directory.file("id.pub"))
+        try TestFiles.write(AuthorizedKeysTests.ed25519 + "\n", to: directory.file("id.pub"))
         everything = [
             "--key", "new", "--ssh-key", directory.file("id.pub"), "--wifi", "Home", "--country", "de",
             "--passphrase-file", directory.file("passphrase"), "--address", "192.168.1.250", "--address", "fd00::250",
@@ -56,7 +56,7 @@ struct CustomizeTests {
         let written = ["key = ", "addresses = ", "interval = "]
         let others = text.split(separator: "\n").filter { line in !written.contains { line.hasPrefix($0) } }
         #expect(others == (try CardImage.settings()).split(separator: "\n"))
-        #expect(try image.read("authorized_keys") == PublicKeysTests.ed25519 + "\n")
+        #expect(try image.read("authorized_keys") == AuthorizedKeysTests.ed25519 + "\n")
         #expect(try image.read("wpa_supplicant.conf")?.contains("ssid=\"Home\"") == true)
         // Outside of the first partition nothing is touched.
         let (after, end) = (try image.bytes(), 3 << 20)
@@ -101,14 +101,15 @@ struct CustomizeTests {
         #expect(second.floating.usesDHCP && second.floating.addresses.isEmpty)
         #expect(second.cluster.sealingKeys?.newest != key)
         #expect(try read("wpa_supplicant.conf")?.contains("country=DE") == true)
-        #expect(try read("authorized_keys") == PublicKeysTests.ed25519 + "\n")
+        #expect(try read("authorized_keys") == AuthorizedKeysTests.ed25519 + "\n")
         #expect(changed.output.contains("flash them again") != isFolder)
         #expect(changed.output.contains("Eject it before you pull it out") == isFolder)
     }
 
     @Test("what a person loses by it is told")
     func losses() throws {
-        let (others, options) = ("# mine\n\(PublicKeysTests.ecdsa)\nhello\n", "no-pty \(PublicKeysTests.ed25519) b\n")
+        let others = "# mine\n\(AuthorizedKeysTests.ecdsa)\nhello\n"
+        let options = "no-pty \(AuthorizedKeysTests.ed25519) b\n"
         for (name, text) in [
             ("bramble.toml", ""), ("authorized_keys", others + options),
         ] {
@@ -161,7 +162,7 @@ struct CustomizeTests {
         chmod(image.path, 0o664)
         #expect(try customize(image.path, ["--address", "auto"]).output.contains("only its owner") == false)
         #expect(mode() == 0o664)
-        let lines = (0..<500).map { "from=\"10.0.0.\($0)\" \(PublicKeysTests.ed25519)\n" }.joined()
+        let lines = (0..<500).map { "from=\"10.0.0.\($0)\" \(AuthorizedKeysTests.ed25519)\n" }.joined()
         try TestFiles.write(lines, to: directory.file("many.pub"))
         let refused = try customize(image.path, ["--key", "new", "--ssh-key", directory.file("many.pub")])
         #expect(refused.status == 1 && refused.errors.contains("only its owner can read it now"))

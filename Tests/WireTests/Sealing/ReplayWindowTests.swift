@@ -80,7 +80,7 @@ struct ReplayWindowTests {
 }
 
 @Suite("Bounded tables")
-struct BoundedTableTests {
+struct LRUCacheTests {
     @Test("the longest unused makes room")
     func eviction() {
         var table = LRUCache<Int, String>(capacity: 3)

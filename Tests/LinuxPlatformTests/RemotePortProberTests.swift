@@ -1,0 +1,75 @@
+import CLinux
+import Glibc
+import Testing
+import Wire
+
+@testable import LinuxPlatform
+
+@Suite("Knocking at a machine's door")
+struct RemotePortProberTests {
+    private let loopback = IPAddress.v4(0x7F00_0001)
+
+    /// What a knock comes to; nil if it comes to nothing in ten seconds. `meanwhile` is called at each turn.
+    private func knock(
+        at port: UInt16, asking: Bool = true, meanwhile: () -> Void = {}
+    ) throws -> RemotePortProber.Outcome? {
+        let (poller, knocker, token) = (try Poller(), RemotePortProber(), Poller.Token(7))
+        let begin = MonotonicClock.now()
+        let address = SocketAddress(ip: loopback, port: port)
+        if let answer = knocker.startProbe(
+            at: address, checkingLiveness: asking, token: token, with: poller, now: begin)
+        {
+            return answer
+        }
+        while begin.duration(to: MonotonicClock.now()) < .seconds(10) {
+            meanwhile()
+            for _ in try poller.wait(until: MonotonicClock.now().advanced(by: .milliseconds(10))) {
+                if let answer = knocker.handleEvent(token, with: poller, at: MonotonicClock.now()) { return answer }
+            }
+            let late = knocker.expireProbes(at: MonotonicClock.now())
+            if let answer = late.first?.answer { return answer }
+        }
+        return nil
+    }
+
+    @Test("a program that runs answers, and who does not ask only learns that somebody listens")
+    func answers() throws {
+        let listener = try LifelineListener(port: 0)
+        #expect(try knock(at: listener.port) { listener.recordHeartbeat(at: MonotonicClock.now()) } == .responded)
+        #expect(try knock(at: listener.port, asking: false) == .accepted)
+    }
+
+    @Test("in place of a program that hangs the kernel accepts, and nobody answers")
+    func hangs() throws {
+        // Nobody drives it, as if the process had been stopped.
+        let reception = try LifelineAcceptor(port: 0, poller: Poller())
+        #expect(try knock(at: reception.port) == .accepted)
+    }
+
+    @Test("a listener that lives in a program that does no work any more does not answer for it")
+    func standsStill() throws {
+        let listener = try LifelineListener(port: 0)
+        listener.recordHeartbeat(at: MonotonicClock.now().advanced(by: .seconds(-60)))
+        #expect(try knock(at: listener.port) == .accepted)
+    }
+
+    @Test("who finds no place learns all the same that the program runs")
+    func full() throws {
+        let listener = try LifelineListener(port: 0)
+        let address = SocketAddress(ip: loopback, port: listener.port)
+        let poller = try Poller()
+        let callers = (0..<LifelineConnectionLimiter.maxPerAddress).map { number in
+            LifelineClient(to: address, token: .init(UInt64(number)), avoiding: [], at: MonotonicClock.now())
+        }
+        for caller in callers { _ = caller.deadlineReached(with: poller, at: MonotonicClock.now()) }
+        #expect(eventually { listener.statistics.connectionCounts[loopback] == callers.count })
+        #expect(try knock(at: listener.port) { listener.recordHeartbeat(at: MonotonicClock.now()) } == .responded)
+        #expect(callers.count == LifelineConnectionLimiter.maxPerAddress)
+    }
+
+    @Test("a machine on which nobody listens refuses")
+    func refuses() throws {
+        let port = try LifelineListener(port: 0).port
+        #expect(try knock(at: port) == .refused)
+    }
+}
