@@ -26,7 +26,6 @@ final class XZDecoder {
     init?() {
         // A file may consist of several concatenated streams.
         guard lzma_stream_decoder(&stream, Self.memoryLimit, BRAMBLE_LZMA_CONCATENATED) == LZMA_OK else {
-            output.deallocate()
             return nil
         }
     }
