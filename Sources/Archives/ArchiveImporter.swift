@@ -8,8 +8,6 @@ public import Releases
 public enum ArchiveImporter {
     /// The maximum number of entries, including directories and hidden files. It guards against archive bombs.
     static let maxEntries = 1_000_000
-    /// The maximum zstd window size in bytes. Several archives may be imported at once.
-    private static let maxWindowBytes: UInt64 = 64 << 20
 
     /// Adds the files of the archive read from `descriptor` to `site`. `onProgress` receives the number of files so
     /// far. `shouldContinue` is polled; returning false ends the import with ``ImportError/cancelled``.
@@ -29,13 +27,10 @@ public enum ArchiveImporter {
         do throws(ImportError) { try addTree(tree, in: &site, skippedFiles) } catch { throw .importFailed(error) }
     }
 
-    /// Checks an archive's first bytes, rejecting empty input and oversized zstd windows. Returns whether it is a zip.
+    /// Checks an archive's first bytes, rejecting empty input. Returns whether it is a zip.
     static func validateAndDetectZip(_ source: ArchiveSource) throws(ArchiveError) -> Bool {
         let prefix = source.peek(4)
         guard !prefix.isEmpty else { throw source.errorCode.map { .unreadable(code: $0) } ?? .empty }
-        guard ZstdHeader.windowSize(for: source.peek(ZstdHeader.maxLength)) ?? 0 <= maxWindowBytes else {
-            throw .memoryLimitExceeded
-        }
         return prefix.starts(with: "PK".utf8)
     }
 

@@ -61,6 +61,7 @@ final class ArchiveReader {
             let isUnknown = archive_errno(archive) == EILSEQ
             throw lastError(orElse: isUnknown ? file == nil ? .notAnArchive : .truncated : nil)
         }
+        guard !hasNestedZstd else { throw .memoryLimitExceeded }
     }
 
     deinit {
@@ -117,6 +118,14 @@ final class ArchiveReader {
     }
 
     private var isZip: Bool { archive_format(archive) & ARCHIVE_FORMAT_BASE_MASK == ARCHIVE_FORMAT_ZIP }
+
+    /// Whether libarchive found zstd inside another compression, where `source` can't check its windows. The last
+    /// filter is the input itself, and the one before it is the outermost compression.
+    private var hasNestedZstd: Bool {
+        (0..<max(0, archive_filter_count(archive) - 2)).contains {
+            archive_filter_code(archive, $0) == ARCHIVE_FILTER_ZSTD
+        }
+    }
 
     /// Whether the current zip entry uses LZMA, xz or PPMd. These methods are rare and can need any amount of memory.
     private var usesUnboundedMemory: Bool {

@@ -15,9 +15,10 @@ final class ArchiveSource {
     private(set) var errorCode: Int32?
     /// Whether the caller cancelled reading.
     private(set) var isCancelled = false
-    /// The error of the xz decoder, if any.
+    /// The error of the xz decoder or the zstd window check, if any.
     private(set) var decompressionError: ArchiveError?
     private lazy var decoder = peek(XZDecoder.magic.count) == XZDecoder.magic ? XZDecoder() : nil
+    private var zstdWindows = ZstdWindowChecker()
 
     private static let chunkBytes = 128 << 10
     /// The interval between cancellation checks while no input arrives.
@@ -49,6 +50,15 @@ final class ArchiveSource {
     /// Returns the next chunk, decompressed if the input is xz: empty at the end, nil on error. It is valid until the
     /// next call.
     func nextChunk() -> UnsafeRawBufferPointer? {
+        guard let chunk = readDecodedChunk() else { return nil }
+        guard zstdWindows.accepts(chunk) else {
+            decompressionError = .memoryLimitExceeded
+            return nil
+        }
+        return chunk
+    }
+
+    private func readDecodedChunk() -> UnsafeRawBufferPointer? {
         guard let decoder else { return readRawChunk() }
         do throws(XZDecoder.Failure) {
             return try decoder.nextChunk(from: readRawChunk)

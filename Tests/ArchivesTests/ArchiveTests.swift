@@ -40,6 +40,9 @@ struct ArchiveTests {
         arguments: [
             "tar -c a | xz --lzma2=dict=256MiB >site", "tar -c a | zstd -q --long=27 >site",
             "head -c 100000000 /dev/zero | zstd -q --ultra -22 --stream-size=100000000 >site",
+            "tar -cf t a; (head -c 512 t | zstd -q; tail -c +513 t | zstd -q --long=27) >site",
+            #"(printf 'P*M\x18\x01\x00\x00\x00x'; tar -c a | zstd -q --long=27) >site"#,
+            "tar -c a | zstd -q --long=27 | gzip >site", "tar -c a | zstd -q --long=27 | xz >site",
             "python3 -c \"import zipfile; zipfile.ZipFile('site', 'w', zipfile.ZIP_LZMA).write('a')\"",
         ])
     func memory(packing: String) throws {
@@ -47,6 +50,20 @@ struct ArchiveTests {
         try shop.run("echo a >a; tar -c a | xz -9 >largest; tar -c a | zstd -q -19 >usual; \(packing)")
         for name in ["largest", "usual"] { #expect(try shop.site(name).paths == ["a"]) }
         #expect(throws: ArchiveError.memoryLimitExceeded) { try shop.site("site") }
+    }
+
+    @Test("may consist of several zstd frames, and the window of each is checked")
+    func zstdFrames() throws {
+        let shop = try Workshop()
+        try shop.run(
+            #"""
+            head -c 400000 /dev/urandom >a; head -c 400000 /dev/zero >b; seq 100000 >c; tar -cf t a b c
+            head -c 1000000 t >first; tail -c +1000001 t >rest
+            (zstd -qc first; printf 'P*M\x18\x01\x00\x00\x00x') >start
+            (cat start; zstd -qc --no-check rest) >small; (cat start; cat rest | zstd -q --long=27) >large
+            """#)
+        #expect(try shop.site("small").paths == ["a", "b", "c"])
+        #expect(throws: ArchiveError.memoryLimitExceeded) { try shop.site("large") }
     }
 
     @Test("has the names that its owner gave them, also in a zip from an old Windows")
