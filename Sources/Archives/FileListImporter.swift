@@ -8,6 +8,8 @@ public enum FileListImporter {
         case empty
         /// This 1-based line is not in `sha256sum` format or has no terminating newline.
         case badLine(Int)
+        /// Reading the list failed; `code` is the `errno` value.
+        case unreadable(code: Int32)
         /// The listed files are not a valid site, or the import was cancelled.
         case importFailed(ImportError)
     }
@@ -50,7 +52,8 @@ public enum FileListImporter {
             line += rest
             guard line.count <= maxLineLength else { throw .badLine(lineNumber + 1) }
         }
-        if source.isCancelled || source.errorCode != nil { throw .importFailed(.cancelled) }
+        if source.isCancelled { throw .importFailed(.cancelled) }
+        if let code = source.errorCode { throw .unreadable(code: code) }
         guard line.isEmpty else { throw .badLine(lineNumber + 1) }
         guard lineNumber > 0 else { throw .empty }
         guard missing.count == 0 else { return missing }

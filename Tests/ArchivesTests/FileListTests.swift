@@ -101,4 +101,11 @@ struct FileListTests {
             try Self.read("list", in: shop)
         }
     }
+
+    @Test("a read error is reported with its code, not as a cancellation")
+    func readError() throws {
+        let shop = try Workshop()
+        try shop.run("mkdir list")
+        #expect(throws: FileListImporter.Failure.unreadable(code: EISDIR)) { try Self.read("list", in: shop) }
+    }
 }

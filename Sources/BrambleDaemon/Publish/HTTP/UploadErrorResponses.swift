@@ -1,5 +1,6 @@
 internal import Archives
 internal import ControlAPI
+internal import LinuxPlatform
 internal import Releases
 internal import WebServer
 
@@ -28,6 +29,11 @@ enum UploadErrorResponses {
         switch error {
         case .importFailed(let reason): response(reason)
         case .empty: UploadResponse(.unprocessable, "The list is empty. \(PublishErrorMessage.nothingPublished)")
+        case .unreadable(let code):
+            UploadResponse(
+                .failed,
+                message(
+                    "\(SystemError(operation: "read the list", code: code)). \(PublishErrorMessage.nothingPublished)"))
         case .badLine(let number):
             UploadResponse(
                 .unprocessable,
