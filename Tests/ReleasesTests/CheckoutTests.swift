@@ -107,4 +107,22 @@ struct CheckoutTests {
             read("folder/index.html") == "1" && read("folder/live.js") == nil && read("folder/mine.html") == "welcome")
         #expect(outcome == FolderCheckout.Outcome(written: 1, removed: 1))
     }
+
+    @Test("a file that can't be deleted is an error")
+    func undeletable() throws {
+        let folder = directory.path + "/folder"
+        mkdir(folder, 0o755)
+        try write("a", to: "folder/page")
+        chmod(directory.path, 0o755)
+        chmod(folder + "/page", 0o644)
+        chmod(folder, 0o555)
+        defer { chmod(folder, 0o755) }
+        #expect(throws: CheckoutError("page", EACCES)) {
+            try System.unprivileged {
+                var checkout = try FolderCheckout(folder, isForced: false, packaged: Self.none)
+                try checkout.updateFile("page", base: object("a"), new: nil, file: nil)
+            }
+        }
+        #expect(read("folder/page") == "a")
+    }
 }

@@ -92,9 +92,7 @@ public struct FolderCheckout: ~Copyable {
         switch CheckoutAction(base: base, local: local, new: new, isForced: isForced || isPackaged) {
         case .skip: return
         case .conflict: outcome.recordConflict(path)
-        case .remove:
-            remove(components)
-            outcome.removed += 1
+        case .remove: try remove(components)
         case .write:
             guard let new, let file else { throw CheckoutError(path, EBADF) }
             try write(components, path, from: file, expecting: new)
@@ -106,8 +104,7 @@ public struct FolderCheckout: ~Copyable {
     public consuming func finish() throws(CheckoutError) -> Outcome {
         for name in packaged {
             guard case .file = OpenedEntry(name, in: root) else { continue }
-            remove([name])
-            outcome.removed += 1
+            try remove([name])
         }
         for (path, object) in deferredSymlinks {
             let fd = openat(root.fd, path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)
@@ -155,11 +152,13 @@ public struct FolderCheckout: ~Copyable {
         return directory
     }
 
-    /// Removes a file and any parent directories that become empty.
-    private borrowing func remove(_ components: [String]) {
-        for length in stride(from: components.count, to: 0, by: -1) {
-            let path = components.prefix(length).joined(separator: "/")
-            guard unlinkat(root.fd, path, length == components.count ? 0 : AT_REMOVEDIR) == 0 else { return }
+    /// Removes and counts a file, and removes any parent directories that become empty.
+    private mutating func remove(_ components: [String]) throws(CheckoutError) {
+        let path = components.joined(separator: "/")
+        guard unlinkat(root.fd, path, 0) == 0 || errno == ENOENT else { throw CheckoutError(path, errno) }
+        outcome.removed += 1
+        for length in stride(from: components.count - 1, to: 0, by: -1) {
+            guard unlinkat(root.fd, components.prefix(length).joined(separator: "/"), AT_REMOVEDIR) == 0 else { return }
         }
     }
 
