@@ -45,4 +45,15 @@ struct MetricsTests {
         for (bound, count) in expected { #expect(samples["\(name)_bucket{le=\"\(bound)\"}"] == Double(count)) }
         #expect(samples["\(name)_sum"] == 20.002201)
     }
+
+    @Test("a protocol switch counts as 1xx, not as a server error")
+    func switchingProtocols() {
+        let loop = EventLoopCounters()
+        loop.countResponse(101, bytes: 0, over: .http, isThisNode: false)
+        let counters = ServerCounters(loops: [loop])
+        #expect(counters.requests == 1)
+        let samples = Self.samples(counters.prometheusText)
+        #expect(samples["bramble_http_requests_total{class=\"1xx\"}"] == 1)
+        #expect(samples["bramble_http_requests_total{class=\"5xx\"}"] == 0)
+    }
 }

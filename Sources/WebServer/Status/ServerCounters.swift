@@ -2,6 +2,7 @@ internal import Synchronization
 
 /// The metrics of one event loop. Only that loop writes them; any thread may read them.
 final class EventLoopCounters: Sendable {
+    private let informational = Atomic<UInt64>(0)
     private let successes = Atomic<UInt64>(0)
     private let redirections = Atomic<UInt64>(0)
     private let clientErrors = Atomic<UInt64>(0)
@@ -22,6 +23,7 @@ final class EventLoopCounters: Sendable {
         if !isThisNode { statuses.count(status, over: httpProtocol) }
         self.bytes.add(UInt64(bytes), ordering: .relaxed)
         switch status / 100 {
+        case 1: informational.add(1, ordering: .relaxed)
         case 2: successes.add(1, ordering: .relaxed)
         case 3: redirections.add(1, ordering: .relaxed)
         case 4: clientErrors.add(1, ordering: .relaxed)
@@ -35,10 +37,11 @@ final class EventLoopCounters: Sendable {
     func countRefused() { refused.add(1, ordering: .relaxed) }
     func countTimeout() { timedOut.add(1, ordering: .relaxed) }
 
-    /// The number of responses per status class: 2xx, 3xx, 4xx, and all others.
+    /// The number of responses per status class: 1xx, 2xx, 3xx, 4xx, and all others.
     var responsesByClass: [UInt64] {
         [
-            successes.load(ordering: .relaxed), redirections.load(ordering: .relaxed),
+            informational.load(ordering: .relaxed), successes.load(ordering: .relaxed),
+            redirections.load(ordering: .relaxed),
             clientErrors.load(ordering: .relaxed), serverErrors.load(ordering: .relaxed),
         ]
     }
@@ -62,9 +65,9 @@ struct ServerCounters: Sendable {
     var prometheusText: String {
         var text = "# HELP bramble_http_requests_total Requests answered, by status class.\n"
         text += "# TYPE bramble_http_requests_total counter\n"
-        for index in 0..<4 {
+        for index in 0..<5 {
             let count = loops.reduce(0) { $0 + $1.responsesByClass[index] }
-            text += "bramble_http_requests_total{class=\"\(index + 2)xx\"} \(count)\n"
+            text += "bramble_http_requests_total{class=\"\(index + 1)xx\"} \(count)\n"
         }
         text += StatusCounters.prometheusText(loops.map(\.statuses))
         text += LatencyHistogram.prometheusText(loops.map(\.latencies))
