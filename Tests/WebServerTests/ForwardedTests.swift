@@ -70,4 +70,19 @@ struct ForwardedTests {
             entry.address == IPAddress("203.0.113.7") && entry.request == "GET /none?a HTTP/1.1" && entry.status == 404)
         #expect(entry.referrer == "http://b/" && entry.userAgent == "\"x" && entry.host == "a" && entry.bytes > 0)
     }
+
+    @Test("a request after an empty line is logged with its request line")
+    func logAfterEmptyLine() async throws {
+        let entries = Mutex<[AccessLogEntry]>([])
+        try await TestServer.with {
+            $0.accessLog = { entry in entries.withLock { $0.append(entry) } }
+        } _: { server async throws in
+            try await server.client(stranger: true) { client throws in
+                client.send("\r\nGET /none HTTP/1.1\r\nHost: a\r\n\r\n")
+                _ = try client.reply()
+            }
+        }
+        let requests = entries.withLock { $0.map(\.request) }
+        #expect(requests == ["GET /none HTTP/1.1"])
+    }
 }

@@ -44,7 +44,9 @@ extension EventLoopState {
     ) -> AccessLogEntry? {
         guard settings.accessLog != nil, !client.isThisNode else { return nil }
         let fields = HeaderLookup(head)
-        let line = bytes.text(0..<(bytes.firstIndex(of: UInt8(ascii: "\r"), in: 0..<head.length) ?? 0))
+        // The parser allows one empty line before the request line.
+        let start = head.length > 2 && bytes[0] == UInt8(ascii: "\r") ? 2 : 0
+        let line = bytes.text(start..<(bytes.firstIndex(of: UInt8(ascii: "\r"), in: start..<head.length) ?? start))
         var entry = AccessLogEntry(
             time: time(nil), address: client.forwardedAddress ?? client.address,
             request: isHTTP2 ? line.dropLast(3) + "2.0" : line, host: head.host.map { bytes.text($0) } ?? "", status: 0,
