@@ -101,14 +101,11 @@ final class UploadService: Service {
         if let length = request.contentLength, let freeBytes = Directory.freeBytes(in: store.path), length > freeBytes {
             return .reject(UploadErrorResponses.response(.store(.noSpace(path: store.path))))
         }
-        guard state.withLock({ $0.activeUploads < PublishSocketServer.maxSessions }) else {
-            return .reject(
-                UploadResponse(
-                    .unavailable, "Too many sites are being published right now. Try again in a minute.", retryAfter: 60
-                ))
-        }
+        guard state.withLock({ $0.activeUploads < PublishSocketServer.maxSessions }) else { return .reject(Self.busy) }
         return .accept { [self] body in
-            state.withLock { $0.activeUploads += 1 }
+            // The slot is taken only here, because the server may still reject an accepted upload. Another one may have
+            // taken the last slot since the check above.
+            guard takeUploadSlot() else { return body.reply(UploadErrorResponses.response(Self.busy, to: request)) }
             let session = UploadSession(
                 request: request, endpoint: endpoint, token: token, body: body, service: self, store: store,
                 publish: publish,
@@ -149,8 +146,19 @@ final class UploadService: Service {
         tokens.reduce(nil) { found, token in TokenSecret.constantTimeEquals(token.digest, digest) ? token : found }
     }
 
+    /// Counts a new upload; false if the limit is reached.
+    private func takeUploadSlot() -> Bool {
+        state.withLock { state in
+            guard state.activeUploads < PublishSocketServer.maxSessions else { return false }
+            state.activeUploads += 1
+            return true
+        }
+    }
+
     private func uploadDidFinish() { state.withLock { $0.activeUploads -= 1 } }
 
+    private static let busy = UploadResponse(
+        .unavailable, "Too many sites are being published right now. Try again in a minute.", retryAfter: 60)
     private static let notReady = UploadDecision.reject(
         UploadResponse(
             .unavailable, "This node isn't ready yet. Try again in a few seconds, or send your site to another node.",
