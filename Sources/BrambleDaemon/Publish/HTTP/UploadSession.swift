@@ -137,7 +137,12 @@ struct UploadSession {
             var watched = pollfd(fd: body.descriptor, events: Int16(POLLIN), revents: 0)
             guard poll(&watched, 1, 250) > 0 else { continue }
             let count = read(body.descriptor, &buffer, buffer.count)
-            remaining -= max(0, count)
+            if count < 0 {
+                let code = errno
+                if code == EINTR || code == EAGAIN { continue }
+                throw .rejected(UploadErrorResponses.response(ArchiveError.unreadable(code: code)), nil)
+            }
+            remaining -= count
             guard remaining > 0 else {
                 throw .rejected(
                     UploadResponse(
