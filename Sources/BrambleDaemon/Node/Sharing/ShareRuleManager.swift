@@ -154,7 +154,7 @@ private final class ShareRuleWorker {
             mailbox.post(.sharePlanApplied(desired.plan))
         } catch {
             logger.warning("only the leader answers at the floating addresses, for now: \(error)")
-            uninstall()
+            uninstall(attempted: desired.addresses)
             failed = (desired, MonotonicClock.now().advanced(by: Self.retryDelay))
             mailbox.post(.sharePlanApplied(nil))
         }
@@ -215,13 +215,15 @@ private final class ShareRuleWorker {
         nextCountAt = end.advanced(by: max(Self.minCountInterval, now.duration(to: end) * 20))
     }
 
-    /// Removes all installed rules and routes.
-    private func uninstall() {
-        guard let current else { return }
-        (self.current, installed) = (nil, nil)
+    /// Removes all installed rules and routes, and the routes that a failed installation may have added for `attempted`.
+    private func uninstall(attempted: [IPAddress] = []) {
+        guard current != nil || !attempted.isEmpty else { return }
+        let addresses = Set(current?.addresses ?? []).union(attempted)
+        let hasRules = installed != nil
+        (current, installed) = (nil, nil)
         do {
-            try filter?.run(ShareRules.removalCommands(port: port))
-            try routes?.remove(current.addresses)
+            if hasRules { try filter?.run(ShareRules.removalCommands(port: port)) }
+            try routes?.remove(addresses)
             try routes?.removeRules()
         } catch {
             logger.warning("\(error)")
