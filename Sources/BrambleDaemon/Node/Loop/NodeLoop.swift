@@ -91,8 +91,17 @@ final class NodeLoop {
             logger: setup.logger)
         watchdog = Watchdog(interval: Systemd.hasNotifySocket ? Systemd.watchdogInterval() : nil, at: now)
         interfaceCache.virtualMACs = setup.configuration.floating.usesVirtualMAC ? VirtualMACInterfaces.State() : nil
-        handover = Self.makeHandoverManager(setup)
-        sharing = LocalSharingState(setup)
+        let (handoverManager, sharingState) = (Self.makeHandoverManager(setup), LocalSharingState(setup))
+        handover = handoverManager
+        sharing = sharingState
+        // These two threads retain their managers, so they don't stop on deinitialization as the others do.
+        var isComplete = false
+        defer {
+            if !isComplete {
+                handoverManager?.post(.stop)
+                sharingState.ruleManager?.stop()
+            }
+        }
         conflictProbe = try? ConflictProbe(
             for: setup.nodeConfiguration.floatingAddresses.map(\.ip), of: node.keyRing, poller: poller,
             token: WakeSource.addressClaims.token)
@@ -115,6 +124,7 @@ final class NodeLoop {
             leftovers: Set(node.floatingAddresses.map(\.ip) + [setup.files.leasedAddress()].compactMap { $0 }),
             groups: gossip.groups, announcer: announcer, mailbox: setup.mailbox, logger: setup.logger)
         controlSocket = try ControlSocketHandler(setup)
+        isComplete = true
     }
 
     /// Runs until it is asked to stop.
