@@ -70,7 +70,11 @@ public final class UnixChannel: Sendable {
             case EINTR: continue
             case EAGAIN: try wait(for: POLLOUT, until: deadline)
             // Other connections of this user also have descriptors in flight.
-            case ETOOMANYREFS: usleep(Self.retryDelayMicroseconds)
+            case ETOOMANYREFS:
+                if let deadline, deadline <= MonotonicClock.now() {
+                    throw SystemError(operation: "talk to bramble", code: ETIMEDOUT)
+                }
+                usleep(Self.retryDelayMicroseconds)
             default: throw .fromErrno("send to bramble")
             }
         }
