@@ -36,8 +36,12 @@ public enum FileCredentials {
         }
     }
 
-    /// Whether the calling thread can switch to another user's credentials, which requires root.
-    public static var canImpersonate: Bool { geteuid() == 0 }
+    /// Whether this process can switch to another user's credentials. That requires root, and setgroups(2), which a
+    /// container or a user namespace may deny even to root.
+    public static let canImpersonate: Bool = {
+        var current = bramble_file_rights()
+        return geteuid() == 0 && bramble_get_file_rights(&current) == 0 && bramble_set_file_rights(&current) == 0
+    }()
 
     /// Runs `body` with the file credentials of `user`, without CAP_DAC_OVERRIDE and CAP_DAC_READ_SEARCH even for root.
     ///
@@ -54,7 +58,8 @@ public enum FileCredentials {
         }
         bramble_without_override(&credentials)
         defer { _ = bramble_set_file_rights(&saved) }
-        _ = bramble_set_file_rights(&credentials)
+        // A failed switch may have been applied in part.
+        if bramble_set_file_rights(&credentials) != 0 { _ = bramble_set_file_rights(&saved) }
         return body()
     }
 }
