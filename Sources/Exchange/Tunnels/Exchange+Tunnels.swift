@@ -109,7 +109,10 @@ private final class TunnelClientHandler: ChannelInboundHandler, RemovableChannel
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         var bytes = unwrapInboundIn(data)
         switch bytes.readInteger(as: UInt8.self).flatMap(TunnelStatus.init) {
-        case .open: finish(.success(context.channel), context.channel)
+        case .open:
+            // The caller adds its handlers when the promise completes, so they receive the app's first bytes.
+            finish(.success(context.channel), context.channel)
+            if bytes.readableBytes > 0 { context.fireChannelRead(NIOAny(bytes)) }
         case .refused: finish(.failure(TunnelError.refused), context.channel)
         case .timedOut: finish(.failure(TunnelError.timedOut), context.channel)
         case .unknownApp, nil: finish(.failure(TunnelError.unreachable), context.channel)
