@@ -35,7 +35,7 @@ public struct ShareAnnouncement: Hashable, Sendable {
     /// An order-independent hash (FNV-1a) that is equal for nodes that serve the same addresses and ports.
     public static func hashEndpoints(of addresses: [IPAddress], ports: [UInt16]) -> UInt32 {
         let parts = addresses.map(\.bytes) + ports.map { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
-        return parts.reduce(0) { $0 &+ $1.reduce(UInt32(0x811C_9DC5)) { ($0 ^ UInt32($1)) &* 0x0100_0193 } }
+        return parts.reduce(0) { $0 &+ FNV1a.hash32($1) }
     }
 
     /// The announcement in its wire format.

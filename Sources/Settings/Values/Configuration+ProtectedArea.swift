@@ -1,3 +1,5 @@
+internal import Wire
+
 extension Configuration {
     /// Reads each `[[protect]]`.
     mutating func readProtectedAreas(_ reader: inout SettingReader) {
@@ -34,7 +36,7 @@ extension Configuration {
         }
         // FNV-1a. 0 is reserved for "none".
         let text = areas.sorted().joined(separator: "\n").utf8
-        return max(1, text.reduce(0x811C_9DC5) { ($0 ^ UInt32($1)) &* 0x0100_0193 })
+        return max(1, FNV1a.hash32(text))
     }
 }
 

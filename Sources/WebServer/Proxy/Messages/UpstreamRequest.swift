@@ -166,6 +166,6 @@ struct UpstreamRequest {
 
     /// The FNV-1a hash of an address.
     private static func addressHash(_ address: IPAddress?) -> UInt64 {
-        (address?.bytes ?? []).reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
+        FNV1a.hash64(address?.bytes ?? [])
     }
 }
