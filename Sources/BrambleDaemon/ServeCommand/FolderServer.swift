@@ -76,7 +76,7 @@ public struct FolderServer: Sendable {
 
     /// Serves until a termination signal such as Ctrl-C arrives, then removes its temporary files.
     public func run(_ onEvent: @escaping @Sendable (Event) -> Void) async throws {
-        let temporary = try TemporaryFolder("bramble-serve")
+        let temporary = try TemporaryFolder(forProcess: "bramble-serve")
         defer { temporary.remove() }
         let logger = Logger(label: "serve") { _ in SwiftLogNoOpLogHandler() }
         let store = try ObjectStore(directory: temporary.path)

@@ -13,14 +13,14 @@ public struct AppPackage: Sendable {
         public let description: String
     }
 
-    private let scratch: ScratchDirectory
+    private let scratch: TemporaryFolder
 
     /// The directory to publish, which contains the archive.
     public var folder: String { scratch.filePath("package") }
 
     /// Creates an empty package in a temporary directory.
     public init() throws(Failure) {
-        do throws(SystemError) { scratch = try ScratchDirectory() } catch { throw Failure(description: "\(error)") }
+        do throws(SystemError) { scratch = try TemporaryFolder() } catch { throw Failure(description: "\(error)") }
         for path in [folder, scratch.filePath("unpacked")] { mkdir(path, 0o755) }
     }
 

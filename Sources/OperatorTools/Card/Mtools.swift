@@ -4,7 +4,7 @@ internal import Settings
 
 /// Runs mtools programs on one FAT partition, with a scratch directory for the files copied in and out.
 final class Mtools {
-    private let scratch: ScratchDirectory
+    private let scratch: TemporaryFolder
     /// The partition's offset on the disk, in bytes.
     private let offset: UInt64
 
@@ -13,7 +13,7 @@ final class Mtools {
 
     init(disk: String, offset: UInt64) throws(FileEditError) {
         do throws(SystemError) {
-            scratch = try ScratchDirectory()
+            scratch = try TemporaryFolder()
         } catch {
             throw FileEditError("can't \(error.operation): \(error.reason).")
         }
