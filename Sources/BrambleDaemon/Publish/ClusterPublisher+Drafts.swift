@@ -1,5 +1,4 @@
 internal import ControlAPI
-internal import Glibc
 internal import LinuxPlatform
 internal import NodeCore
 internal import Publishing
@@ -27,25 +26,26 @@ extension ClusterPublisher {
             })
         let timeout = Self.draftStallTimeout + release.maxTransferDuration
         var (nodes, lastProgressAt) = (0, MonotonicClock.now())
-        while true {
-            usleep(UInt32(Self.pollInterval.wholeNanoseconds / 1000))
+        return waitForOutcome(reportProgress: reportProgress) {
             guard let draft = result.value, let node = daemonState.snapshot.node else {
-                guard reportProgress(.staged(nodes: 1, of: 1)) else { return .rejected(Self.clientGoneMessage) }
-                continue
+                return .waiting(.staged(nodes: 1, of: 1))
             }
             guard let key = draft.draftKey else {
-                return .rejected(
+                let reason =
                     "This is the same site as release \(draft.edition), so there's no draft of it. To publish it again, run "
-                        + "`bramble rollback\(draft.commandArguments)`.")
+                    + "`bramble rollback\(draft.commandArguments)`."
+                return .finished(nil, .rejected(reason))
             }
             let (now, all) = (MonotonicClock.now(), node.site.nodes.count)
             let holders = node.site.nodes.count { $0.holds(id) }
             if holders != nodes { (nodes, lastProgressAt) = (holders, now) }
-            guard reportProgress(.staged(nodes: nodes, of: all)) else { return .rejected(Self.clientGoneMessage) }
-            guard nodes == all && nodes > 0 || lastProgressAt.advanced(by: timeout) <= now else { continue }
-            return .draft(
-                id, at: "\(SiteURL.make(daemonState.snapshot, port: httpPort))/.bramble/draft/\(key)", nodes: nodes,
-                missing: LaggingNodes.list(lacking: id, in: node))
+            let progress = PublishProgress.staged(nodes: nodes, of: all)
+            guard nodes == all && nodes > 0 || lastProgressAt.advanced(by: timeout) <= now else {
+                return .waiting(progress)
+            }
+            let url = "\(SiteURL.make(daemonState.snapshot, port: httpPort))/.bramble/draft/\(key)"
+            return .finished(
+                progress, .draft(id, at: url, nodes: nodes, missing: LaggingNodes.list(lacking: id, in: node)))
         }
     }
 }

@@ -1,5 +1,4 @@
 internal import ControlAPI
-internal import Glibc
 internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
@@ -79,30 +78,27 @@ extension ClusterPublisher {
         mailbox.post(.updateSite { $0.startRollout(release, at: $1) })
         let deadline = MonotonicClock.now().advanced(
             by: Self.hostActivationTimeout + release.maxTransferDuration)
-        while true {
-            usleep(UInt32(Self.pollInterval.wholeNanoseconds / 1000))
-            guard let node = daemonState.snapshot.node else { continue }
+        return waitForOutcome(reportProgress: reportProgress) {
+            guard let node = daemonState.snapshot.node else { return .waiting(nil) }
             let (site, nodes) = (node.site, node.site.replicaCount(of: id))
-            guard reportProgress(.staged(nodes: nodes, of: site.nodes.count)) else {
-                return .rejected(Self.clientGoneMessage)
-            }
+            let progress = PublishProgress.staged(nodes: nodes, of: site.nodes.count)
             let current = site.hosts.first { $0.site == release.site }?.current?.edition
             if let current, current.number > previous?.number ?? 0 {
                 guard current.release == id else {
-                    return .rejected(
+                    let reason =
                         "Release \(current) was published meanwhile, and is the one that goes live. To publish yours all the same, run "
-                            + "the command again.")
+                        + "the command again."
+                    return .finished(progress, .rejected(reason))
                 }
-                return .published(
-                    number: current.number, release: id, nodes: nodes, missing: LaggingNodes.list(lacking: id, in: node)
-                )
+                let missing = LaggingNodes.list(lacking: id, in: node)
+                return .finished(
+                    progress, .published(number: current.number, release: id, nodes: nodes, missing: missing))
             }
-            guard MonotonicClock.now() < deadline else {
-                let missing = LaggingNodes.list(lacking: id, in: node).joined(separator: "; ")
-                return .rejected(
-                    "The site isn't live yet, because it's not on \(missing). The nodes carry on: `bramble sites` shows the result."
-                )
-            }
+            if MonotonicClock.now() < deadline { return .waiting(progress) }
+            let missing = LaggingNodes.list(lacking: id, in: node).joined(separator: "; ")
+            let reason =
+                "The site isn't live yet, because it's not on \(missing). The nodes carry on: `bramble sites` shows the result."
+            return .finished(progress, .rejected(reason))
         }
     }
 }

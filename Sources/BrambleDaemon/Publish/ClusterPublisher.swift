@@ -18,7 +18,7 @@ struct ClusterPublisher: Sendable {
     let httpPort: UInt16
 
     /// The interval at which a release's progress is polled.
-    static let pollInterval = Duration.milliseconds(50)
+    private static let pollInterval = Duration.milliseconds(50)
     /// How long `publish` waits for slow nodes once the release is live, and before it gives up on a release that is no
     /// longer the target.
     private static let gracePeriod = Duration.seconds(3)
@@ -125,41 +125,57 @@ struct ClusterPublisher: Sendable {
                 return actions
             })
         var (liveSince, supersededSince): (Instant?, Instant?)
-        while true {
-            usleep(UInt32(Self.pollInterval.wholeNanoseconds / 1000))
+        return waitForOutcome(reportProgress: reportProgress) {
             guard let edition = result.value?.edition, let node = daemonState.snapshot.node else {
                 // The node thread may have stopped before it received the release.
-                guard reportProgress(.staged(nodes: 1, of: 1)) else { return .rejected(Self.clientGoneMessage) }
-                continue
+                return .waiting(.staged(nodes: 1, of: 1))
             }
             let site = node.site
             let now = MonotonicClock.now()
             let all = site.nodes.count
-            let isLive = site.served == edition
-            guard
-                reportProgress(
-                    isLive ? .live(nodes: site.liveCount, of: all) : .staged(nodes: site.readyCount, of: all))
-            else {
-                return .rejected(Self.clientGoneMessage)
-            }
-            if isLive {
+            if site.served == edition {
+                let progress = PublishProgress.live(nodes: site.liveCount, of: all)
                 let since = liveSince ?? now
                 liveSince = since
-                guard site.liveCount == all || since.advanced(by: Self.gracePeriod) <= now else { continue }
-                return .published(
-                    number: edition.number, release: edition.release, nodes: site.liveCount,
-                    missing: LaggingNodes.list(notServing: edition, in: node))
+                guard site.liveCount == all || since.advanced(by: Self.gracePeriod) <= now else {
+                    return .waiting(progress)
+                }
+                let missing = LaggingNodes.list(notServing: edition, in: node)
+                return .finished(
+                    progress,
+                    .published(
+                        number: edition.number, release: edition.release, nodes: site.liveCount, missing: missing))
             }
+            let progress = PublishProgress.staged(nodes: site.readyCount, of: all)
             // The snapshot may be slightly stale, so allow a grace period.
             supersededSince = site.target?.edition == edition ? nil : supersededSince ?? now
             if let supersededSince, supersededSince.advanced(by: Self.gracePeriod) <= now {
-                return .rejected(Self.failureReason(for: edition, in: site))
+                return .finished(progress, .rejected(Self.failureReason(for: edition, in: site)))
             }
-            if let problem = site.nodes.first(where: { $0.node == edition.publisher })?.problem {
-                return PublishOutcome.rejected(
-                    "This node can't serve release \(edition): \(problem.text). It keeps trying.",
-                    fault: problem == .noSpace ? .noSpace : .storage)
+            guard let problem = site.nodes.first(where: { $0.node == edition.publisher })?.problem else {
+                return .waiting(progress)
             }
+            let reason = "This node can't serve release \(edition): \(problem.text). It keeps trying."
+            return .finished(progress, .rejected(reason, fault: problem == .noSpace ? .noSpace : .storage))
+        }
+    }
+
+    /// The state of a release at one poll, with the progress to report to the client, if any.
+    enum PollResult {
+        case waiting(PublishProgress?)
+        case finished(PublishProgress?, PublishOutcome)
+    }
+
+    /// Calls `poll` periodically and reports its progress, until it has an outcome or the client has disconnected.
+    func waitForOutcome(reportProgress: (PublishProgress) -> Bool, poll: () -> PollResult) -> PublishOutcome {
+        while true {
+            usleep(UInt32(Self.pollInterval.wholeNanoseconds / 1000))
+            let result = poll()
+            switch result {
+            case .waiting(let progress), .finished(let progress, _):
+                if let progress, !reportProgress(progress) { return .rejected(Self.clientGoneMessage) }
+            }
+            if case .finished(_, let outcome) = result { return outcome }
         }
     }
 
