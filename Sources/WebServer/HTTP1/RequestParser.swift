@@ -1,3 +1,8 @@
+// The server doesn't use NIOHTTP1 because of the cost of its pipeline: the outbound handler chain, the response encoder
+// and NIOAny casts. Its parser is not the bottleneck. In a prototype on x86-64, a single handler that reads ByteBuffers
+// and writes precomputed response heads served about 1.6 times as many requests per second for small files. That
+// handler needs a parser that works outside the pipeline.
+
 /// The size limits for a request head.
 struct RequestLimits: Sendable {
     /// The maximum length of the request line in bytes; exceeding it results in 414.
