@@ -50,19 +50,22 @@ let layers: [Target] = [
         dependencies: [
             "ControlAPI", "Settings", "WebServer", "Certificates", "Exchange", "LinuxPlatform", "NodeCore",
             "Publishing", "Membership",
-            "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Wire", logging, lifecycle, signals,
+            "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Wire", logging, lifecycle, signals,
         ],
         swiftSettings: strict),
     .target(
         name: "OperatorTools",
         dependencies: [
             "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore", "Publishing", "Membership",
-            "DHCP", "Archives", "Releases", "Balancing", "Wire", crypto,
+            "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Wire", crypto,
         ],
         swiftSettings: strict),
     .target(
         name: "ControlAPI",
-        dependencies: ["Settings", "LinuxPlatform", "NodeCore", "Publishing", "Archives", "Releases", "Wire", crypto],
+        dependencies: [
+            "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Archives", "Releases", "ClusterState", "Wire",
+            crypto,
+        ],
         swiftSettings: strict),
     .target(
         name: "Settings",
@@ -80,7 +83,7 @@ let layers: [Target] = [
         swiftSettings: simulated),
     .target(
         name: "Certificates",
-        dependencies: ["Publishing", "Wire", crypto, x509, httpClient, nioCore, nioPosix, nioHTTP1, nioSSL],
+        dependencies: ["ClusterState", "Wire", crypto, x509, httpClient, nioCore, nioPosix, nioHTTP1, nioSSL],
         swiftSettings: strict),
     .target(
         name: "Exchange",
@@ -92,9 +95,9 @@ let layers: [Target] = [
         swiftSettings: strict),
     .target(
         name: "NodeCore",
-        dependencies: ["Publishing", "Membership", "VRRP", "DHCP", "Releases", "Balancing", "Wire"],
+        dependencies: ["Publishing", "Membership", "VRRP", "DHCP", "Releases", "Balancing", "ClusterState", "Wire"],
         swiftSettings: simulated),
-    .target(name: "Publishing", dependencies: ["Releases", "Wire"], swiftSettings: simulated),
+    .target(name: "Publishing", dependencies: ["Releases", "ClusterState", "Wire"], swiftSettings: simulated),
     .target(name: "Membership", dependencies: ["Wire"], swiftSettings: simulated),
     .target(name: "VRRP", dependencies: ["Wire"], swiftSettings: simulated),
     .target(name: "DHCP", dependencies: ["Wire"], swiftSettings: simulated),
@@ -103,7 +106,8 @@ let layers: [Target] = [
         name: "Releases", dependencies: ["SiteRules", "Wire", "CLinux", "CCompression", crypto],
         swiftSettings: simulated),
     .target(name: "SiteRules", dependencies: ["Wire"], swiftSettings: simulated),
-    .target(name: "Balancing", dependencies: ["Wire"], swiftSettings: simulated),
+    .target(name: "Balancing", dependencies: ["ClusterState", "Wire"], swiftSettings: simulated),
+    .target(name: "ClusterState", dependencies: ["Wire"], swiftSettings: simulated),
     .target(name: "Wire", dependencies: [crypto], swiftSettings: simulated),
     .systemLibrary(name: "CGpiod", pkgConfig: "libgpiod", providers: [.apt(["libgpiod-dev"])]),
     .systemLibrary(name: "CSystemd", pkgConfig: "libsystemd", providers: [.apt(["libsystemd-dev"])]),
@@ -124,16 +128,21 @@ let tests: [Target] = [
         swiftSettings: tested),
     .testTarget(name: "ArchivesTests", dependencies: ["Archives", "Releases", "Wire"], swiftSettings: tested),
     .testTarget(name: "BalancingTests", dependencies: ["Balancing", "Wire"], swiftSettings: tested),
-    .testTarget(name: "PublishingTests", dependencies: ["Publishing", "Releases", "Wire"], swiftSettings: tested),
+    .testTarget(
+        name: "PublishingTests", dependencies: ["Publishing", "Releases", "ClusterState", "Wire"], swiftSettings: tested
+    ),
+    .testTarget(name: "ClusterStateTests", dependencies: ["ClusterState", "Wire"], swiftSettings: tested),
     .testTarget(name: "MembershipTests", dependencies: ["Membership", "Wire"], swiftSettings: tested),
     .testTarget(
-        name: "CertificatesTests", dependencies: ["Certificates", "Publishing", "Wire", crypto, x509],
+        name: "CertificatesTests", dependencies: ["Certificates", "ClusterState", "Wire", crypto, x509],
         swiftSettings: tested),
     .testTarget(name: "SiteRulesTests", dependencies: ["SiteRules"], swiftSettings: tested),
     .testTarget(name: "ReleasesTests", dependencies: ["Releases", "Wire"], swiftSettings: tested),
     .testTarget(
         name: "NodeCoreTests",
-        dependencies: ["NodeCore", "Publishing", "Membership", "VRRP", "DHCP", "Releases", "Balancing", "Wire"],
+        dependencies: [
+            "NodeCore", "Publishing", "Membership", "VRRP", "DHCP", "Releases", "Balancing", "ClusterState", "Wire",
+        ],
         swiftSettings: tested),
     .testTarget(name: "LinuxPlatformTests", dependencies: ["LinuxPlatform", "Wire"], swiftSettings: tested),
     .testTarget(
@@ -152,7 +161,7 @@ let tests: [Target] = [
         name: "OperatorToolsTests",
         dependencies: [
             "TestSupport", "OperatorTools", "ControlAPI", "Settings", "Certificates", "Exchange", "LinuxPlatform",
-            "NodeCore", "Publishing", "DHCP", "Releases", "Wire",
+            "NodeCore", "Publishing", "DHCP", "Releases", "ClusterState", "Wire",
         ],
         exclude: ["Status/Snapshots"], swiftSettings: tested),
     .testTarget(
@@ -168,7 +177,10 @@ let tests: [Target] = [
         swiftSettings: tested),
     .testTarget(
         name: "Simulation",
-        dependencies: ["Simulator", "NodeCore", "Balancing", "Publishing", "Membership", "VRRP", "Releases", "Wire"],
+        dependencies: [
+            "Simulator", "NodeCore", "ClusterState", "Balancing", "Publishing", "Membership", "VRRP", "Releases",
+            "Wire",
+        ],
         exclude: ["Simulator", "Command"], swiftSettings: simulated),
     .testTarget(name: "Conformance", dependencies: ["VRRP", "Wire"], swiftSettings: tested),
 ]
@@ -190,7 +202,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
-    "SiteRules", "Certificates",
+    "SiteRules", "Certificates", "ClusterState",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Wire", nioCore, nioHTTP1, hpack,
     .product(name: "NIOEmbedded", package: "swift-nio"),

@@ -1,3 +1,4 @@
+internal import ClusterState
 public import Wire
 
 /// Cluster-wide proxy statistics for the last seconds and the last hour.
@@ -42,12 +43,17 @@ public struct AppStatistics: Sendable {
         public var rate: Double { Double(recent[.requests]) / Double(SlidingWindow.recent.seconds) }
     }
 
+    private struct PeerUpstream: Hashable {
+        let reporter: NodeID
+        let key: UpstreamKey
+    }
+
     /// The totals as of the last update, for each upstream, each request queue and each app as a whole.
     public private(set) var totals: [UpstreamKey: Total] = [:]
     private var windows: [UpstreamKey: (recent: SlidingWindow, hour: SlidingWindow)] = [:]
     private var histories: [UpstreamKey: PeakAndOutageHistory] = [:]
-    /// The latest traffic report from each other node, and when it arrived.
-    private var peerTraffic: [NodeID: [UpstreamKey: (traffic: UpstreamTraffic, at: Instant)]] = [:]
+    /// The latest traffic that each other node has reported for each upstream.
+    private var peerTraffic = ExpiringStates<PeerUpstream, UpstreamTraffic>(lifetime: Self.reportLifetime.hour)
     private var lastBroadcast: Instant?
     private var wasBusy = false
 
@@ -57,7 +63,7 @@ public struct AppStatistics: Sendable {
     private static let idleBroadcastInterval = Duration.seconds(5)
     /// How long each part of a peer's report stays valid without a newer one, since the peer may have died.
     private static let reportLifetime = (
-        underWay: Duration.seconds(4), recent: Duration.seconds(10), hour: Duration.seconds(3600)
+        inFlight: Duration.seconds(4), recent: Duration.seconds(10), hour: Duration.seconds(3600)
     )
 
     /// Creates empty statistics.
@@ -66,7 +72,7 @@ public struct AppStatistics: Sendable {
     /// Stores traffic that another node has reported. A report may span several messages.
     public mutating func receive(_ traffic: [UpstreamTraffic], from node: NodeID, at now: Instant) {
         for entry in traffic where windows[entry.key] != nil {
-            peerTraffic[node, default: [:]][entry.key] = (entry, now)
+            peerTraffic.update(entry, for: PeerUpstream(reporter: node, key: entry.key), at: now)
         }
     }
 
@@ -94,10 +100,10 @@ public struct AppStatistics: Sendable {
 
     /// Drops expired peer reports, and returns the parts of the others that are still valid.
     private mutating func validPeerTraffic(at now: Instant) -> [UpstreamTraffic] {
-        peerTraffic = peerTraffic.mapValues { $0.filter { now < $0.value.at.advanced(by: Self.reportLifetime.hour) } }
-        return peerTraffic.values.flatMap(\.values).map { traffic, at in
+        peerTraffic.removeExpired(at: now)
+        return peerTraffic.all.map { traffic, at in
             var traffic = traffic
-            if at.advanced(by: Self.reportLifetime.underWay) <= now { (traffic.inFlight, traffic.peak) = (0, 0) }
+            if at.advanced(by: Self.reportLifetime.inFlight) <= now { (traffic.inFlight, traffic.peak) = (0, 0) }
             if at.advanced(by: Self.reportLifetime.recent) <= now { traffic.recent = UpstreamMetrics() }
             return traffic
         }

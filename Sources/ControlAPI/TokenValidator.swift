@@ -1,4 +1,4 @@
-internal import Publishing
+internal import ClusterState
 internal import Settings
 
 /// Validates the token fields of a control request.

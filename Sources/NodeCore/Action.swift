@@ -100,8 +100,6 @@ public enum Action: Sendable {
     case recordTraffic([UpstreamTraffic], of: NodeID)
     /// Replace the list of app programs that a node runs.
     case recordPrograms([ProgramReport], of: NodeID)
-    /// Drain (true) or resume (false) the named app on this node.
-    case setAppDraining(String, Bool)
     /// Replace the list of floating addresses.
     case setFloatingAddresses([FloatingAddress])
     /// Show this signal on the status lights.

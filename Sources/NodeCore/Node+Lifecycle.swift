@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Membership
 internal import Publishing
 internal import VRRP
@@ -29,17 +30,20 @@ extension Node {
     /// Whether the node has stopped and ignores further events.
     public var isStopped: Bool { lifecycle.isStopped }
 
+    private var drainRecord: NodeDrain? { site.records[.drain(of: session.node)] }
+
     /// How long a starting node waits for the shared records before it runs for Active anyway.
     private static let recordSyncTimeout = Duration.seconds(1)
 
     /// Drains or resumes this node.
     public mutating func setDraining(_ draining: Bool, at now: Instant) -> [Action] {
         // A node that was never drained has no record, and resuming it creates none.
-        guard !isStopped, draining || isDraining || site.isDrained(session.node) != nil else { return [] }
+        guard !isStopped, draining || isDraining || drainRecord != nil else { return [] }
         var actions: [Action] = []
         // This order makes the daemon store its local drain flag before the shared record: see `restoreDraining`.
         changeDraining(to: draining, at: now, into: &actions)
-        perform(site.setDrained(draining, session.node, at: now), into: &actions)
+        let key = RecordKey.drain(of: session.node)
+        perform(site.updateRecords(at: now) { $0.write(NodeDrain(isDrained: draining), to: key) }, into: &actions)
         reconcile(at: now, into: &actions)
         return actions
     }
@@ -49,7 +53,7 @@ extension Node {
     /// If the flag and the shared records disagree, the flag is newer: an earlier version without shared records wrote
     /// it.
     public mutating func restoreDraining(_ draining: Bool, at now: Instant) -> [Action] {
-        guard site.isDrained(session.node) == nil else { return setDraining(draining, at: now) }
+        guard drainRecord == nil else { return setDraining(draining, at: now) }
         guard !isStopped, draining != isDraining else { return [] }
         var actions: [Action] = []
         changeDraining(to: draining, at: now, into: &actions)
@@ -59,7 +63,7 @@ extension Node {
 
     /// Applies this node's drain state from the shared records, if it has changed.
     mutating func applyDrainRecord(at now: Instant, into actions: inout [Action]) {
-        guard let draining = site.isDrained(session.node) else { return }
+        guard let draining = drainRecord?.isDrained else { return }
         changeDraining(to: draining, at: now, into: &actions)
     }
 
@@ -86,13 +90,13 @@ extension Node {
     /// in that member's gossip.
     public mutating func setDraining(
         _ draining: Bool, of node: NodeID, at now: Instant
-    ) -> (hearing: DrainDelivery, actions: [Action]) {
+    ) -> (delivery: DrainDelivery, actions: [Action]) {
         guard node != session.node else { return (.immediate, setDraining(draining, at: now)) }
         guard let member = membership.members.first(where: { $0.id == node }) else { return (.undeliverable, []) }
         guard member.info.replicatesSite else {
             return sendCommand(.setDraining(node, draining), to: node).map { (.immediate, $0) } ?? (.undeliverable, [])
         }
-        let actions = updateSite(at: now) { $0.setDrained(draining, node, at: now) }
+        let actions = updateRecords(at: now) { $0.write(NodeDrain(isDrained: draining), to: .drain(of: node)) }
         return (member.state.isPresent ? .immediate : .deferred, actions)
     }
 
@@ -105,7 +109,7 @@ extension Node {
     /// was off.
     mutating func updateSyncState(at now: Instant) {
         guard !lifecycle.hasSynced, now >= startupDelayEndsAt else { return }
-        lifecycle.hasSynced = !isAwaitingPeerStatus(at: now) && !site.hasUnsyncedPeers || now >= syncDeadline
+        lifecycle.hasSynced = !isAwaitingPeerStatus(at: now) && !site.replica.hasUnsyncedPeers || now >= syncDeadline
     }
 
     // MARK: - Shutdown

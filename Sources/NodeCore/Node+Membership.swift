@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Membership
 internal import Publishing
 internal import VRRP
@@ -30,7 +31,9 @@ extension Node {
             case .send(let payload, let address): send(payload, to: .address(address), into: &actions)
             case .broadcast(let payload): send(payload, to: .broadcast, into: &actions)
             case .changed(let member, let before):
-                if member.info.isForgotten { perform(site.removeDrainRecord(of: member.id, at: now), into: &actions) }
+                if member.info.isForgotten {
+                    perform(site.updateRecords(at: now) { $0.removeDrains(of: member.id) }, into: &actions)
+                }
                 guard member.id != session.node, member.state != before else { continue }
                 // Stop using a peer's upstreams as soon as it is suspect: clients cannot wait for confirmation.
                 if member.state != .alive { removeUpstreams(of: member.id, into: &actions) }
@@ -88,6 +91,7 @@ extension Node {
         info.keys = keys.summary
         info.answersTCPProbes = true
         info.replicatesSite = true
+        info.readsAppDrainRecords = true
         info.protectedPathsHash = privatePagesFingerprint
         info.cannotFetchReleases = siteNotifications.areReleaseSourcesUnreachable
         siteNotifications.lastGossipedOpen = siteAccess == .open
@@ -129,7 +133,8 @@ extension Node {
             case .identifyAck(session.node, let number, let hasLights):
                 identifyTracker.recordResponse(number, from: sender.node, hasLights: hasLights)
             case .setDraining(session.node, let draining): actions += setDraining(draining, at: now)
-            case .setAppDraining(session.node, let app, let draining): actions.append(.setAppDraining(app, draining))
+            case .setAppDraining(session.node, let app, let draining):
+                actions += setAppDraining(draining, of: app, on: session.node, at: now).actions
             case .identify, .stopIdentify, .identifyAck, .setDraining, .setAppDraining:
                 ignored.increment("command for another node")
             }

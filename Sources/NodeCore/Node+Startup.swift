@@ -49,6 +49,7 @@ extension Node {
         info.keys = keys.summary
         info.answersTCPProbes = true
         info.replicatesSite = true
+        info.readsAppDrainRecords = true
         privatePagesFingerprint = configuration.privatePagesFingerprint
         info.protectedPathsHash = privatePagesFingerprint
         site = SiteReplication(

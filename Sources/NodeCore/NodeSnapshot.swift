@@ -1,3 +1,4 @@
+public import ClusterState
 public import Membership
 public import Publishing
 public import VRRP
@@ -110,6 +111,10 @@ public struct NodeSnapshot: Sendable {
     public let pairing: PairingStatus?
     /// The site replication status of this node and its peers.
     public let site: SiteReport
+    /// The shared records.
+    public let records: SharedRecords
+    /// Whether a live peer's records differ or are not known yet. A token may have been revoked there.
+    public let hasUnsyncedPeers: Bool
     /// How many datagrams were dropped, by reason.
     public let drops: DropCounts
     /// How many messages were ignored, by reason.
@@ -133,7 +138,9 @@ extension Node {
             health: health,
             siteAccess: siteAccess ?? .awaitingPeers, isDraining: isDraining,
             drainedAbsentMembers: Set(
-                membership.members.lazy.filter { !$0.state.isPresent && site.isDrained($0.id) == true }.map(\.id)),
+                membership.members.lazy.filter {
+                    !$0.state.isPresent && site.records[.drain(of: $0.id)]?.isDrained == true
+                }.map(\.id)),
             signal: currentSignal ?? .starting,
             members: membership.members,
             floatingAddresses: routers.flatMap { router in
@@ -153,7 +160,8 @@ extension Node {
                 }
             },
             sharing: shareStatus, lease: leaseStatus, problems: problemReports, pairing: pairingStatus,
-            site: site.report, drops: link.drops,
+            site: site.report, records: site.records, hasUnsyncedPeers: site.replica.hasUnsyncedPeers,
+            drops: link.drops,
             ignored: ignored,
             localHealth: membership.localHealthScore)
     }

@@ -1,6 +1,6 @@
+import ClusterState
 import Crypto
 import FoundationEssentials
-import Publishing
 import Synchronization
 import SwiftASN1
 import Testing

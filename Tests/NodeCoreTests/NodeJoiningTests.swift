@@ -1,3 +1,4 @@
+import ClusterState
 import Membership
 import NodeCore
 import Testing

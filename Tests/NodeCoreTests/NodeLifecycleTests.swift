@@ -1,4 +1,4 @@
-import Publishing
+import ClusterState
 import Testing
 import Wire
 
@@ -38,7 +38,7 @@ struct NodeLifecycleTests {
     func laterWord(_ draining: Bool) {
         let bench = started(kept: kept(after: !draining), wasDraining: draining)
         #expect(bench.snapshot.isDraining == draining)
-        #expect(bench.node.site.isDrained(Self.here) == draining)
+        #expect(bench.node.records[.drain(of: Self.here)]?.isDrained == draining)
     }
 
     @Test("the disk is to have the node's own word before the record that says the same")

@@ -1,4 +1,4 @@
-import Publishing
+import ClusterState
 import Testing
 import Wire
 
@@ -11,31 +11,29 @@ struct RenewalScheduleTests {
 
     /// What the nodes share, and what one of them makes of it.
     private struct Cluster {
-        var site = SiteReplication(
-            Session(node: NodeID(high: 1, low: 1), bootCounter: 1, salt: 1), keyFingerprints: [7], persisted: nil,
-            active: nil)
+        var replica = RecordReplica(node: NodeID(high: 1, low: 1), keyFingerprint: 7)
         var care = RenewalSchedule()
         var wish = RenewalScheduleTests.wish
 
         mutating func share(account: String) {
-            _ = site.replicate(Issuance.Account(directoryURL: wish.directoryURL, key: [1], url: account), at: .zero)
+            replica.write(Issuance.Account(directoryURL: wish.directoryURL, key: [1], url: account), to: .acmeAccount)
         }
 
         mutating func share(order: String) {
-            _ = site.replicate(
-                Issuance.Order(spec: wish, url: order, key: [1], tokens: ["t"], thumbprint: "p"), at: .zero)
+            replica.write(
+                Issuance.Order(spec: wish, url: order, key: [1], tokens: ["t"], thumbprint: "p"), to: .acmeOrder)
         }
 
         mutating func share(_ history: IssuanceHistory, certificate: Range<Int64>?) {
             let issued = certificate.map { Issuance.IssuedCertificate(spec: wish, validity: $0, chain: [1], key: [1]) }
-            _ = site.replicate(history, issued, endsOrder: true, at: .zero)
+            replica.recordAttempt(history, issued: issued, endsOrder: true)
         }
 
         mutating func step(
             _ second: Int, time: Int64? = 1000, turn: Int? = 0, isSpread: Bool = true
         ) -> RenewalSchedule.Step? {
             care.advance(
-                site.report.issuance, for: wish, rank: turn, isReplicated: isSpread, time: time,
+                replica.records.issuance, for: wish, rank: turn, isReplicated: isSpread, time: time,
                 at: Instant.zero.advanced(by: .seconds(second)))
         }
     }
@@ -112,25 +110,25 @@ struct RenewalScheduleTests {
     @Test("people hear at once that there is no certificate, and weeks before the end that it can't be renewed")
     func notices() throws {
         var cluster = Cluster()
-        #expect(cluster.site.report.issuance.warning(for: cluster.wish, at: 10) == nil)
-        let clock = try #require(cluster.site.report.issuance.warning(for: cluster.wish, at: nil))
+        #expect(cluster.replica.records.issuance.warning(for: cluster.wish, at: 10) == nil)
+        let clock = try #require(cluster.replica.records.issuance.warning(for: cluster.wish, at: nil))
         #expect(clock.problem.hasSuffix("because this node doesn't know the time"))
         var history = IssuanceHistory(spec: cluster.wish).recordingFailure(
             .validationFailed, "no route", retryAfter: nil, at: 0)
         cluster.share(history, certificate: nil)
-        let first = try #require(cluster.site.report.issuance.warning(for: cluster.wish, at: 10))
+        let first = try #require(cluster.replica.records.issuance.warning(for: cluster.wish, at: 10))
         #expect(
             first.text
                 == "There is no certificate for a.example yet: ca.example can't reach this cluster by name (no route). "
                 + "Port 80 must be reachable from the Internet, and the name must lead to your address there. "
                 + "Bramble keeps trying, less and less often. To try now, run `sudo bramble certificate renew`.")
         cluster.share(history, certificate: 0..<90 * Self.day)
-        #expect(cluster.site.report.issuance.warning(for: cluster.wish, at: 60 * Self.day) == nil)
+        #expect(cluster.replica.records.issuance.warning(for: cluster.wish, at: 60 * Self.day) == nil)
         history = history.recordingFailure(.unreachable, "", retryAfter: nil, at: 60 * Self.day)
         cluster.share(history, certificate: nil)
-        let second = try #require(cluster.site.report.issuance.warning(for: cluster.wish, at: 60 * Self.day + 300))
+        let second = try #require(cluster.replica.records.issuance.warning(for: cluster.wish, at: 60 * Self.day + 300))
         #expect(second.problem.hasPrefix("The certificate for a.example expires in 30 days and can't be renewed: this"))
-        let last = try #require(cluster.site.report.issuance.warning(for: cluster.wish, at: 90 * Self.day))
+        let last = try #require(cluster.replica.records.issuance.warning(for: cluster.wish, at: 90 * Self.day))
         #expect(last.problem.hasPrefix("The certificate for a.example has expired"))
     }
 }

@@ -1,3 +1,4 @@
+import ClusterState
 import Releases
 import Testing
 import Wire

@@ -1,3 +1,4 @@
+import ClusterState
 import Releases
 import Testing
 import Wire
@@ -27,7 +28,7 @@ struct RemovalTests {
         var network = AgreementNetwork(2)
         Self.churn(1...Tombstones.limit + 20, in: &network)
         for agreement in network.nodes.values {
-            #expect(agreement.records.count == Tombstones.limit + 1 && !agreement.hasUnsyncedPeers)
+            #expect(agreement.records.count == Tombstones.limit + 1 && !agreement.replica.hasUnsyncedPeers)
         }
         #expect(Self.listed(on: 2, network) == [Self.release(Tombstones.limit + 20)])
     }
@@ -49,7 +50,7 @@ struct RemovalTests {
         for number: UInt64 in [1, 2] {
             #expect(Self.listed(on: number, network) == [Self.release(Tombstones.limit + 5), Self.release(902)])
         }
-        #expect(network.nodes.values.allSatisfy { !$0.hasUnsyncedPeers })
+        #expect(network.nodes.values.allSatisfy { !$0.replica.hasUnsyncedPeers })
     }
 
     @Test("nor does it bring back a host's site that was removed")
@@ -66,7 +67,7 @@ struct RemovalTests {
         Self.churn(1...Tombstones.limit + 5, in: &network)
         network.introduce()
         network.run(for: .seconds(5))
-        #expect(network.nodes.values.allSatisfy { !$0.hasHostedSites && !$0.hasUnsyncedPeers })
+        #expect(network.nodes.values.allSatisfy { !$0.hasHostedSites && !$0.replica.hasUnsyncedPeers })
     }
 
     @Test("records that an earlier version has filled make room for new releases")

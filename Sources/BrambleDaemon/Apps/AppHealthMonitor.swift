@@ -1,4 +1,5 @@
 internal import Balancing
+internal import ClusterState
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
@@ -34,8 +35,6 @@ final class AppHealthMonitor: Service {
         case nodeRemoved(NodeID)
         case traffic([UpstreamTraffic], of: NodeID)
         case programs([ProgramReport], of: NodeID)
-        /// An operator has drained (true) or resumed (false) an app on this node.
-        case draining(String, Bool)
     }
 
     /// The proxy's routing table.
@@ -119,9 +118,6 @@ final class AppHealthMonitor: Service {
         eventContinuation.yield(.programs(programs, of: node))
     }
 
-    /// Drains or resumes an app on this node.
-    func setDraining(_ app: String, _ isDraining: Bool) { eventContinuation.yield(.draining(app, isDraining)) }
-
     private func handle(_ event: Event) {
         switch event {
         case .healthReports(let reports, let node, let address):
@@ -133,14 +129,18 @@ final class AppHealthMonitor: Service {
             state.withLock { $0.programs[node] = programs }
         case .traffic(let traffic, let node):
             state.withLock { $0.traffic.receive(traffic, from: node, at: MonotonicClock.now()) }
-        case .draining(let app, let isDraining):
-            let drained = state.withLock { state in
-                if isDraining { state.drained.insert(app) } else { state.drained.remove(app) }
-                return state.drained
-            }
-            fileWriter.save(drainedApps: drained)
-            recheckContinuation.yield(app)
         }
+    }
+
+    /// Drains or resumes an app on this node. Without a record, the state in the node's own file stays in effect.
+    private func applyDrain(_ key: RecordKey<AppDrain>, _ drain: AppDrain?) {
+        guard let app = key.app(on: node), let drain else { return }
+        let drained = state.withLock { state in
+            if drain.isDrained { state.drained.insert(app) } else { state.drained.remove(app) }
+            return state.drained
+        }
+        fileWriter.save(drainedApps: drained)
+        recheckContinuation.yield(app)
     }
 
     func run() async throws {
@@ -149,6 +149,7 @@ final class AppHealthMonitor: Service {
             await withDiscardingTaskGroup { group in
                 group.addTask { for await name in recheckRequests { await self.checkHealth(of: name) } }
                 group.addTask { for await event in events { self.handle(event) } }
+                group.addTask { await self.daemonState.recordFeed.subscribe(to: AppDrain.self, self.applyDrain) }
                 var monitorTask: Task<Void, Never>?
                 for await _ in configurationChanges {
                     monitorTask?.cancel()

@@ -1,10 +1,10 @@
 internal import Certificates
+internal import ClusterState
 internal import ControlAPI
 internal import Glibc
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
-internal import Publishing
 internal import Settings
 internal import WebServer
 internal import Wire
@@ -43,12 +43,12 @@ struct ACMEWorker: Sendable {
         var delay = Self.pollInterval.busy
         repeat {
             guard let node = daemonState.snapshot.node else { continue }
-            let (time, issuance) = (Self.unixTime, node.site.issuance)
+            let (time, issuance) = (Self.unixTime, node.records.issuance)
             if let issued = issuance.issued, (issued, issuance.previous) != installed {
                 installed = (issued, issuance.previous)
                 install(issued, previous: issuance.previous)
             }
-            if issuance.hasOrphanedParts { mailbox.post(.updateSite { $0.removeOrphanedIssuanceParts(at: $1) }) }
+            if issuance.hasOrphanedParts { mailbox.post(.updateRecords { $0.removeOrphanedIssuanceParts() }) }
             let notice = issuance.warning(for: desiredCertificate, at: time)?.text
             if daemonState.snapshot.certificateProblem != notice {
                 daemonState.update { $0.certificateProblem = notice }
@@ -98,7 +98,7 @@ struct ACMEWorker: Sendable {
             window: window?.period, retryAfter: retryAfter, at: time)
         return await replicate(
             { [desiredCertificate] in
-                $0.updateIssuanceHistory(for: desiredCertificate, at: $1) { $0.renewalInfo = advice }
+                $0.updateIssuanceHistory(for: desiredCertificate) { $0.renewalInfo = advice }
             },
             until: { $0.history?.renewalInfo == advice })
     }
@@ -119,7 +119,7 @@ struct ACMEWorker: Sendable {
             ?? Issuance.Account(directoryURL: desiredCertificate.directoryURL, key: ACMEClient.generateKey(), url: "")
         // Replicate a new account key before registering it, so that a node that takes over uses the same account.
         if existingAccount == nil {
-            guard await replicate({ $0.replicate(account, at: $1) }, until: { $0.account == account }) else {
+            guard await replicate({ $0.write(account, to: .acmeAccount) }, until: { $0.account == account }) else {
                 return false
             }
         }
@@ -130,7 +130,7 @@ struct ACMEWorker: Sendable {
             if error.isAccountDeactivated {
                 let new = Issuance.Account(
                     directoryURL: desiredCertificate.directoryURL, key: ACMEClient.generateKey(), url: "")
-                mailbox.post(.updateSite { $0.replicate(new, at: $1) })
+                mailbox.post(.updateRecords { $0.write(new, to: .acmeAccount) })
             }
             return await recordFailure(error, during: step, issuance.order)
         }
@@ -164,21 +164,21 @@ struct ACMEWorker: Sendable {
     private func replicate(_ outcome: Outcome, _ previousAccount: Issuance.Account) async -> Bool {
         switch outcome {
         case .registered(let account):
-            return await replicate({ $0.replicate(account, at: $1) }, until: { $0.account == account })
+            return await replicate({ $0.write(account, to: .acmeAccount) }, until: { $0.account == account })
         case .ordered(let order, let account):
-            if account != previousAccount { mailbox.post(.updateSite { $0.replicate(account, at: $1) }) }
-            return await replicate({ $0.replicate(order, at: $1) }, until: { $0.order == order })
+            if account != previousAccount { mailbox.post(.updateRecords { $0.write(account, to: .acmeAccount) }) }
+            return await replicate({ $0.write(order, to: .acmeOrder) }, until: { $0.order == order })
         case .issued(let issued):
             let previous = history
             let history = previous.recordingSuccess(at: Int64(Glibc.time(nil)), names: issued.names)
             log(history, after: previous)
             return await replicate(
-                { $0.replicate(history, issued, endsOrder: true, at: $1) },
+                { $0.recordAttempt(history, issued: issued, endsOrder: true) },
                 until: { $0.issued == issued && $0.order == nil })
         }
     }
 
-    private var issuance: Issuance { daemonState.snapshot.node?.site.issuance ?? Issuance(persisted: nil) }
+    private var issuance: Issuance { daemonState.snapshot.node?.records.issuance ?? Issuance(SharedRecords()) }
     private var history: IssuanceHistory { issuance.history(for: desiredCertificate) }
 
     /// Replicates a failure, so that all nodes back off, and logs it if its reason is new.
@@ -186,7 +186,7 @@ struct ACMEWorker: Sendable {
         _ failure: ACMEError, during step: RenewalSchedule.Step, _ order: Issuance.Order?
     ) async -> Bool {
         // The daemon is stopping, or another node has completed the same order.
-        guard !Task.isCancelled, step != .finalize || daemonState.snapshot.node?.site.issuance.order == order else {
+        guard !Task.isCancelled, step != .finalize || daemonState.snapshot.node?.records.issuance.order == order else {
             return true
         }
         let (previous, time) = (history, Int64(Glibc.time(nil)))
@@ -198,7 +198,7 @@ struct ACMEWorker: Sendable {
         log(next, after: previous)
         let invalidatesOrder = step == .finalize && (failure.invalidatesOrder || !failure.failedNames.isEmpty)
         return await replicate(
-            { $0.replicate(next, nil, endsOrder: invalidatesOrder, at: $1) }, until: { $0.history == next })
+            { $0.recordAttempt(next, issued: nil, endsOrder: invalidatesOrder) }, until: { $0.history == next })
     }
 
     private func log(_ next: IssuanceHistory, after previous: IssuanceHistory) {
@@ -209,12 +209,12 @@ struct ACMEWorker: Sendable {
     /// Applies a change to the replicated state, and waits up to ten seconds until it is visible locally, because the
     /// next step depends on it.
     private func replicate(
-        _ change: @escaping @Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action],
+        _ change: @escaping @Sendable (inout RecordReplica) -> Void,
         until isApplied: (Issuance) -> Bool
     ) async -> Bool {
-        mailbox.post(.updateSite(change))
+        mailbox.post(.updateRecords(change))
         for _ in 0..<100 {
-            if let node = daemonState.snapshot.node, isApplied(node.site.issuance) { return true }
+            if let node = daemonState.snapshot.node, isApplied(node.records.issuance) { return true }
             guard await sleepUnlessCancelled(.milliseconds(100)) else { return true }
         }
         logger.warning(

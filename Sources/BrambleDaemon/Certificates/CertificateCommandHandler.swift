@@ -1,8 +1,8 @@
+internal import ClusterState
 internal import ControlAPI
 internal import Glibc
 internal import LinuxPlatform
 internal import NodeCore
-internal import Publishing
 internal import Settings
 
 /// Handles the commands `bramble certificate` and `bramble certificate renew`.
@@ -41,7 +41,7 @@ struct CertificateCommandHandler {
         var reply = ControlReply.success()
         if let desiredCertificate {
             reply.certificate = Self.makeReport(
-                daemonState.node?.site.issuance ?? Issuance(persisted: nil), for: desiredCertificate)
+                daemonState.node?.records.issuance ?? Issuance(SharedRecords()), for: desiredCertificate)
         } else {
             let source: CertificateReport.Source = https.certificateFile.isEmpty ? .cluster : .files
             reply.certificate =

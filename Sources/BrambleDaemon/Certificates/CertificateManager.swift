@@ -1,4 +1,5 @@
 internal import Certificates
+internal import ClusterState
 internal import ControlAPI
 internal import Glibc
 internal import LinuxPlatform
@@ -43,7 +44,7 @@ final class CertificateManager: Service {
 
     /// The response to an ACME HTTP-01 challenge, whichever node placed the order; nil for an unknown token.
     func keyAuthorization(forToken token: String) -> String? {
-        daemonState.snapshot.node?.site.issuance.order?.keyAuthorization(forToken: token)
+        daemonState.snapshot.node?.records.issuance.order?.keyAuthorization(forToken: token)
     }
 
     /// The web server's HTTPS configuration; nil if HTTPS is off.
@@ -163,7 +164,7 @@ final class CertificateManager: Service {
         let candidateCA = try? CertificateAuthority(from: WallClock.buildDate)
         repeat {
             let (node, now, clockIsSet) = (daemonState.snapshot.node, MonotonicClock.now(), WallClock.isSynchronized)
-            secret = node?.site.authority
+            secret = node?.records.authority
             let authority = secret.flatMap { CertificateAuthority(secret: $0) }
             let names =
                 names
@@ -178,8 +179,8 @@ final class CertificateManager: Service {
             activeCACertificate.withLock { $0 = isUsed ? authority?.certificateDER : nil }
             switch node.flatMap({ schedule.advance($0, at: now) }) {
             case .create:
-                if let candidateCA { mailbox.post(.updateSite { $0.createAuthority(candidateCA.secret, at: $1) }) }
-            case .recordAge(let age): mailbox.post(.updateSite { $0.advanceAuthorityAge(limit: age, at: $1) })
+                if let candidateCA { mailbox.post(.updateRecords { $0.createAuthority(candidateCA.secret) }) }
+            case .recordAge(let age): mailbox.post(.updateRecords { $0.advanceAuthorityAge(limit: age) })
             case nil: break
             }
         } while await sleepUnlessCancelled(secret == nil ? Self.pollInterval.first : Self.pollInterval.usual)

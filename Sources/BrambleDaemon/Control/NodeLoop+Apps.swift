@@ -9,7 +9,7 @@ internal import Wire
 /// Draining and resuming one app on one node.
 extension NodeLoop {
     /// Drains or resumes an app on the node called `name`, or on this node if that is nil.
-    func setDraining(_ draining: Bool, app: String, on name: String?) throws -> ControlReply {
+    func setDraining(_ draining: Bool, app: String, on name: String?, at now: Instant) throws -> ControlReply {
         let members = node.snapshot.members
         let id = try name.map { try NodeLookup.find($0, among: members.map(NodeLookup.Candidate.init)) }
         let target = id.flatMap(NodeID.init) ?? node.session.node
@@ -22,16 +22,24 @@ extension NodeLoop {
                 names.isEmpty ? "There is no [[app]] in the settings." : "The apps are \(HumanFormat.list(names))."
             return .failure("there is no app called \(TerminalText.escape(app)). \(hint)")
         }
-        guard let actions = node.setAppDraining(draining, of: app, on: target) else {
+        let (delivery, actions) = node.setAppDraining(draining, of: app, on: target, at: now)
+        guard delivery != .undeliverable else {
             return .failure(
                 "\(TerminalText.escape(displayName)) doesn't answer, so nothing was changed. It gets no requests anyway"
             )
         }
         perform(actions)
+        let argument = name.map { " \(TerminalText.escape($0))" } ?? ""
+        guard delivery == .immediate else {
+            let outcome =
+                draining
+                ? "stays out of service there until you run `bramble resume --app \(app)\(argument)`"
+                : "is in service there"
+            return .success("\(TerminalText.escape(displayName)) doesn't answer. When it comes back, \(app) \(outcome)")
+        }
         let isLast = !appState.upstreams.contains {
             $0.state.node != target && $0.state.problem == nil && !$0.state.isDraining
         }
-        let argument = name.map { " \(TerminalText.escape($0))" } ?? ""
         var text = "\(app) on \(TerminalText.escape(displayName)) is going back into service"
         if draining {
             text =

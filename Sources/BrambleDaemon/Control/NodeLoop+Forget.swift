@@ -26,7 +26,8 @@ extension NodeLoop {
         }
         perform(actions)
         var reply = ControlReply.success(
-            "\(displayName) is forgotten on every node. If it ever comes back, it becomes a member again")
+            "\(displayName) is forgotten. The other nodes hear of it in a moment. If it ever comes back, it becomes a "
+                + "member again")
         reply.node = found
         return reply
     }

@@ -11,6 +11,9 @@ internal import Wire
 /// The node thread, the web server, the site publisher and the self-check each write their part; the status endpoints
 /// read all of it. Hold the lock only briefly, because the node thread waits for it.
 final class DaemonState: Sendable {
+    /// The changes of the shared records.
+    let recordFeed = RecordFeed()
+
     /// All shared values at one moment.
     struct Snapshot: Sendable {
         /// The node's state as last published by the node thread.

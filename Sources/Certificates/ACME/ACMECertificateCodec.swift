@@ -1,6 +1,6 @@
+internal import ClusterState
 internal import Crypto
 internal import FoundationEssentials
-internal import Publishing
 internal import SwiftASN1
 internal import X509
 

@@ -1,6 +1,6 @@
+public import ClusterState
 internal import Crypto
 internal import FoundationEssentials
-public import Publishing
 internal import SwiftASN1
 internal import X509
 

@@ -1,5 +1,5 @@
+public import ClusterState
 internal import FoundationEssentials
-public import Publishing
 
 /// A failed ACME operation.
 public struct ACMEError: Error, Sendable {

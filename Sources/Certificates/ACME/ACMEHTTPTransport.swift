@@ -5,7 +5,7 @@ internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
-internal import Publishing
+internal import ClusterState
 
 /// Provides a short-lived `ACMETransport` over HTTPS.
 public enum ACMEHTTPTransport {

@@ -1,5 +1,5 @@
 internal import FoundationEssentials
-internal import Publishing
+internal import ClusterState
 
 /// An HTTP request to an ACME server.
 public struct ACMERequest: Hashable, Sendable {

@@ -1,5 +1,5 @@
+public import ClusterState
 internal import FoundationEssentials
-public import Publishing
 internal import SwiftASN1
 internal import X509
 

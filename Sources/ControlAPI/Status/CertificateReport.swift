@@ -1,3 +1,5 @@
+internal import ClusterState
+
 /// The certificate that clients get, as `bramble certificate --json` prints it. Times are Unix time in seconds.
 public struct CertificateReport: Codable, Hashable, Sendable {
     /// Where a certificate comes from.

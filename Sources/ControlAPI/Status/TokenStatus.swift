@@ -1,4 +1,4 @@
-public import Publishing
+public import ClusterState
 
 /// The public details of a token, without its secret or digest.
 public struct TokenStatus: Codable, Hashable, Sendable {

@@ -10,8 +10,8 @@ public struct MemberInfo: Sendable, Hashable {
     public var flags: UInt16
     /// The state of the member's cluster keys; nil if its version does not support key rotation.
     public var keys: MemberKeyState?
-    /// Bit 0 is `answersTCPProbes`, bit 1 `isForgotten`, bit 2 `replicatesSite`, bit 3 `cannotFetchReleases`. Nil if no
-    /// bit is set, as in records from older versions.
+    /// Bit 0 is `answersTCPProbes`, bit 1 `isForgotten`, bit 2 `replicatesSite`, bit 3 `cannotFetchReleases`, bit 4
+    /// `readsAppDrainRecords`. Nil if no bit is set, as in records from older versions.
     var extendedFlags: UInt8?
     /// A hash of the member's password-protected paths and their users, equal on nodes with the same settings. Both 0
     /// and nil mean none. Any field added after it requires it to be present.
@@ -91,6 +91,12 @@ public struct MemberInfo: Sendable, Hashable {
     public var cannotFetchReleases: Bool {
         get { has(extendedFlag: 8) }
         set { set(extendedFlag: 8, newValue) }
+    }
+
+    /// Whether the member applies the app drains in the shared records. Older versions need a direct command.
+    public var readsAppDrainRecords: Bool {
+        get { has(extendedFlag: 16) }
+        set { set(extendedFlag: 16, newValue) }
     }
 
     private func has(extendedFlag: UInt8) -> Bool { (extendedFlags ?? 0) & extendedFlag != 0 }

@@ -1,4 +1,5 @@
 public import Balancing
+internal import ClusterState
 internal import Membership
 public import Wire
 
@@ -12,8 +13,8 @@ struct AppReportState: Sendable {
     var isOutOfService = false
     /// When to resend the reports, in case a datagram was lost.
     var resendAt: Instant?
-    /// When each peer with app instances last reported.
-    var lastReceivedAt: [NodeID: Instant] = [:]
+    /// The latest reports of the peers that have app instances.
+    var peers = ExpiringStates<NodeID, [UpstreamReport]>(lifetime: Self.reportTimeout)
 
     /// The time between two unchanged reports.
     static let resendInterval = Duration.seconds(1)
@@ -68,10 +69,21 @@ extension Node {
         }
     }
 
-    /// Drains or resumes an app on a node. Returns nil if the node is unreachable.
-    public mutating func setAppDraining(_ draining: Bool, of app: String, on node: NodeID) -> [Action]? {
-        guard node != session.node else { return [.setAppDraining(app, draining)] }
-        return sendCommand(.setAppDraining(node, app: app, draining), to: node)
+    /// Drains or resumes an app on any member, including this node and absent members.
+    ///
+    /// A member of an earlier version is sent the command three times instead, because it is not acknowledged.
+    public mutating func setAppDraining(
+        _ draining: Bool, of app: String, on node: NodeID, at now: Instant
+    ) -> (delivery: DrainDelivery, actions: [Action]) {
+        guard let member = membership.members.first(where: { $0.id == node }) else { return (.undeliverable, []) }
+        guard member.info.readsAppDrainRecords else {
+            let actions = sendCommand(.setAppDraining(node, app: app, draining), to: node)
+            return actions.map { (.immediate, $0) } ?? (.undeliverable, [])
+        }
+        let actions = updateRecords(at: now) {
+            $0.write(AppDrain(isDrained: draining), to: .drain(ofApp: app, on: node))
+        }
+        return (member.state.isPresent ? .immediate : .deferred, actions)
     }
 
     /// Whether other nodes may proxy requests to apps on this node.
@@ -100,7 +112,11 @@ extension Node {
     ) {
         do {
             let reports = try UpstreamReport.decode(payload.dropFirst())
-            apps.lastReceivedAt[sender.node] = reports.isEmpty ? nil : now
+            if reports.isEmpty {
+                apps.peers.remove(sender.node)
+            } else {
+                apps.peers.update(reports, for: sender.node, at: now)
+            }
             actions.append(.setUpstreams(reports, of: sender.node, at: source))
         } catch {
             ignored.increment("malformed word of an app")
@@ -109,22 +125,15 @@ extension Node {
 
     /// Removes the upstreams of an unreachable peer.
     mutating func removeUpstreams(of node: NodeID, into actions: inout [Action]) {
-        guard apps.lastReceivedAt.removeValue(forKey: node) != nil else { return }
-        actions.append(.removeUpstreams(of: node))
+        if apps.peers.remove(node) { actions.append(.removeUpstreams(of: node)) }
     }
 
     mutating func handleAppsDeadline(at now: Instant, into actions: inout [Action]) {
         if let next = apps.resendAt, next <= now { sendApps(at: now, into: &actions) }
-        for (node, receivedAt) in apps.lastReceivedAt where receivedAt.advanced(by: AppReportState.reportTimeout) <= now
-        {
-            removeUpstreams(of: node, into: &actions)
-        }
+        actions += apps.peers.removeExpired(at: now).sorted().map { .removeUpstreams(of: $0) }
     }
 
-    var appsNextDeadline: Instant? {
-        let firstExpiry = apps.lastReceivedAt.values.min()?.advanced(by: AppReportState.reportTimeout)
-        return [apps.resendAt, firstExpiry].compactMap { $0 }.min()
-    }
+    var appsNextDeadline: Instant? { [apps.resendAt, apps.peers.nextExpiry].compactMap { $0 }.min() }
 }
 
 extension UpstreamReport {

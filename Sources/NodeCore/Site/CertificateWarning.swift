@@ -1,4 +1,4 @@
-public import Publishing
+public import ClusterState
 
 /// A warning for the operator about the ACME certificate for the public names.
 public struct CertificateWarning: Hashable, Sendable {

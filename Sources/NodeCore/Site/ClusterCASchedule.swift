@@ -1,5 +1,5 @@
+internal import ClusterState
 internal import Membership
-internal import Publishing
 public import Wire
 
 /// Decides when this node creates the cluster's certificate authority (CA), and when it records the CA's age.
@@ -33,7 +33,7 @@ public struct ClusterCASchedule: Hashable, Sendable {
 
     /// Updates the schedule from a snapshot, and returns the step that is due, if any.
     public mutating func advance(_ node: NodeSnapshot, at now: Instant) -> Step? {
-        advance(node.site.authority, isResponsible: node.isResponsibleForCA, at: now)
+        advance(node.records.authority, isResponsible: node.isResponsibleForCA, at: now)
     }
 
     mutating func advance(_ authority: [UInt8]?, isResponsible: Bool, at now: Instant) -> Step? {
@@ -53,7 +53,7 @@ public struct ClusterCASchedule: Hashable, Sendable {
 
 extension NodeSnapshot {
     fileprivate var isResponsibleForCA: Bool {
-        keysAreConverged && pairing?.closesAt == nil && siteAccess != .awaitingPeers && !site.hasUnsyncedPeers
+        keysAreConverged && pairing?.closesAt == nil && siteAccess != .awaitingPeers && !hasUnsyncedPeers
             && members.filter { $0.state == .alive }.map(\.id).min() == session.node
     }
 }

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Membership
 public import Publishing
 internal import VRRP
@@ -83,7 +84,7 @@ extension Node {
     /// Whether the node is still waiting to learn if its peers serve a newer release.
     func isAwaitingPeerStatus(at now: Instant) -> Bool {
         // Per-host sites are defined by the shared records.
-        now < peerStatusDeadline && (site.hasNoPeerStatus || site.hasHostedSites && site.hasUnsyncedPeers)
+        now < peerStatusDeadline && (site.hasNoPeerStatus || site.hasHostedSites && site.replica.hasUnsyncedPeers)
     }
 
     /// How long after startup the node waits for its peers' site status.

@@ -1,5 +1,5 @@
+public import ClusterState
 internal import Membership
-public import Publishing
 public import Wire
 
 /// Decides when this node obtains or renews the ACME certificate for the public names, and which step comes next.
@@ -51,13 +51,13 @@ public struct RenewalSchedule: Hashable, Sendable {
         _ node: NodeSnapshot, for desired: CertificateSpec, time: Int64?, at now: Instant
     ) -> Step? {
         advance(
-            node.site.issuance, for: desired, rank: node.renewalRank, isReplicated: !node.site.hasUnsyncedPeers,
+            node.records.issuance, for: desired, rank: node.renewalRank, isReplicated: !node.hasUnsyncedPeers,
             time: time, at: now)
     }
 
     /// Whether this node should now ask the ACME server when to renew the certificate.
     public static func isCheckDue(_ node: NodeSnapshot, for desired: CertificateSpec, time: Int64) -> Bool {
-        let issuance = node.site.issuance
+        let issuance = node.records.issuance
         guard let rank = node.renewalRank, rank == 0 || issuance.isCompatible(with: desired),
             let due = IssuanceSchedule(issuance, for: desired).nextCheck(at: time)
         else { return false }

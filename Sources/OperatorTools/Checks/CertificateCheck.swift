@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Glibc
 internal import LinuxPlatform
 internal import NodeCore
@@ -19,7 +20,7 @@ enum CertificateCheck {
         guard https.isEnabled else { return [] }
         if !https.certificateFile.isEmpty { return [checkFiles(https, now)] }
         let spec = CertificateSpec(directoryURL: https.acmeDirectoryURL, names: https.names)
-        return spec.names.isEmpty ? [] : [checkACME(spec, Issuance(persisted: storedState), now)]
+        return spec.names.isEmpty ? [] : [checkACME(spec, SiteReplication.records(in: storedState).issuance, now)]
     }
 
     /// Checks whether an ACME certificate has been issued for the public names.

@@ -1,3 +1,4 @@
+public import ClusterState
 internal import Releases
 public import Wire
 
@@ -152,10 +153,10 @@ public struct ReleaseList: Hashable, Sendable {
 }
 
 extension SharedRecords {
-    /// Purges the entries that are obsolete or beyond the retention limits from all release lists.
-    mutating func pruneReleases() {
-        for list in [ReleaseList(self)] + HostedSites(self).listsIncludingRemoved {
-            for name in list.excess.map(ReleaseList.recordName) + list.obsoleteRecordNames { purge(name) }
+    /// The names of the entries that are obsolete or beyond the retention limits, in all release lists.
+    var expiredReleaseRecordNames: [String] {
+        ([ReleaseList(self)] + HostedSites(self).listsIncludingRemoved).flatMap { list in
+            list.excess.map(ReleaseList.recordName) + list.obsoleteRecordNames
         }
     }
 }

@@ -36,7 +36,7 @@ extension ByteWriter {
     mutating func localSite(_ site: LocalSite) {
         publishedRelease(site.release)
         writeInteger(UInt8(site.isPackaged ? 1 : 0))
-        optional(site.formerEdition) { writer, former in
+        writeOptional(site.formerEdition) { writer, former in
             writer.writeInteger(former.origin)
             writer.edition(former.edition)
         }
@@ -46,7 +46,7 @@ extension ByteWriter {
 extension ByteReader {
     mutating func localSite() throws(DecodeError) -> LocalSite {
         var site = LocalSite(try publishedRelease(), isPackaged: try readInteger(UInt8.self) != 0)
-        site.formerEdition = try optional { (reader) throws(DecodeError) in
+        site.formerEdition = try readOptional { (reader) throws(DecodeError) in
             FormerEdition(origin: try reader.readInteger(), edition: try reader.edition())
         }
         return site

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Releases
 public import Wire
 
@@ -26,15 +27,10 @@ struct PeerReplica: Hashable, Sendable {
     /// When to send or retransmit this node's status; nil if nothing is pending.
     var statusDueAt: Instant?
     var statusBackoff = Self.minBackoff
-    /// When to send the peer all records (anti-entropy); nil unless the digests differ.
-    var syncDueAt: Instant?
-    var syncBackoff = Self.minBackoff
     /// When the peer last made progress with a release.
     var lastProgressAt: Instant
     /// The fewest missing bytes that the peer has reported for its target.
     private var minMissingBytes = UInt64.max
-    /// Since when the peer's lineage has been incompatible with this node's.
-    var incompatibleSince: Instant?
 
     static let minBackoff = Duration.milliseconds(60)
     static let maxBackoff = Duration.seconds(20)
@@ -45,9 +41,6 @@ struct PeerReplica: Hashable, Sendable {
 
     /// Makes this node's status due at once and resets the backoff.
     mutating func scheduleStatus(at now: Instant) { (statusDueAt, statusBackoff) = (now, Self.minBackoff) }
-
-    /// Cancels the pending anti-entropy transfer and resets its backoff.
-    mutating func cancelSync() { (syncDueAt, syncBackoff) = (nil, Self.minBackoff) }
 
     /// Stores a status received from the peer and tracks its progress.
     mutating func updateStatus(_ new: ReplicaStatus, at now: Instant) {
@@ -78,6 +71,7 @@ extension SiteReplication {
         }
         guard next != peers || leader != self.leader else { return [] }
         (peers, self.leader) = (next, leader)
+        replica.setPeers(members.map { ($0.session, $0.isAlive) })
         return reconcile(at: now)
     }
 
@@ -94,25 +88,24 @@ extension SiteReplication {
             if sequence > peer.receivedSequence {
                 peer.receivedSequence = sequence
                 peer.updateStatus(status, at: now)
+                replica.receive(status.records, from: sender.node)
             }
             if wantsAck { peer.statusDueAt = now }
             peers[sender.node] = peer
-        case .records(let records, let lineage):
-            guard self.lineage.relation(to: lineage) == .compatible else { return [] }
-            self.lineage.adopt(lineage)
+        case .records(let batch):
+            guard replica.isCompatible(with: batch.lineage) else { return [] }
             let before = listedIDs
-            let didChange = records.reduce(false) { didChange, record in self.records.merge(record) || didChange }
-            guard didChange else { break }
-            self.records.pruneReleases()
+            guard replica.receive(batch) else { break }
+            pruneReleases()
             return deleteUnlisted(before) + reconcile(at: now)
         }
         return reconcile(at: now)
     }
 
     /// The peers that have sent a status and have a compatible lineage, sorted by node ID.
-    var compatiblePeers: [(node: NodeID, peer: PeerReplica, standing: ReplicaStatus)] {
+    var compatiblePeers: [(node: NodeID, peer: PeerReplica, status: ReplicaStatus)] {
         peers.compactMap { node, peer in
-            guard let status = peer.status, lineage.relation(to: status.lineage) == .compatible else { return nil }
+            guard let status = peer.status, replica.isCompatible(with: status.records.lineage) else { return nil }
             return (node, peer, status)
         }.sorted { $0.node < $1.node }
     }
@@ -128,7 +121,7 @@ extension SiteReplication {
             case .stuck(let problem, _): .stuck(problem)
             }
         return ReplicaStatus(
-            lineage: lineage, recordsDigest: records.digest, served: served, target: target, progress: progress,
+            records: replica.summary, served: served, target: target, progress: progress,
             localSite: served == nil ? localSite : nil,
             storedPrefixes: ReplicaStatus.prefixes(
                 of: releaseList.releases.map(\.edition.release).filter { storedReleases.contains($0) }),
@@ -137,10 +130,10 @@ extension SiteReplication {
                     .prefix(ReplicaStatus.maxPrefixes)),
             hostedPrefixes: Array(
                 ReplicaStatus.prefixes(
-                    of: hosted.sites.lists.flatMap(\.releases).map(\.edition.release).filter {
+                    of: lists.hosted.lists.flatMap(\.releases).map(\.edition.release).filter {
                         storedReleases.contains($0)
                     }
-                ).prefix(ReplicaStatus.maxHostedPrefixes)), tombstoneHorizon: tombstones.list.horizon)
+                ).prefix(ReplicaStatus.maxHostedPrefixes)))
     }
 
     /// Sends this node's status to all peers when it changes, and retransmits it until each has acknowledged it.

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Releases
 internal import Wire
 
@@ -5,7 +6,7 @@ internal import Wire
 struct PersistedSiteState: Hashable, Sendable {
     /// The fingerprint of the cluster's newest key.
     var keyFingerprint: UInt64 = 0
-    var lineage = Lineage()
+    var lineage = Lineage.none
     var served: Edition?
     var target: PublishedRelease?
     var localSite: LocalSite?
@@ -19,13 +20,13 @@ struct PersistedSiteState: Hashable, Sendable {
         var writer = ByteWriter(capacity: 4096)
         writer.writeBytes(Self.fileHeader)
         writer.writeInteger(keyFingerprint)
-        writer.lineage(lineage)
-        writer.optional(served) { $0.edition($1) }
-        writer.optional(target) { $0.publishedRelease($1) }
-        writer.optional(localSite) { $0.localSite($1) }
-        writer.optional(folderRelease) { $0.writeBytes($1.bytes) }
+        writer.writeLineage(lineage)
+        writer.writeOptional(served) { $0.edition($1) }
+        writer.writeOptional(target) { $0.publishedRelease($1) }
+        writer.writeOptional(localSite) { $0.localSite($1) }
+        writer.writeOptional(folderRelease) { $0.writeBytes($1.bytes) }
         writer.writeInteger(UInt32(records.count))
-        for record in records.all { writer.record(record) }
+        for record in records.all { writer.writeRecord(record) }
         writer.writeInteger(Checksum64.of(writer.bytes))
         return writer.bytes
     }
@@ -48,12 +49,12 @@ struct PersistedSiteState: Hashable, Sendable {
 
     private mutating func read(_ reader: inout ByteReader) throws(DecodeError) {
         keyFingerprint = try reader.readInteger()
-        lineage = try reader.lineage()
-        served = try reader.optional { (reader) throws(DecodeError) in try reader.edition() }
-        target = try reader.optional { (reader) throws(DecodeError) in try reader.publishedRelease() }
-        localSite = try reader.optional { (reader) throws(DecodeError) in try reader.localSite() }
-        folderRelease = try reader.optional { (reader) throws(DecodeError) in try reader.releaseID() }
-        for _ in 0..<(try reader.readInteger(UInt32.self)) { records.merge(try reader.record()) }
+        lineage = try reader.readLineage()
+        served = try reader.readOptional { (reader) throws(DecodeError) in try reader.edition() }
+        target = try reader.readOptional { (reader) throws(DecodeError) in try reader.publishedRelease() }
+        localSite = try reader.readOptional { (reader) throws(DecodeError) in try reader.localSite() }
+        folderRelease = try reader.readOptional { (reader) throws(DecodeError) in try reader.releaseID() }
+        for _ in 0..<(try reader.readInteger(UInt32.self)) { records.merge(try reader.readRecord()) }
         try reader.expectEnd()
     }
 }

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Releases
 internal import Wire
 
@@ -13,9 +14,8 @@ struct ReplicaStatus: Hashable, Sendable {
         case stuck(SiteProblem)
     }
 
-    var lineage = Lineage()
-    /// The digest of the node's shared records.
-    var recordsDigest: UInt64 = 0
+    /// The summary of the node's shared records.
+    var records = RecordSummary()
     /// The edition that the node serves; nil until the first publish in this cluster.
     var served: Edition?
     /// The release that the node serves next, or already serves.
@@ -31,8 +31,6 @@ struct ReplicaStatus: Hashable, Sendable {
     var hostedPrefixes: [UInt32] = []
     /// Whether the node supports hosted sites. Older versions don't.
     var supportsHostedSites = true
-    /// The node's ``Tombstones/horizon``; nil for an older version, which never purges tombstones.
-    var tombstoneHorizon: UInt64? = 0
 
     /// The maximum number of releases on the main site's list.
     static let maxPrefixes = ReleaseList.maxReleases + ReleaseList.maxUnnumbered
@@ -73,10 +71,10 @@ extension ReplicaStatus {
     }
 
     func write(to writer: inout ByteWriter) {
-        writer.lineage(lineage)
-        writer.writeInteger(recordsDigest)
-        writer.optional(served) { $0.edition($1) }
-        writer.optional(target) { $0.publishedRelease($1) }
+        writer.writeLineage(records.lineage)
+        writer.writeInteger(records.digest)
+        writer.writeOptional(served) { $0.edition($1) }
+        writer.writeOptional(target) { $0.publishedRelease($1) }
         switch progress {
         case .missing(let bytes):
             writer.writeInteger(Code.missing)
@@ -86,7 +84,7 @@ extension ReplicaStatus {
             writer.writeInteger(Code.stuck)
             writer.writeInteger(problem.rawValue)
         }
-        writer.optional(localSite) { $0.localSite($1) }
+        writer.writeOptional(localSite) { $0.localSite($1) }
         writer.writeInteger(UInt8(storedPrefixes.count))
         for release in storedPrefixes { writer.writeInteger(release) }
         writer.writeInteger(UInt8(noSpacePrefixes.count))
@@ -94,15 +92,15 @@ extension ReplicaStatus {
         guard supportsHostedSites else { return }
         writer.writeInteger(UInt8(hostedPrefixes.count))
         for release in hostedPrefixes { writer.writeInteger(release) }
-        if let tombstoneHorizon { writer.writeInteger(tombstoneHorizon) }
+        if let horizon = records.tombstoneHorizon { writer.writeInteger(horizon) }
     }
 
     /// Decodes a status. Trailing bytes come from a newer version and are ignored.
     init(from reader: inout ByteReader) throws(DecodeError) {
-        lineage = try reader.lineage()
-        recordsDigest = try reader.readInteger()
-        served = try reader.optional { (reader) throws(DecodeError) in try reader.edition() }
-        target = try reader.optional { (reader) throws(DecodeError) in try reader.publishedRelease() }
+        records.lineage = try reader.readLineage()
+        records.digest = try reader.readInteger()
+        served = try reader.readOptional { (reader) throws(DecodeError) in try reader.edition() }
+        target = try reader.readOptional { (reader) throws(DecodeError) in try reader.publishedRelease() }
         switch try reader.readInteger(UInt8.self) {
         case Code.missing: progress = .missing(try reader.readInteger())
         case Code.ready: progress = .ready
@@ -110,13 +108,13 @@ extension ReplicaStatus {
         case Code.stuck: progress = .stuck(SiteProblem(rawValue: try reader.readInteger()) ?? .diskFailure)
         default: throw .badValue
         }
-        localSite = try reader.optional { (reader) throws(DecodeError) in try reader.localSite() }
+        localSite = try reader.readOptional { (reader) throws(DecodeError) in try reader.localSite() }
         storedPrefixes = try Self.readPrefixes(from: &reader, atMost: Self.maxPrefixes)
         // Messages from older versions may end before any of the following fields.
         if reader.readableBytes > 0 { noSpacePrefixes = try Self.readPrefixes(from: &reader, atMost: Self.maxPrefixes) }
         supportsHostedSites = reader.readableBytes > 0
         if supportsHostedSites { hostedPrefixes = try Self.readPrefixes(from: &reader, atMost: Int(UInt8.max)) }
-        tombstoneHorizon = reader.readableBytes >= 8 ? try reader.readInteger() : nil
+        records.tombstoneHorizon = reader.readableBytes >= 8 ? try reader.readInteger() : nil
     }
 
     private static func readPrefixes(

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Releases
 internal import Wire
 
@@ -15,7 +16,7 @@ extension SiteReplication {
     /// Activates the target once all live peers have it or have timed out, or as soon as one peer serves it.
     mutating func activateIfReady(at now: Instant, into actions: inout [Action]) {
         guard let target, targetState == .ready, served != target.edition, activating == nil else { return }
-        let isServedByPeer = compatiblePeers.contains { $0.standing.served == target.edition }
+        let isServedByPeer = compatiblePeers.contains { $0.status.served == target.edition }
         if !isServedByPeer {
             let alive = peers.filter(\.value.member.isAlive)
             let late = alive.filter { !isCaughtUp($0.value, with: target.edition) }
@@ -38,7 +39,7 @@ extension SiteReplication {
 
     /// Whether a peer can serve this edition, or already serves a later one.
     private func isCaughtUp(_ peer: PeerReplica, with edition: Edition) -> Bool {
-        guard let status = peer.status, lineage.relation(to: status.lineage) == .compatible else { return false }
+        guard let status = peer.status, replica.isCompatible(with: status.records.lineage) else { return false }
         return status.canServe(edition) || status.served.map { $0 > edition } ?? false
     }
 
@@ -46,7 +47,7 @@ extension SiteReplication {
     private func shouldStopWaiting(_ peer: PeerReplica, at now: Instant) -> Bool {
         guard let status = peer.status else { return peer.firstSeen.advanced(by: Self.firstStatusTimeout) <= now }
         // The peer first has to find out which cluster it is in.
-        guard lineage.relation(to: status.lineage) == .compatible else { return true }
+        guard replica.isCompatible(with: status.records.lineage) else { return true }
         if case .stuck(let problem) = status.progress, problem != .unreachable { return true }
         if max(peer.lastProgressAt, targetSince).advanced(by: Self.stallTimeout) <= now { return true }
         let timeout = Self.baseFetchTimeout + (target?.maxTransferDuration ?? .zero)

@@ -1,3 +1,4 @@
+internal import ClusterState
 public import Releases
 public import Wire
 
@@ -5,7 +6,7 @@ public import Wire
 extension SiteReplication {
     /// The highest known release number, including releases that are not served yet.
     var highestNumber: UInt64 {
-        let peerNumbers = compatiblePeers.flatMap { [$0.standing.served?.number, $0.standing.target?.edition.number] }
+        let peerNumbers = compatiblePeers.flatMap { [$0.status.served?.number, $0.status.target?.edition.number] }
         return (peerNumbers + [served?.number, target?.edition.number, releaseList.current?.edition.number]).compactMap
         { $0 }.max()
             ?? 0
@@ -48,9 +49,8 @@ extension SiteReplication {
 
     /// Lists releases that the store has from before replication began, without numbers.
     public mutating func importReleases(_ releases: [PublishedRelease], at now: Instant) -> [Action] {
-        var actions: [Action] = []
-        for release in releases { addToList(release.unnumbered, into: &actions) }
-        return actions + reconcile(at: now)
+        for release in releases { addToList(release.unnumbered) }
+        return reconcile(at: now)
     }
 
     // MARK: - Results from the daemon
@@ -106,14 +106,13 @@ extension SiteReplication {
     /// Records that the daemon now serves this edition.
     public mutating func activationCompleted(_ edition: Edition, at now: Instant) -> [Action] {
         guard let release = activating, release.edition == edition else { return [] }
-        var actions: [Action] = [.report(.live(release))]
         if served == nil, let localSite, !localSite.isPackaged, localSite.release.edition.release != edition.release {
-            addToList(localSite.release.unnumbered, into: &actions)
+            addToList(localSite.release.unnumbered)
         }
         (served, activating, storageFailures) = (edition, nil, 0)
         storedReleases.insert(edition.release)
-        addToList(release, into: &actions)
-        return actions + reconcile(at: now)
+        addToList(release)
+        return [.report(.live(release))] + reconcile(at: now)
     }
 
     /// Records that the `Action.persist` with this sequence number has reached the disk.
@@ -131,11 +130,10 @@ extension SiteReplication {
     }
 
     /// Adds a release to its site's list on every node.
-    mutating func addToList(_ release: PublishedRelease, into actions: inout [Action]) {
-        lineage.establishOrigin(from: keyFingerprint)
-        guard let record = ReleaseList.record(of: release), records.merge(record) else { return }
-        records.pruneReleases()
-        actions += broadcast([record])
+    mutating func addToList(_ release: PublishedRelease) {
+        replica.establishOrigin()
+        guard let record = ReleaseList.record(of: release), replica.insert(record) else { return }
+        pruneReleases()
     }
 
     /// Removes a release from its site's list on every node.
@@ -146,7 +144,7 @@ extension SiteReplication {
         let current =
             site == nil ? [served?.release, target?.edition.release] : [releaseList(of: site).current?.edition.release]
         guard !listed.isEmpty, !current.contains(release) else { return nil }
-        let gone = listed.compactMap { records.set(ReleaseList.recordName(of: $0), to: nil, by: node) }
-        return broadcast(gone) + deleteUnlisted(before) + reconcile(at: now)
+        for release in listed { replica.set(ReleaseList.recordName(of: release), to: nil) }
+        return deleteUnlisted(before) + reconcile(at: now)
     }
 }

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Releases
 public import Wire
 
@@ -14,7 +15,7 @@ extension SiteReplication {
         if let known = listed.first(where: { $0.edition.release == id && ($0.isDraft || $0.edition.number > 0) }) {
             return (known, reconcile(at: now))
         }
-        lineage.establishOrigin(from: keyFingerprint)
+        replica.establishOrigin()
         var new = release.renumbered(0, by: node)
         new.draftKey = key
         // Keep timestamps increasing, so that the newest drafts are retained even if the clock isn't set.
@@ -27,9 +28,9 @@ extension SiteReplication {
     /// Adds an unnumbered release to its site's list on every node, and prunes the entries beyond the limit.
     mutating func listUnnumbered(_ new: PublishedRelease) -> [Action] {
         let before = listedIDs
-        let record = records.set(ReleaseList.recordName(of: new), to: ReleaseList.value(of: new), by: node)
-        records.pruneReleases()
-        return broadcast([record].compactMap { $0 }) + deleteUnlisted(before)
+        replica.set(ReleaseList.recordName(of: new), to: ReleaseList.value(of: new))
+        pruneReleases()
+        return deleteUnlisted(before)
     }
 
     /// Sends the daemon the set of drafts if it has changed.

@@ -1,3 +1,4 @@
+internal import ClusterState
 public import Releases
 public import Wire
 
@@ -20,23 +21,23 @@ extension SiteReplication {
     private static let baseRolloutTimeout = Duration.seconds(30)
 
     /// The listed releases of all sites, which this node should have on disk.
-    var allReleases: [PublishedRelease] { releaseList.releases + hosted.sites.lists.flatMap(\.releases) }
+    var allReleases: [PublishedRelease] { releaseList.releases + lists.hosted.lists.flatMap(\.releases) }
 
     /// Returns the release list of a hosted site, or of the main site for nil.
     func releaseList(of host: HostName?) -> ReleaseList { ReleaseList(records, of: host) }
 
     /// Whether any host has its own site.
-    public var hasHostedSites: Bool { !hosted.sites.lists.isEmpty }
+    public var hasHostedSites: Bool { !lists.hosted.lists.isEmpty }
 
-    /// Rebuilds the cache of hosted sites if the records' digest has changed.
-    mutating func refreshHostedSites() {
-        if records.digest != hosted.mark { hosted = (HostedSites(records), records.digest) }
+    /// Rebuilds the cache of release lists if the records' digest has changed.
+    mutating func refreshLists() {
+        if records.digest != lists.digest { lists = (ReleaseList(records), HostedSites(records), records.digest) }
     }
 
     /// The IDs of the listed releases of all sites.
     var listedIDs: Set<ReleaseID> {
         mutating get {
-            refreshHostedSites()
+            refreshLists()
             return Set(allReleases.map(\.edition.release))
         }
     }
@@ -53,23 +54,21 @@ extension SiteReplication {
     /// Starts publishing a release as the site of the host `release.site`. The release must be on this node's disk or
     /// listed.
     public mutating func startRollout(_ release: PublishedRelease, at now: Instant) -> [Action] {
-        guard let host = release.site, HostedSites.hasCapacity(hosted.sites.lists, forHost: host),
-            compatiblePeers.allSatisfy(\.standing.supportsHostedSites)
+        guard let host = release.site, HostedSites.hasCapacity(lists.hosted.lists, forHost: host),
+            compatiblePeers.allSatisfy(\.status.supportsHostedSites)
         else {
             return []
         }
-        lineage.establishOrigin(from: keyFingerprint)
+        replica.establishOrigin()
         storedReleases.insert(release.edition.release)
         // The new rollout replaces one that is still pending.
         let superseded = rollouts[host]?.release.renumbered(0, by: node)
         rollouts[host] = Rollout(release: release, startedAt: now)
-        var actions: [Action] = []
         if let superseded, superseded.edition.release != release.edition.release {
-            actions += broadcast(
-                [records.set(ReleaseList.recordName(of: superseded), to: nil, by: node)].compactMap { $0 })
+            replica.set(ReleaseList.recordName(of: superseded), to: nil)
         }
         let isListed = releaseList(of: host).releases.contains { $0.edition.release == release.edition.release }
-        if !isListed { actions += listUnnumbered(release.renumbered(0, by: node)) }
+        let actions = isListed ? [] : listUnnumbered(release.renumbered(0, by: node))
         return actions + reconcile(at: now)
     }
 
@@ -92,20 +91,20 @@ extension SiteReplication {
         rollouts[host] = nil
         // Unnumbered releases get a tombstone each. Numbered ones share a range tombstone, as an offline node may have
         // more.
-        var gone = list.releases.filter { $0.edition.number == 0 }.map {
-            records.set(ReleaseList.recordName(of: $0), to: nil, by: node)
+        for release in list.releases where release.edition.number == 0 {
+            replica.set(ReleaseList.recordName(of: release), to: nil)
         }
         let end = HostedSites.rangeTombstoneName(ReleaseList.kind(of: host))
-        gone.append(records.set(end, to: HostedSites.encodeRangeTombstone(list.highestNumber, of: host), by: node))
-        records.pruneReleases()
-        return broadcast(gone.compactMap { $0 }) + deleteUnlisted(before) + reconcile(at: now)
+        replica.set(end, to: HostedSites.encodeRangeTombstone(list.highestNumber, of: host))
+        pruneReleases()
+        return deleteUnlisted(before) + reconcile(at: now)
     }
 
     // MARK: - Reconciliation
 
     /// Makes each pending release current once every peer has it or has timed out.
     mutating func completeRollouts(at now: Instant, into actions: inout [Action]) {
-        refreshHostedSites()
+        refreshLists()
         for (host, rollout) in rollouts.sorted(by: { $0.key < $1.key }) {
             let id = rollout.release.edition.release
             guard releaseList(of: host).releases.contains(where: { $0.edition.release == id }) else {
@@ -121,11 +120,11 @@ extension SiteReplication {
             rollouts[host] = nil
             let new = rollout.release.renumbered(releaseList(of: host).highestNumber + 1, by: node)
             let before = listedIDs
-            guard let record = ReleaseList.record(of: new), records.merge(record) else { continue }
-            records.pruneReleases()
-            actions += broadcast([record]) + deleteUnlisted(before) + [.report(.live(new))]
+            guard let record = ReleaseList.record(of: new), replica.insert(record) else { continue }
+            pruneReleases()
+            actions += deleteUnlisted(before) + [.report(.live(new))]
         }
-        refreshHostedSites()
+        refreshLists()
     }
 
     /// Whether a rollout no longer has to wait for this peer.
@@ -133,7 +132,7 @@ extension SiteReplication {
         let id = rollout.release.edition.release
         guard peer.member.isAlive else { return true }
         guard let status = peer.status else { return peer.firstSeen.advanced(by: Self.rolloutStatusTimeout) <= now }
-        guard lineage.relation(to: status.lineage) == .compatible else { return true }
+        guard replica.isCompatible(with: status.records.lineage) else { return true }
         // Always wait for the leader: clients connect to it, and would get nothing.
         if status.holds(id) || node == leader { return status.holds(id) }
         let timeout = Self.baseRolloutTimeout + rollout.release.maxTransferDuration
@@ -142,10 +141,10 @@ extension SiteReplication {
 
     /// Sends the daemon the set of hosted sites if it has changed.
     mutating func updateHostedSites(into actions: inout [Action]) {
-        refreshHostedSites()
-        let statuses = compatiblePeers.map(\.standing)
+        refreshLists()
+        let statuses = compatiblePeers.map(\.status)
         var sites: [HostedSite] = []
-        for list in hosted.sites.lists {
+        for list in lists.hosted.lists {
             guard let host = list.site, list.current != nil else { continue }
             let numbered = list.releases.filter { $0.edition.number > 0 }
             // Keep serving the active release even if one of its files is corrupt: that file is being fetched again.

@@ -42,10 +42,10 @@ extension SiteReplication {
         }
         guard prefetch.hasDiskInventory, isIdle else { return }
         let others = compatiblePeers.filter(\.peer.member.isAlive)
-        guard !others.contains(where: \.standing.isFetching) else { return }
+        guard !others.contains(where: \.status.isFetching) else { return }
         for release in missing {
             let id = release.edition.release
-            let sources = others.filter { $0.standing.holds(id) }.map(\.node)
+            let sources = others.filter { $0.status.holds(id) }.map(\.node)
             guard !sources.isEmpty else { continue }
             // A release that has become current must not wait out the long backoff.
             if let failure = prefetch.failures[id], failure.retryAt > now,
@@ -68,7 +68,7 @@ extension SiteReplication {
 
     /// Whether a release is the current one of a hosted site.
     private func isCurrentOfHost(_ release: ReleaseID) -> Bool {
-        hosted.sites.lists.contains { $0.current?.edition.release == release }
+        lists.hosted.lists.contains { $0.current?.edition.release == release }
     }
 
     /// Whether this node has no fetch or activation of the target pending, and is not behind.

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Releases
 internal import Wire
 
@@ -14,8 +15,7 @@ extension SiteReplication {
     mutating func reconcile(at now: Instant) -> [Action] {
         var actions: [Action] = []
         reconcileAt = nil
-        purgeTombstones()
-        runAntiEntropy(at: now, into: &actions)
+        synchronizeRecords(at: now, into: &actions)
         completeRollouts(at: now, into: &actions)
         chooseTarget(at: now, into: &actions)
         publishLocalSite(at: now, into: &actions)
@@ -27,6 +27,7 @@ extension SiteReplication {
         updateHostedSites(into: &actions)
         schedulePrefetch(at: now, into: &actions)
         updateDrafts(into: &actions)
+        sendRecords(into: &actions)
         sendStatus(at: now, into: &actions)
         return actions
     }
@@ -65,7 +66,7 @@ extension SiteReplication {
         }
         guard let target, target.edition != served, !isTargetOnDisk, best?.edition != target.edition,
             !storedReleases.contains(target.edition.release),
-            !compatiblePeers.contains(where: { $0.standing.holds(target.edition.release) })
+            !compatiblePeers.contains(where: { $0.status.holds(target.edition.release) })
         else { return orphanedSince = nil }
         let since = orphanedSince ?? now
         orphanedSince = since
@@ -89,7 +90,7 @@ extension SiteReplication {
         if let target, target.edition != served, target != activating, target.edition.publisher == node,
             self.isTargetOnDisk
         {
-            addToList(target.unnumbered, into: &actions)
+            addToList(target.unnumbered)
             actions.append(.report(.superseded(target, by: new)))
         }
         (target, targetSince, quorumSince) = (new, now, nil)
@@ -106,7 +107,7 @@ extension SiteReplication {
         // The daemon handles failures of single sources, and reports back only when all have failed.
         let others = compatiblePeers.filter(\.peer.member.isAlive)
         let sources = others.filter {
-            $0.standing.canServe(target.edition) || $0.standing.holds(target.edition.release)
+            $0.status.canServe(target.edition) || $0.status.holds(target.edition.release)
         }.map(\.node)
         (activeFetch, prefetch.release) = (target.edition, nil)
         actions.append(.fetch(target, sources: sources, receivers: others.map(\.node).filter { !sources.contains($0) }))
@@ -119,7 +120,7 @@ extension SiteReplication {
         guard served == nil, target == nil, let localSite, !localSite.isPackaged else {
             return localSitesDifferSince = nil
         }
-        let theirs = compatiblePeers.filter(\.peer.member.isAlive).map { (node: $0.node, own: $0.standing.localSite) }
+        let theirs = compatiblePeers.filter(\.peer.member.isAlive).map { (node: $0.node, own: $0.status.localSite) }
         let release = localSite.release.edition.release
         guard theirs.contains(where: { $0.own?.release.edition.release != release }) else {
             return localSitesDifferSince = nil
@@ -165,14 +166,14 @@ extension SiteReplication {
     /// Whether a peer has a later release, or has a real site while this node has only the default page.
     private var isStale: Bool {
         // A node that has just joined another cluster has no records yet, but can see that the cluster has a site.
-        if lineage.origin == 0, peers.values.contains(where: { $0.status?.served != nil }) {
+        if replica.lineage.origin == 0, peers.values.contains(where: { $0.status?.served != nil }) {
             return served == nil
         }
         // Unhealthy, drained and suspect peers count too: an old page must not come back while any present peer has the
         // later one, whether or not this node can fetch it.
         return compatiblePeers.contains { other in
-            if let theirs = other.standing.served { return served.map { $0 < theirs } ?? true }
-            guard served == nil, let theirs = other.standing.localSite, !theirs.isPackaged else { return false }
+            if let theirs = other.status.served { return served.map { $0 < theirs } ?? true }
+            guard served == nil, let theirs = other.status.localSite, !theirs.isPackaged else { return false }
             return localSite.map { $0.isPackaged || $0.isOlder(than: theirs) } ?? true
         }
     }
@@ -180,8 +181,8 @@ extension SiteReplication {
     /// Whether a live peer can serve neither this edition nor a later one.
     private func isMissingOnPeer(_ edition: Edition) -> Bool {
         compatiblePeers.contains { other in
-            other.peer.member.isAlive && !other.standing.canServe(edition)
-                && other.standing.served.map { $0 < edition } ?? true
+            other.peer.member.isAlive && !other.status.canServe(edition)
+                && other.status.served.map { $0 < edition } ?? true
         }
     }
 

@@ -1,7 +1,8 @@
+public import ClusterState
 public import Releases
 public import Wire
 
-/// The state machine that replicates releases and shared records, and decides when each node activates a release.
+/// The state machine that replicates releases, and decides when each node activates a release.
 ///
 /// A release published on any node gets the next number and becomes every node's *target*. Each node fetches what it
 /// lacks and reports *ready*. Once all live nodes are ready, each activates the release, so clients get the old or the
@@ -16,9 +17,8 @@ public import Wire
 public struct SiteReplication: Sendable {
     /// This node.
     let node: NodeID
-    /// This node's replica of the shared records.
-    public internal(set) var records = SharedRecords()
-    var lineage = Lineage()
+    /// This node's replica of the shared records, which include the release lists.
+    public internal(set) var replica: RecordReplica
     /// The edition that this node serves; nil until the first publish.
     public internal(set) var served: Edition?
     /// The release to serve next. It remains the target after it is activated.
@@ -39,10 +39,8 @@ public struct SiteReplication: Sendable {
     /// The drafts last sent to the daemon.
     var servedDrafts: [SiteDraft] = []
 
-    /// A cache of the hosted sites. `mark` is the digest of the records it was built from.
-    var hosted = (sites: HostedSites(SharedRecords()), mark: UInt64(0))
-    /// A cache of the tombstones. `mark` is the digest of the records it was built from.
-    var tombstones = (list: Tombstones([]), mark: UInt64(0))
+    /// A cache of the decoded release lists, with the digest of the records that it was built from.
+    var lists = (main: ReleaseList(SharedRecords()), hosted: HostedSites(SharedRecords()), digest: UInt64(0))
     /// The hosted sites' releases that this node makes current once all peers have them.
     var rollouts: [HostName: Rollout] = [:]
     /// The hosted sites last sent to the daemon.
@@ -52,9 +50,11 @@ public struct SiteReplication: Sendable {
     var peers: [NodeID: PeerReplica] = [:]
     /// The holder of the floating address.
     var leader: NodeID?
-    /// The fingerprint of the cluster key as a number. It becomes the lineage's origin when the first record is
-    /// written.
-    public var keyFingerprint: UInt64 = 0
+    /// The fingerprint of the cluster's newest key.
+    public var keyFingerprint: UInt64 {
+        get { replica.keyFingerprint }
+        set { replica.keyFingerprint = newValue }
+    }
 
     /// The status last sent to peers, whose sequence number is `statusSequence`.
     var sentStatus = ReplicaStatus()
@@ -134,8 +134,8 @@ public struct SiteReplication: Sendable {
     public init(_ session: Session, keyFingerprints: [UInt64], persisted: [UInt8]?, active: ReleaseID?) {
         node = session.node
         persistence = PersistenceState(startingAt: UInt32(truncatingIfNeeded: session.salt) >> 1)
-        keyFingerprint = keyFingerprints.first ?? 0
-        defer { refreshHostedSites() }
+        replica = RecordReplica(node: node, keyFingerprint: keyFingerprints.first ?? 0)
+        defer { refreshLists() }
         guard let persisted else { return }
         guard let state = PersistedSiteState(decoding: persisted) else {
             // The state file is corrupt, so fall back to the release that was served last.
@@ -152,8 +152,9 @@ public struct SiteReplication: Sendable {
     }
 
     private mutating func restore(_ state: PersistedSiteState, active: ReleaseID?) {
-        (lineage, records, served, localSite) = (state.lineage, state.records, state.served, state.localSite)
-        folderRelease = state.folderRelease
+        replica = RecordReplica(
+            node: node, keyFingerprint: keyFingerprint, records: state.records, lineage: state.lineage)
+        (served, localSite, folderRelease) = (state.served, state.localSite, state.folderRelease)
         // The power may have failed after the activation but before it was persisted.
         if let target = state.target, target.edition.release == active { served = target.edition }
         target = served.flatMap { edition in
@@ -177,17 +178,22 @@ public struct SiteReplication: Sendable {
     /// Whether the persisted state is intact. If not, only the object store's history knows earlier releases.
     public static func isIntact(_ persisted: [UInt8]) -> Bool { PersistedSiteState(decoding: persisted) != nil }
 
+    /// Returns the shared records in the persisted state; none if it is missing or corrupt.
+    public static func records(in persisted: [UInt8]?) -> SharedRecords {
+        persisted.flatMap { PersistedSiteState(decoding: $0) }?.records ?? SharedRecords()
+    }
+
     /// Returns the releases of all sites that are listed in the persisted state.
     public static func listedReleases(in persisted: [UInt8]?) -> [ReleaseID] {
-        guard let persisted, let state = PersistedSiteState(decoding: persisted) else { return [] }
-        let lists = [ReleaseList(state.records)] + HostedSites(state.records).lists
+        let records = records(in: persisted)
+        let lists = [ReleaseList(records)] + HostedSites(records).lists
         return lists.flatMap(\.releases).map(\.edition.release)
     }
 
     /// The state that should be on disk.
     var stateToPersist: PersistedSiteState {
         var state = PersistedSiteState()
-        (state.keyFingerprint, state.lineage, state.served) = (keyFingerprint, lineage, served)
+        (state.keyFingerprint, state.lineage, state.served) = (keyFingerprint, replica.lineage, served)
         (state.localSite, state.folderRelease, state.records) = (localSite, folderRelease, records)
         // A running activation takes precedence, so that after a power cut the file names the release being activated.
         state.target = activating ?? (isTargetOnDisk ? target : nil)
@@ -201,16 +207,14 @@ public struct SiteReplication: Sendable {
     public var hasNoPeerStatus: Bool { !peers.values.contains { $0.status != nil } }
 
     /// The main site's release list.
-    public var releaseList: ReleaseList { ReleaseList(records) }
+    public var releaseList: ReleaseList { lists.digest == records.digest ? lists.main : ReleaseList(records) }
 
     /// When to call `deadlineReached`; nil while there is nothing to wait for.
     public var nextDeadline: Instant? {
         var next = reconcileAt
-        for peer in peers.values {
-            for instant in [peer.statusDueAt, peer.syncDueAt] {
-                if let instant, instant < next ?? instant.advanced(by: .seconds(1)) { next = instant }
-            }
-        }
+        func consider(_ instant: Instant?) { if let instant { next = min(next ?? instant, instant) } }
+        consider(replica.nextDeadline)
+        for peer in peers.values { consider(peer.statusDueAt) }
         return next
     }
 

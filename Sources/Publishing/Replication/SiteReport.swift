@@ -52,14 +52,6 @@ public struct SiteReport: Hashable, Sendable {
     public let releases: [PublishedRelease]
     /// The release lists of the hosted sites, sorted by host name.
     public let hosts: [ReleaseList]
-    /// The tokens that allow programs on the local network to publish.
-    public let tokens: [UploadToken]
-    /// The cluster's own certificate authority with its key; nil if there is none yet.
-    public let authority: [UInt8]?
-    /// Whether a peer's records differ or are not known yet. A token may have been revoked there.
-    public let hasUnsyncedPeers: Bool
-    /// All shared records, for values that are decoded only on demand.
-    let records: SharedRecords
 
     /// The listed releases of all sites.
     public var allReleases: [PublishedRelease] { releases + hosts.flatMap(\.releases) }
@@ -82,12 +74,11 @@ public struct SiteReport: Hashable, Sendable {
 extension SiteReplication {
     /// A snapshot of the current state.
     public var report: SiteReport {
-        let others = compatiblePeers.map { SiteReport.Node($0.node, $0.standing, target: target) }
+        let others = compatiblePeers.map { SiteReport.Node($0.node, $0.status, target: target) }
         let own = SiteReport.Node(node, localStatus, target: target)
         return SiteReport(
             served: served, target: target, folderRelease: folderRelease, isBehind: isBehind,
             nodes: (others + [own]).sorted { $0.node < $1.node },
-            releases: releaseList.releases, hosts: hosted.sites.lists, tokens: tokens, authority: authority,
-            hasUnsyncedPeers: hasUnsyncedPeers, records: records)
+            releases: releaseList.releases, hosts: lists.hosted.lists)
     }
 }

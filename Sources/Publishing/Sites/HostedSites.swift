@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import Releases
 public import Wire
 
@@ -38,7 +39,7 @@ public struct HostedSites: Sendable {
 
     static func decodeRangeTombstone(_ value: [UInt8]) -> UInt64? {
         var reader = ByteReader(value)
-        guard (try? reader.readString()) != nil, let number = try? reader.counter() else { return nil }
+        guard (try? reader.readString()) != nil, let number = try? reader.readCounter() else { return nil }
         return number
     }
 

@@ -1,3 +1,4 @@
+import ClusterState
 import Wire
 
 @testable import Archives

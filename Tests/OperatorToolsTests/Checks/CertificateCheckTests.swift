@@ -1,4 +1,5 @@
 import Certificates
+import ClusterState
 import Publishing
 import Testing
 import Wire
@@ -67,12 +68,14 @@ struct CertificateCheckTests {
         #expect(none?.mark == .good && none?.found.hasPrefix("none yet for a.example and b.example") == true)
         let failed = IssuanceHistory(spec: wish).recordingFailure(
             .validationFailed, "", retryAfter: nil, at: Self.start)
-        _ = site.replicate(failed, nil, endsOrder: true, at: .zero)
+        _ = site.updateRecords(at: .zero) { $0.recordAttempt(failed, issued: nil, endsOrder: true) }
         let finding = CertificateCheck.findings(https, storedState: site.encodedState, now: Self.start).first
         #expect(finding?.mark == .warning && finding?.advice?.contains("Port 80") == true)
         let issued = Issuance.IssuedCertificate(
             spec: wish, validity: Self.start..<Self.start + 90 * Self.day, chain: [], key: [])
-        _ = site.replicate(failed.recordingSuccess(at: Self.start), issued, endsOrder: true, at: .zero)
+        _ = site.updateRecords(at: .zero) {
+            $0.recordAttempt(failed.recordingSuccess(at: Self.start), issued: issued, endsOrder: true)
+        }
         let good = CertificateCheck.findings(https, storedState: site.encodedState, now: Self.start).first
         #expect(good?.mark == .good && good?.found.hasPrefix("a.example and b.example, until 2027-04") == true)
     }

@@ -1,5 +1,5 @@
+import ClusterState
 import NodeCore
-import Publishing
 import Testing
 import Wire
 
@@ -98,7 +98,7 @@ struct ServiceScenarios {
         network.run(for: .seconds(10))
         #expect(isOut(third, network) == false, network.report)
         network.command(first) { host, _ in
-            #expect(host.node.site.isDrained(old) == nil)
+            #expect(host.node.records[.drain(of: old)] == nil)
             return []
         }
     }

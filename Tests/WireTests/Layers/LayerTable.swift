@@ -28,7 +28,10 @@ struct Layer: Sendable {
             ]),
         Layer(
             name: "Certificates",
-            butNot: ["LinuxPlatform", "Exchange", "NodeCore", "Membership", "VRRP", "DHCP", "Archives", "Releases"],
+            butNot: [
+                "LinuxPlatform", "Exchange", "NodeCore", "Publishing", "Membership", "VRRP", "DHCP", "Archives",
+                "Releases",
+            ],
             others: [
                 "AsyncHTTPClient", "Crypto", "FoundationEssentials", "Glibc", "NIOCore", "NIOHTTP1", "NIOPosix",
                 "NIOSSL", "SwiftASN1", "X509",
@@ -46,6 +49,7 @@ struct Layer: Sendable {
         Layer(name: "Releases", others: ["CCompression", "CLinux", "Crypto", "Glibc", "Synchronization"]),
         Layer(name: "SiteRules", isPure: true),
         Layer(name: "Balancing", isPure: true),
+        Layer(name: "ClusterState", isPure: true),
         Layer(name: "Wire", isPure: true, others: ["Crypto", "Glibc"]),
     ]
 

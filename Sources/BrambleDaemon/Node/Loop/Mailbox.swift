@@ -1,4 +1,5 @@
 internal import Balancing
+internal import ClusterState
 internal import ControlAPI
 internal import LinuxPlatform
 internal import NodeCore
@@ -49,6 +50,8 @@ final class Mailbox: Sendable {
         case dhcpSocketOpened(Result<DHCPSocket, SystemError>)
         /// An event or command to apply to the site replication state.
         case updateSite(@Sendable (inout SiteReplication, Instant) -> [SiteReplication.Action])
+        /// A change to the shared records.
+        case updateRecords(@Sendable (inout RecordReplica) -> Void)
         /// The new fingerprint of the password-protected pages; nil if there are none.
         case setPrivatePagesFingerprint(UInt32?)
         /// The state of this node's app instances.

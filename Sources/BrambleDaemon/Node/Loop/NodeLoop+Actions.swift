@@ -56,7 +56,6 @@ extension NodeLoop {
         case .removeUpstreams(let node): setup.apps.removeNode(node)
         case .recordPrograms(let programs, let node): setup.apps.receive(programs, of: node)
         case .recordTraffic(let traffic, let node): setup.apps.receive(traffic, of: node)
-        case .setAppDraining(let app, let isDraining): setup.apps.setDraining(app, isDraining)
         case .setFloatingAddresses: handleFloatingAddressChange(at: now)
         case .showSignal(let signal): lights.show(signal, at: now)
         case .log(let event):

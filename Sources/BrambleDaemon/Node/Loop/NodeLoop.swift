@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import LinuxPlatform
 internal import Logging
 internal import Membership
@@ -58,6 +59,8 @@ final class NodeLoop {
     var actionQueue = ActionQueue()
     /// When the loop exits even if the handover is incomplete; nil until a stop is requested.
     var stopDeadline: Instant?
+    /// The commands that wait for the other nodes to confirm their change.
+    var confirmations = ConfirmationQueue()
     /// Nil if handover doesn't apply to this configuration, or its thread couldn't be started.
     let handover: HandoverManager?
     /// The state of load sharing on this node.
@@ -163,6 +166,7 @@ final class NodeLoop {
         lights.stop()
         interfaceManager.waitUntilStopped()
         sharing.ruleManager?.waitUntilStopped()
+        confirmations.respond(with: node.replicationProgress, at: Instant(nanoseconds: .max))
         controlSocket.close()
     }
 
@@ -183,6 +187,7 @@ final class NodeLoop {
         consider(interfaceCache.retryAt)
         consider(lifelines.nextDeadline)
         consider(portProbes.nextDeadline)
+        consider(confirmations.nextDeadline)
         consider(stopDeadline)
         return next
     }
@@ -230,6 +235,7 @@ final class NodeLoop {
         handlePortProbeEvents(ready.filter { WakeSource($0.token) == .portProbe }, at: now)
         closeIdleDHCPSocket()
         advanceLingering(at: now)
+        publishRecords(at: now)
         lights.update(at: now)
         controlSocket.notifySystemd(
             watchdog.feed(with: lastSelfCheck, isSiteWithheld: node.siteAccess != .open, at: now))
@@ -237,6 +243,12 @@ final class NodeLoop {
         if previousPublish == publishedAt, publishedAt.advanced(by: Self.minPublishInterval) <= now {
             publishState(at: now)
         }
+    }
+
+    /// Passes the shared records to their subscribers, and answers the commands that wait for confirmations.
+    private func publishRecords(at now: Instant) {
+        setup.daemonState.recordFeed.publish(withNode { $0.records })
+        if !confirmations.isEmpty { confirmations.respond(with: node.replicationProgress, at: now) }
     }
 
     /// Passes the received gossip datagrams to the node.
@@ -270,12 +282,13 @@ final class NodeLoop {
         case .interfacesListed(let result): handleInterfaceListing(result, at: now)
         case .dhcpSocketOpened(let result): handleDHCPSocketOpened(result, at: now)
         case .updateSite(let change): perform(node.updateSite(at: now) { change(&$0, now) })
+        case .updateRecords(let change): perform(node.updateRecords(at: now, change))
         case .setPrivatePagesFingerprint(let privacy): perform(node.setPrivatePagesFingerprint(privacy, at: now))
         case .appReports(let reports): perform(node.reportApps(reports, at: now))
         case .programReports(let programs): perform(node.reportPrograms(programs, at: now))
         case .trafficReports(let traffic): perform(node.reportTraffic(traffic))
         case .setReleasesUnreachable(let isCutOff): perform(node.setReleaseSourcesUnreachable(isCutOff, at: now))
-        case .controlRequest(let request, let reply): reply(handleControlRequest(request))
+        case .controlRequest(let request, let reply): handleControlRequest(request, respond: reply)
         case .stop:
             setup.drain.set(.bounded)
             stopDeadline = addresses.lingering.values.map(\.deadline).reduce(

@@ -1,3 +1,4 @@
+internal import ClusterState
 internal import ControlAPI
 internal import Glibc
 internal import LinuxPlatform
@@ -83,7 +84,7 @@ final class UploadService: Service {
         }
         guard let secret = request.token else { return Self.noToken }
         let digest = TokenSecret.digest(of: secret)
-        guard let token = Self.findToken(digest, in: node.site.tokens) else {
+        guard let token = Self.findToken(digest, in: node.records.tokens) else {
             if state.withLock({ $0.authFailureLimiter.recordFailure(address, at: now) }) {
                 logger.notice("an upload from \(address) was refused: its token isn't valid")
             }
@@ -126,10 +127,10 @@ final class UploadService: Service {
     /// revoked the token.
     func isValid(_ token: UploadToken) -> Bool {
         let deadline = MonotonicClock.now().advanced(by: Self.recordSyncTimeout)
-        while daemonState.snapshot.node?.site.hasUnsyncedPeers ?? false, MonotonicClock.now() < deadline {
+        while daemonState.snapshot.node?.hasUnsyncedPeers ?? false, MonotonicClock.now() < deadline {
             usleep(20_000)
         }
-        return daemonState.snapshot.node.map { Self.findToken(token.digest, in: $0.site.tokens) != nil } ?? false
+        return daemonState.snapshot.node.map { Self.findToken(token.digest, in: $0.records.tokens) != nil } ?? false
     }
 
     /// Protects uploaded files from garbage collection until their file list arrives.

@@ -1,4 +1,5 @@
 internal import Archives
+internal import ClusterState
 internal import ControlAPI
 internal import Glibc
 internal import Logging

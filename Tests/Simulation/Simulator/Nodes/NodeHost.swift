@@ -283,7 +283,7 @@ struct NodeHost: SimulatedHost {
         // Disks are large in a simulation.
         case .removeReleases, .serveDrafts, .serveHosts: return []
         // Nobody has apps there.
-        case .setUpstreams, .removeUpstreams, .recordTraffic, .recordPrograms, .setAppDraining: return []
+        case .setUpstreams, .removeUpstreams, .recordTraffic, .recordPrograms: return []
         case .setSiteAccess(let access):
             store.isWithheld = access != .open
             return []

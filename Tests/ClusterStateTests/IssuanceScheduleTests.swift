@@ -1,7 +1,7 @@
 import Testing
 import Wire
 
-@testable import Publishing
+@testable import ClusterState
 
 @Suite("When certificates are ordered")
 struct IssuanceScheduleTests {
@@ -9,10 +9,9 @@ struct IssuanceScheduleTests {
     private static let start: Int64 = 1_800_000_000
     private static let wish = CertificateSpec(directoryURL: "https://ca/dir", names: ["a.example", "b.example"])
     private static let failed = FailedName("b.example", .validationFailed, detail: "b.example: no answer")
-    private var agreement = SiteReplication(
-        Session(node: node(1), bootCounter: 1, salt: 1), keyFingerprints: [7], persisted: nil, active: nil)
+    private var replica = RecordReplica(node: node(1), keyFingerprint: 7)
 
-    private var issuance: Issuance { Issuance(agreement.records) }
+    private var issuance: Issuance { Issuance(replica.records) }
     private var schedule: IssuanceSchedule { IssuanceSchedule(issuance, for: Self.wish) }
 
     private mutating func issue(_ names: [String], on day: Int64) {
@@ -20,18 +19,18 @@ struct IssuanceScheduleTests {
         let issued = Issuance.IssuedCertificate(
             spec: Self.wish, validity: time..<time + 90 * Self.day, chain: [UInt8(day)], key: [1], names: names)
         let history = issuance.history(for: Self.wish).recordingSuccess(at: time, names: names)
-        _ = agreement.replicate(history, issued, endsOrder: true, at: .zero)
+        replica.recordAttempt(history, issued: issued, endsOrder: true)
     }
 
     private mutating func fail(on day: Int64) {
         let history = schedule.history(after: [Self.failed], retryAfter: nil, at: Self.start + day * Self.day)
-        _ = agreement.replicate(history, nil, endsOrder: true, at: .zero)
+        replica.recordAttempt(history, issued: nil, endsOrder: true)
     }
 
     private mutating func advise(_ days: Range<Int64>?, at time: Int64) {
         let window = days.map { Self.start + $0.lowerBound * Self.day..<Self.start + $0.upperBound * Self.day }
         let advice = schedule.updatedRenewalInfo(window: window, retryAfter: 1, at: time)
-        _ = agreement.updateIssuanceHistory(for: Self.wish, at: .zero) { $0.renewalInfo = advice }
+        replica.updateIssuanceHistory(for: Self.wish) { $0.renewalInfo = advice }
     }
 
     @Test("a failed name is left out at once, retried with backoff, and costs the others no second certificate")
@@ -75,12 +74,12 @@ struct IssuanceScheduleTests {
         issue(Self.wish.names, on: 0)
         advise(3..<4, at: now)
         #expect(schedule.nextTry(at: now) <= now)
-        _ = agreement.updateIssuanceHistory(for: Self.wish, at: .zero) {
+        replica.updateIssuanceHistory(for: Self.wish) {
             $0 = $0.recordingFailure(.unreachable, "", retryAfter: nil, at: now + 5)
         }
         advise(3..<4, at: now + 60)
         #expect(schedule.nextTry(at: now + 60) == now + 305)
-        _ = agreement.requestRenewal(for: Self.wish, at: .zero)
+        replica.requestRenewal(for: Self.wish)
         #expect(schedule.nextTry(at: now + 60) == 0)
     }
 }

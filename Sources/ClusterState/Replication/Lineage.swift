@@ -1,4 +1,4 @@
-internal import Wire
+public import Wire
 
 /// Identifies the cluster in which a node's release numbers and other shared records originated.
 ///
@@ -6,9 +6,9 @@ internal import Wire
 /// each cluster's records have an origin, and a node that joins another cluster announces its former origin as
 /// absorbed. Nodes that still have records of that origin, because they were offline or learn of the join later, then
 /// discard them too.
-struct Lineage: Hashable, Sendable {
+public struct Lineage: Hashable, Sendable {
     /// The fingerprint of the key that the cluster had when it wrote its first record; 0 until then.
-    private(set) var origin: UInt64 = 0
+    public private(set) var origin: UInt64 = 0
     /// The origins of clusters that have joined another one, the latest first.
     private(set) var absorbed: [UInt64] = []
 
@@ -73,8 +73,14 @@ struct Lineage: Hashable, Sendable {
     }
 }
 
+extension Lineage {
+    /// The lineage of a node that has never had a record.
+    public static let none = Lineage()
+}
+
 extension ByteWriter {
-    mutating func lineage(_ lineage: Lineage) {
+    /// Writes a lineage, as in messages and in the state file.
+    public mutating func writeLineage(_ lineage: Lineage) {
         writeInteger(lineage.origin)
         writeInteger(UInt8(lineage.absorbed.count))
         for origin in lineage.absorbed { writeInteger(origin) }
@@ -82,7 +88,8 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func lineage() throws(DecodeError) -> Lineage {
+    /// Reads a lineage, as in messages and in the state file.
+    public mutating func readLineage() throws(DecodeError) -> Lineage {
         let origin = try readInteger(UInt64.self)
         let count = try readInteger(UInt8.self)
         guard count <= Lineage.maxAbsorbed else { throw .badValue }

@@ -48,7 +48,9 @@ extension SharedRecords {
         let before = names.map { version(of: $0) }
         let new = parts.indices.count { before[$0] == nil }
         guard count + new <= Self.maxCount else { return [] }
-        let next = SharedRecord.Version(count: (before.compactMap { $0?.count }.max() ?? 0) + 1, node: node)
+        // As in `set(_:to:by:)`: tombstones advance the clock, and new parts must win over purged tombstones.
+        let clock = Tombstones.isPurgeable(name) ? tombstones.clock : 0
+        let next = SharedRecord.Version(count: before.reduce(clock) { max($0, $1?.count ?? 0) } + 1, node: node)
         return names.indices.compactMap { index in
             let part = index < parts.count ? parts[index] : nil
             guard part != nil || self[names[index]] != nil,

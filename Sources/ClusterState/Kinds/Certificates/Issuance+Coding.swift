@@ -1,8 +1,44 @@
-internal import Wire
+public import Wire
+
+extension Issuance.Account: RecordValue {
+    /// The first word of the records' names.
+    public static let kind = "acme"
+    /// Decodes the account.
+    public init(from reader: inout ByteReader) throws(DecodeError) { self = try reader.account() }
+    /// Encodes the account.
+    public func write(to writer: inout ByteWriter) { writer.account(self) }
+}
+
+extension Issuance.Order: RecordValue {
+    /// The first word of the records' names.
+    public static let kind = "acme"
+    /// Decodes the order.
+    public init(from reader: inout ByteReader) throws(DecodeError) { self = try reader.order() }
+    /// Encodes the order.
+    public func write(to writer: inout ByteWriter) { writer.order(self) }
+}
+
+extension Issuance.IssuedCertificate: RecordValue {
+    /// The first word of the records' names.
+    public static let kind = "acme"
+    /// Decodes the certificate.
+    public init(from reader: inout ByteReader) throws(DecodeError) { self = try reader.issued() }
+    /// Encodes the certificate.
+    public func write(to writer: inout ByteWriter) { writer.issued(self) }
+}
+
+extension IssuanceHistory: RecordValue {
+    /// The first word of the records' names.
+    public static let kind = "acme"
+    /// Decodes the history.
+    public init(from reader: inout ByteReader) throws(DecodeError) { self = try reader.issuanceHistory() }
+    /// Encodes the history.
+    public func write(to writer: inout ByteWriter) { writer.issuanceHistory(self) }
+}
 
 /// The encoding of the certificate records. A newer version may append fields to each.
 extension ByteWriter {
-    /// Writes a string of up to 65,535 bytes. URLs can be longer than `string` allows.
+    /// Writes a string of up to 65,535 bytes. URLs can be longer than `writeString` allows.
     private mutating func text(_ text: String) { blob(Array(text.utf8)) }
 
     /// Writes bytes after a 16-bit length, truncating them to 65,535.
@@ -24,13 +60,13 @@ extension ByteWriter {
         texts(spec.names)
     }
 
-    mutating func account(_ account: Issuance.Account) {
+    fileprivate mutating func account(_ account: Issuance.Account) {
         text(account.directoryURL)
         blob(account.key)
         text(account.url)
     }
 
-    mutating func order(_ order: Issuance.Order) {
+    fileprivate mutating func order(_ order: Issuance.Order) {
         spec(order.spec)
         text(order.url)
         blob(order.key)
@@ -39,7 +75,7 @@ extension ByteWriter {
         texts(order.names)
     }
 
-    mutating func issued(_ issued: Issuance.IssuedCertificate) {
+    fileprivate mutating func issued(_ issued: Issuance.IssuedCertificate) {
         spec(issued.spec)
         time(issued.validity.lowerBound)
         time(issued.validity.upperBound)
@@ -48,9 +84,9 @@ extension ByteWriter {
         texts(issued.names)
     }
 
-    mutating func issuanceHistory(_ history: IssuanceHistory) {
+    fileprivate mutating func issuanceHistory(_ history: IssuanceHistory) {
         spec(history.spec)
-        optional(history.failure) { writer, failure in
+        writeOptional(history.failure) { writer, failure in
             writer.writeInteger(failure.reason.rawValue)
             writer.text(failure.detail)
             writer.time(failure.time)
@@ -66,9 +102,9 @@ extension ByteWriter {
             text(failed.detail)
         }
         writeInteger(history.nextOrder.rawValue)
-        optional(history.renewalInfo) { writer, renewal in
+        writeOptional(history.renewalInfo) { writer, renewal in
             writer.writeInteger(renewal.certificateChecksum)
-            writer.optional(renewal.renewAt) { $0.time($1) }
+            writer.writeOptional(renewal.renewAt) { $0.time($1) }
             writer.time(renewal.nextCheck)
         }
     }
@@ -94,17 +130,17 @@ extension ByteReader {
         CertificateSpec(directoryURL: try text(), names: try texts())
     }
 
-    mutating func account() throws(DecodeError) -> Issuance.Account {
+    fileprivate mutating func account() throws(DecodeError) -> Issuance.Account {
         Issuance.Account(directoryURL: try text(), key: try blob(), url: try text())
     }
 
-    mutating func order() throws(DecodeError) -> Issuance.Order {
+    fileprivate mutating func order() throws(DecodeError) -> Issuance.Order {
         Issuance.Order(
             spec: try spec(), url: try text(), key: try blob(), tokens: try texts(), thumbprint: try text(),
             names: readableBytes > 0 ? try texts() : nil)
     }
 
-    mutating func issued() throws(DecodeError) -> Issuance.IssuedCertificate {
+    fileprivate mutating func issued() throws(DecodeError) -> Issuance.IssuedCertificate {
         let spec = try spec()
         let (start, end) = (try time(), try time())
         guard start < end else { throw .badValue }
@@ -113,9 +149,9 @@ extension ByteReader {
             names: readableBytes > 0 ? try texts() : nil)
     }
 
-    mutating func issuanceHistory() throws(DecodeError) -> IssuanceHistory {
+    fileprivate mutating func issuanceHistory() throws(DecodeError) -> IssuanceHistory {
         var history = IssuanceHistory(spec: try spec())
-        history.failure = try optional { (reader) throws(DecodeError) in
+        history.failure = try readOptional { (reader) throws(DecodeError) in
             // An unknown reason from a newer version still counts as a failure.
             let reason = IssuanceFailure(rawValue: try reader.readInteger()) ?? .other
             return IssuanceHistory.Failure(
@@ -130,10 +166,10 @@ extension ByteReader {
                 FailedName(try text(), IssuanceFailure(rawValue: try readInteger()) ?? .other, detail: try text()))
         }
         history.nextOrder = IssuanceHistory.NextOrder(rawValue: try readInteger()) ?? .whenDue
-        history.renewalInfo = try optional { (reader) throws(DecodeError) in
+        history.renewalInfo = try readOptional { (reader) throws(DecodeError) in
             IssuanceHistory.RenewalInfo(
                 certificateChecksum: try reader.readInteger(),
-                renewAt: try reader.optional { (reader) throws(DecodeError) in try reader.time() },
+                renewAt: try reader.readOptional { (reader) throws(DecodeError) in try reader.time() },
                 nextCheck: try reader.time())
         }
         return history

@@ -1,5 +1,3 @@
-internal import Wire
-
 /// The cluster's replicated ACME state (RFC 8555): account, pending order, certificates and history.
 ///
 /// Records are decoded on access, because reports are built many times a second and few of them need this state.
@@ -79,35 +77,19 @@ public struct Issuance: Hashable, Sendable {
 
     private let records: SharedRecords
 
-    init(_ records: SharedRecords) { self.records = records }
-
-    /// Reads the ACME state from the bytes that `SiteReplication.Action.persist` saved.
-    public init(persisted: [UInt8]?) {
-        records = persisted.flatMap { PersistedSiteState(decoding: $0) }?.records ?? SharedRecords()
-    }
-
-    /// The names under which the values are stored in the shared records.
-    static let (accountRecord, orderRecord, issuedRecord, historyRecord) = (
-        "acme account", "acme order", "acme certificate", "acme history"
-    )
-    static let previousRecord = "acme former"
+    /// Creates a view of the ACME state in these records.
+    public init(_ records: SharedRecords) { self.records = records }
 
     /// The account; nil if there is none yet.
-    public var account: Account? { read(Self.accountRecord) { (reader) throws(DecodeError) in try reader.account() } }
+    public var account: Account? { records[.acmeAccount] }
     /// The order in progress, if any.
-    public var order: Order? { read(Self.orderRecord) { (reader) throws(DecodeError) in try reader.order() } }
+    public var order: Order? { records[.acmeOrder] }
     /// The most recently issued certificate.
-    public var issued: IssuedCertificate? {
-        read(Self.issuedRecord) { (reader) throws(DecodeError) in try reader.issued() }
-    }
+    public var issued: IssuedCertificate? { records[.acmeCertificate] }
     /// An earlier certificate, kept so that names that failed at renewal work until it expires.
-    public var previous: IssuedCertificate? {
-        read(Self.previousRecord) { (reader) throws(DecodeError) in try reader.issued() }
-    }
+    public var previous: IssuedCertificate? { records[.acmePreviousCertificate] }
     /// The outcome of recent attempts.
-    public var history: IssuanceHistory? {
-        read(Self.historyRecord) { (reader) throws(DecodeError) in try reader.issuanceHistory() }
-    }
+    public var history: IssuanceHistory? { records[.acmeHistory] }
 
     /// Returns the history for `spec`, or an empty one if the recent attempts were for another spec.
     public func history(for spec: CertificateSpec) -> IssuanceHistory {
@@ -116,14 +98,8 @@ public struct Issuance: Hashable, Sendable {
 
     /// Whether concurrent writes by two nodes left unused parts of a certificate or an order.
     public var hasOrphanedParts: Bool {
-        [Self.orderRecord, Self.issuedRecord, Self.previousRecord].contains(where: records.hasOrphanedParts)
-    }
-
-    private func read<Value>(_ name: String, _ read: (inout ByteReader) throws(DecodeError) -> Value) -> Value? {
-        guard let bytes = records.multipartValue(name) else { return nil }
-        var reader = ByteReader(bytes)
-        // Trailing bytes come from a newer version and are ignored.
-        return try? read(&reader)
+        [RecordKey.acmeOrder.name, RecordKey.acmeCertificate.name, RecordKey.acmePreviousCertificate.name]
+            .contains(where: records.hasOrphanedParts)
     }
 }
 
@@ -141,7 +117,7 @@ public struct CertificateSpec: Hashable, Sendable {
     }
 }
 
-extension SiteReport {
+extension SharedRecords {
     /// The replicated ACME state.
-    public var issuance: Issuance { Issuance(records) }
+    public var issuance: Issuance { Issuance(self) }
 }

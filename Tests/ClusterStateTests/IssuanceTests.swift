@@ -1,34 +1,34 @@
 import Testing
 import Wire
 
-@testable import Publishing
+@testable import ClusterState
 
 @Suite("Shared certificates")
 struct IssuanceTests {
     private static let wish = CertificateSpec(
         directoryURL: "https://ca.example/dir", names: ["www.a.example", "a.example"])
 
-    @Test("every node has the account, the order and the certificate, also after a restart")
+    @Test("every node has the account, the order and the certificate")
     func sharing() {
-        var network = AgreementNetwork(3)
+        var network = ReplicaNetwork(3)
         let account = Issuance.Account(directoryURL: Self.wish.directoryURL, key: [1, 2], url: "https://ca.example/1")
         let order = Issuance.Order(
             spec: Self.wish, url: "https://ca.example/o", key: [3], tokens: ["abc", "def"], thumbprint: "xyz")
-        network.tell(2) { $0.replicate(account, at: $1) }
-        network.tell(2) { $0.replicate(order, at: $1) }
+        network.change(2) { $0.write(account, to: .acmeAccount) }
+        network.change(2) { $0.write(order, to: .acmeOrder) }
         network.run(for: .seconds(5))
-        for site in network.nodes.values {
-            #expect(site.report.issuance.account == account && site.report.issuance.order == order)
+        for replica in network.replicas {
+            #expect(replica.records.issuance.account == account && replica.records.issuance.order == order)
         }
         #expect(order.keyAuthorization(forToken: "def") == "def.xyz" && order.keyAuthorization(forToken: "de") == nil)
         let issued = Issuance.IssuedCertificate(
             spec: Self.wish, validity: -5..<900, chain: Array(repeating: 7, count: 4000), key: [3])
         let history = IssuanceHistory(spec: Self.wish).recordingFailure(
             .validationFailed, "größe", retryAfter: nil, at: 5)
-        network.tell(3) { $0.replicate(history, issued, endsOrder: true, at: $1) }
+        network.change(3) { $0.recordAttempt(history, issued: issued, endsOrder: true) }
         network.run(for: .seconds(5))
-        for site in network.nodes.values {
-            let issuance = Issuance(persisted: site.encodedState)
+        for replica in network.replicas {
+            let issuance = replica.records.issuance
             #expect(issuance.issued == issued && issuance.history == history && issuance.account == account)
             #expect(issuance.order == nil && !issuance.hasOrphanedParts)
         }

@@ -1,10 +1,10 @@
 import Testing
 import Wire
 
-@testable import Publishing
+@testable import ClusterState
 
 @Suite("Values in parts")
-struct PartedValueTests {
+struct MultipartValueTests {
     private static func value(_ count: Int, _ seed: UInt8) -> [UInt8] {
         (0..<count).map { UInt8(truncatingIfNeeded: $0 &* 7) ^ seed }
     }

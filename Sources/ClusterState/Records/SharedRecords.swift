@@ -1,6 +1,6 @@
 public import Wire
 
-/// A node's replica of the shared records: a last-writer-wins map with tombstones.
+/// The shared records by name: a last-writer-wins map with tombstones.
 public struct SharedRecords: Hashable, Sendable {
     /// The maximum number of records; further ones are rejected. A cluster usually has a few dozen.
     public static let maxCount = 2000
@@ -33,7 +33,7 @@ public struct SharedRecords: Hashable, Sendable {
     }
 
     /// Returns the names of the tombstones of one kind.
-    func tombstoneNames(of kind: String) -> [String] {
+    public func tombstoneNames(of kind: String) -> [String] {
         byName.values.filter { $0.value == nil && $0.name.utf8.starts(with: (kind + " ").utf8) }.map(\.name)
     }
 

@@ -57,17 +57,18 @@ public struct SharedRecord: Hashable, Sendable {
     /// A hash of the whole record. The digest of a set of records is the XOR of these hashes.
     var digest: UInt64 {
         var writer = ByteWriter(capacity: 256)
-        writer.record(self)
+        writer.writeRecord(self)
         return Checksum64.of(writer.bytes)
     }
 }
 
 extension ByteWriter {
-    mutating func record(_ record: SharedRecord) {
+    /// Writes a record, as in messages and in the state file.
+    public mutating func writeRecord(_ record: SharedRecord) {
         writeString(record.name)
         writeInteger(record.version.count)
         writeNodeID(record.version.node)
-        optional(record.value) { writer, value in
+        writeOptional(record.value) { writer, value in
             writer.writeInteger(UInt16(value.count))
             writer.writeBytes(value)
         }
@@ -75,25 +76,15 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func record() throws(DecodeError) -> SharedRecord {
+    /// Reads a record, as in messages and in the state file.
+    public mutating func readRecord() throws(DecodeError) -> SharedRecord {
         let name = try readString()
-        let version = SharedRecord.Version(count: try counter(), node: try readNodeID())
-        let value = try optional { (reader) throws(DecodeError) in
+        let version = SharedRecord.Version(count: try readCounter(), node: try readNodeID())
+        let value = try readOptional { (reader) throws(DecodeError) in
             let count = try reader.readInteger(UInt16.self)
             return Array(try reader.readBytes(Int(count)))
         }
         guard let record = SharedRecord(name, version, value) else { throw .badValue }
         return record
-    }
-}
-
-/// A non-cryptographic 64-bit checksum (FNV-1a with a final mixing step). Its input is already authenticated by the
-/// seal.
-enum Checksum64 {
-    static func of(_ bytes: some Sequence<UInt8>) -> UInt64 {
-        var sum: UInt64 = 0xCBF2_9CE4_8422_2325
-        for byte in bytes { sum = (sum ^ UInt64(byte)) &* 0x0000_0100_0000_01B3 }
-        sum = (sum ^ (sum >> 32)) &* 0xD6E8_FEB8_6659_FD93
-        return sum ^ (sum >> 32)
     }
 }

@@ -1,0 +1,59 @@
+internal import ClusterState
+internal import ControlAPI
+internal import Glibc
+internal import LinuxPlatform
+internal import Releases
+internal import Settings
+internal import Wire
+
+/// The commands that manage the tokens with which programs publish.
+enum TokenCommands {
+    /// Adds a token, given its SHA-256 digest.
+    static func add(_ name: String, digest: String, to replica: inout RecordReplica) -> ControlReply {
+        guard !replica.records.tokens.contains(where: { $0.name == name }) else {
+            return .failure(
+                "there is a token with the name \(name) already. Choose another name, or revoke that one first with `bramble "
+                    + "token revoke`")
+        }
+        let time = WallClock.isSynchronized ? UInt64(max(0, Glibc.time(nil))) : 0
+        guard let hash = ObjectID(digest.lowercased())?.bytes,
+            let token = UploadToken(name: name, time: time, digest: hash)
+        else { return .failure("the \"digest\" must be a SHA-256 in hexadecimal digits") }
+        guard replica.add(token) else {
+            return .failure("there are too many tokens. `bramble token list` shows them. Revoke some that nobody uses")
+        }
+        return .success()
+    }
+
+    static func list(_ records: SharedRecords) -> ControlReply {
+        var reply = ControlReply.success()
+        reply.tokens = records.tokens.map(TokenStatus.init)
+        return reply
+    }
+
+    static func revoke(_ name: String, in replica: inout RecordReplica) -> ControlReply {
+        guard replica.revokeToken(named: name) else {
+            return .failure("there is no token with the name \(name). `bramble token list` shows those that there are")
+        }
+        return .success()
+    }
+
+    /// Returns the function that builds a request's success message from the nodes that have not confirmed the change;
+    /// nil if the request changes no token.
+    static func confirmationMessage(for request: ControlRequest) -> (([String]) -> String)? {
+        switch request {
+        case .newToken(let name, _):
+            { "the token \(name) works" + ($0.isEmpty ? " on every node" : ", but \(describe(unconfirmed: $0))") }
+        case .revokeToken(let name):
+            {
+                "the token \(name) is revoked" + ($0.isEmpty ? " on every node" : ", but \(describe(unconfirmed: $0))")
+                    + ". Nodes that are off hear of it before they take anything again"
+            }
+        default: nil
+        }
+    }
+
+    private static func describe(unconfirmed names: [String]) -> String {
+        "\(HumanFormat.list(names.map { TerminalText.escape($0) })) \(names.count == 1 ? "hasn't" : "haven't") confirmed that yet"
+    }
+}

@@ -1,0 +1,40 @@
+internal import ClusterState
+internal import Synchronization
+
+/// Passes changes of the shared records from the node thread to the services that subscribe to them.
+final class RecordFeed: Sendable {
+    private struct State {
+        var latest = SharedRecords()
+        var subscribers: [Int: AsyncStream<SharedRecords>.Continuation] = [:]
+        var nextID = 0
+    }
+
+    private let state = Mutex(State())
+
+    /// Notifies the subscribers if the records have changed. Never waits for them.
+    func publish(_ records: SharedRecords) {
+        state.withLock { state in
+            guard records.digest != state.latest.digest else { return }
+            state.latest = records
+            for subscriber in state.subscribers.values { subscriber.yield(records) }
+        }
+    }
+
+    /// Calls `handler` for each existing value of a kind, then for each change, until the task is cancelled. A removed
+    /// value is nil.
+    func subscribe<Value>(to type: Value.Type, _ handler: (RecordKey<Value>, Value?) -> Void) async {
+        let (states, continuation) = AsyncStream.makeStream(
+            of: SharedRecords.self, bufferingPolicy: .bufferingNewest(1))
+        let id = state.withLock { state in
+            state.nextID += 1
+            state.subscribers[state.nextID] = continuation
+            continuation.yield(state.latest)
+            return state.nextID
+        }
+        defer { state.withLock { $0.subscribers[id] = nil } }
+        var subscription = RecordSubscription<Value>()
+        for await records in states {
+            for (key, value) in subscription.changes(in: records) { handler(key, value) }
+        }
+    }
+}

@@ -1,0 +1,77 @@
+public import Wire
+
+/// A token that lets a program on the local network publish. Only a hash of the secret is stored.
+public struct UploadToken: Hashable, Sendable {
+    /// The name that the user gave the token.
+    public let name: String
+    /// When it was made, in seconds since 1970; 0 if the node did not know the time.
+    public let time: UInt64
+    /// The SHA-256 of the secret.
+    public let digest: [UInt8]
+
+    /// The longest name, in bytes.
+    public static let maxNameLength = 64
+    static let digestBytes = 32
+
+    /// A token; nil if the name or the digest has no valid length.
+    public init?(name: String, time: UInt64, digest: [UInt8]) {
+        guard (1...Self.maxNameLength).contains(name.utf8.count), digest.count == Self.digestBytes else { return nil }
+        (self.name, self.time, self.digest) = (name, time, digest)
+    }
+}
+
+extension UploadToken: RecordValue {
+    /// The first word of the records' names.
+    public static let kind = "token"
+    /// A token fits into one record.
+    public static let isMultipart = false
+
+    /// The maximum number of tokens. Each occupies a reusable slot, so tokens that are created and revoked with every
+    /// site build never fill the records.
+    static let slotCount = 100
+
+    /// Decodes a token.
+    public init(from reader: inout ByteReader) throws(DecodeError) {
+        let (name, time) = (try reader.readString(), try reader.readInteger(UInt64.self))
+        guard let token = UploadToken(name: name, time: time, digest: Array(try reader.readBytes(Self.digestBytes)))
+        else { throw .badValue }
+        self = token
+    }
+
+    /// Encodes the token.
+    public func write(to writer: inout ByteWriter) {
+        writer.writeString(name)
+        writer.writeInteger(time)
+        writer.writeBytes(digest)
+    }
+}
+
+extension SharedRecords {
+    /// The upload tokens, sorted by name.
+    public var tokens: [UploadToken] {
+        values(of: UploadToken.self)
+            .sorted { ($0.value.name, $0.value.time, $0.key.id) < ($1.value.name, $1.value.time, $1.key.id) }
+            .map(\.value)
+    }
+}
+
+extension RecordReplica {
+    /// Adds an upload token on every node. Returns false if there are too many.
+    public mutating func add(_ token: UploadToken) -> Bool {
+        // The search starts at a slot derived from the digest, so tokens from both sides of a partition rarely collide.
+        let first = Int(token.digest[0]) << 8 | Int(token.digest[1])
+        let slots = (0..<UploadToken.slotCount).lazy.map {
+            RecordKey<UploadToken>("\((first + $0) % UploadToken.slotCount)")
+        }
+        guard let slot = slots.first(where: { records[$0] == nil }) else { return false }
+        return write(token, to: slot)
+    }
+
+    /// Revokes all tokens with this name on every node; a partition may have produced two. Returns false if there is
+    /// none.
+    public mutating func revokeToken(named name: String) -> Bool {
+        let slots = records.values(of: UploadToken.self).filter { $0.value.name == name }.keys
+        for slot in slots.sorted(by: { $0.id < $1.id }) { write(nil, to: slot) }
+        return !slots.isEmpty
+    }
+}

@@ -1,0 +1,47 @@
+/// The tombstones that would otherwise accumulate without bound.
+///
+/// Their version counts form a logical clock, as each is higher than that of every earlier tombstone. So all nodes
+/// agree on which are the oldest, and purge the same ones. A node that has missed a purged tombstone detects that from
+/// a peer's ``horizon``, and drops the records it could resurrect before it sends any.
+public struct Tombstones: Sendable {
+    /// How many tombstones are retained, not counting those of whole sites.
+    public static let limit = 200
+    /// The separate limit for removed sites. An offline node keeps a site's current release, so only this tombstone
+    /// removes it.
+    static let siteLimit = 300
+
+    private typealias Entry = (count: UInt64, name: String)
+
+    /// The tombstones of single records, newest first.
+    private let entries: [Entry]
+    private let sites: [Entry]
+
+    init(_ records: some Sequence<SharedRecord>) {
+        let all = records.filter { Self.isTombstone($0.name, $0.value) }
+        entries = all.filter { $0.value == nil }.map { ($0.version.count, $0.name) }.sorted(by: >)
+        sites = all.filter { $0.value != nil }.map { ($0.version.count, $0.name) }.sorted(by: >)
+    }
+
+    /// Whether tombstones of this name are purged. Tokens and certificates reuse a fixed set of names and need no
+    /// purging. This list is part of the protocol: all nodes must purge the same records.
+    static func isPurgeable(_ name: String) -> Bool {
+        !["token ", "acme ", "authority "].contains { name.utf8.starts(with: $0.utf8) }
+    }
+
+    /// Whether a record is a purgeable tombstone. That of a whole site has a value: the last release number it covers.
+    static func isTombstone(_ name: String, _ value: [UInt8]?) -> Bool {
+        value == nil ? isPurgeable(name) : name.utf8.starts(with: "site ".utf8) && name.hasSuffix(" end")
+    }
+
+    /// The logical clock: the highest version count of any tombstone.
+    var clock: UInt64 { max(latestCount, sites.first?.count ?? 0) }
+
+    /// The version count of the newest tombstone, not counting those of whole sites.
+    var latestCount: UInt64 { entries.first?.count ?? 0 }
+
+    /// The version count below which tombstones may have been purged; 0 if none has been.
+    var horizon: UInt64 { entries.count < Self.limit ? 0 : entries[Self.limit - 1].count }
+
+    /// The record names of the tombstones beyond the limits.
+    var excess: [String] { (entries.dropFirst(Self.limit) + sites.dropFirst(Self.siteLimit)).map(\.name) }
+}

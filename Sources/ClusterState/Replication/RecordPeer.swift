@@ -1,0 +1,36 @@
+internal import Wire
+
+/// What a node tells its peers about its records. A peer that reports this node's digest has acknowledged every write.
+public struct RecordSummary: Hashable, Sendable {
+    /// The cluster in which the records originated.
+    public var lineage = Lineage.none
+    /// The ``SharedRecords/digest``.
+    public var digest: UInt64 = 0
+    /// The version count below which tombstones may have been purged; nil for an older version, which never purges.
+    public var tombstoneHorizon: UInt64? = 0
+
+    /// Creates the summary of a node without records.
+    public init() {}
+}
+
+/// This node's view of a peer's records, and the anti-entropy timers for that peer.
+struct RecordPeer: Sendable {
+    let session: Session
+    /// Whether the peer responds. A suspect peer is not waited for.
+    var isAlive: Bool
+    /// The peer's latest summary; nil until the first one arrives.
+    var summary: RecordSummary?
+    /// When to send the peer all records; nil unless the digests differ.
+    var syncDueAt: Instant?
+    var syncBackoff = Self.minBackoff
+    /// Since when the peer's lineage has been incompatible with this node's.
+    var incompatibleSince: Instant?
+    /// When to stop waiting for the peer to change its lineage; nil unless that is still to come.
+    var gracePeriodEnd: Instant?
+
+    static let minBackoff = Duration.milliseconds(60)
+    static let maxBackoff = Duration.seconds(20)
+
+    /// Cancels the pending anti-entropy transfer and resets its backoff.
+    mutating func cancelSync() { (syncDueAt, syncBackoff) = (nil, Self.minBackoff) }
+}

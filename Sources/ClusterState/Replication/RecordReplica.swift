@@ -1,0 +1,219 @@
+public import Wire
+
+/// One node's replica of the shared records, and the state machine that keeps it equal to those of its peers.
+///
+/// Each write is broadcast once. Nodes also exchange a ``RecordSummary``, and where the digests differ, each sends the
+/// other all its records (anti-entropy). The owner of this value moves the summaries and batches between the nodes,
+/// and saves ``records`` and ``lineage`` to disk.
+public struct RecordReplica: Sendable {
+    /// This node's records.
+    public private(set) var records: SharedRecords
+    /// The cluster in which the records originated.
+    public private(set) var lineage: Lineage
+    /// The fingerprint of the cluster key. It becomes the lineage's origin when the first record is written.
+    public var keyFingerprint: UInt64
+
+    private let node: NodeID
+    private var peers: [NodeID: RecordPeer] = [:]
+    private var outbox: [(batch: RecordBatch, peer: NodeID)] = []
+    /// The tombstones, and the digest of the records that they were collected from.
+    private var cache = (tombstones: Tombstones([]), digest: UInt64(0))
+
+    /// How long a peer's lineage may stay incompatible before this node restores or merges the origin.
+    private static let lineageGracePeriod = Duration.seconds(10)
+
+    /// Creates the replica of a node, empty or from saved state.
+    public init(
+        node: NodeID, keyFingerprint: UInt64, records: SharedRecords = SharedRecords(), lineage: Lineage = .none
+    ) {
+        (self.node, self.keyFingerprint, self.records, self.lineage) = (node, keyFingerprint, records, lineage)
+    }
+
+    // MARK: - Writing
+
+    /// Writes a value on every node, or removes it if `value` is nil.
+    /// - Returns: False if the value or its key is too long, or there are too many records. Nothing changes then.
+    @discardableResult
+    public mutating func write<Value>(_ value: Value?, to key: RecordKey<Value>) -> Bool {
+        establishOrigin()
+        let bytes = value.map { value in
+            var writer = ByteWriter()
+            value.write(to: &writer)
+            return writer.bytes
+        }
+        guard Value.isMultipart else {
+            set(key.name, to: bytes)
+            return records[key.name] == bytes
+        }
+        broadcast(records.set(key.name, toMultipart: bytes, by: node))
+        return records.multipartValue(key.name) == bytes
+    }
+
+    /// Removes the parts of a longer, concurrently written value that the current value has not overwritten.
+    public mutating func removeOrphanedParts<Value>(of key: RecordKey<Value>) {
+        guard records.hasOrphanedParts(of: key.name) else { return }
+        establishOrigin()
+        broadcast(records.set(key.name, toMultipart: records.multipartValue(key.name), by: node))
+    }
+
+    /// Writes an untyped record on every node, or a tombstone if `value` is nil.
+    public mutating func set(_ name: String, to value: [UInt8]?) {
+        if let record = records.set(name, to: value, by: node) { broadcast([record]) }
+    }
+
+    /// Adds a record with a fixed version on every node. Returns false if this node has it, or a later one, already.
+    public mutating func insert(_ record: SharedRecord) -> Bool {
+        guard records.merge(record) else { return false }
+        broadcast([record])
+        return true
+    }
+
+    /// Removes records locally, without tombstones. Every node must purge the same ones, or they come back.
+    public mutating func purge(_ names: [String]) { for name in names { records.purge(name) } }
+
+    /// Marks the records as originating in the current cluster, unless they have an origin.
+    public mutating func establishOrigin() { lineage.establishOrigin(from: keyFingerprint) }
+
+    /// Replaces all records, because this node's cluster has joined the one with this key fingerprint.
+    public mutating func reset(joining fingerprint: UInt64, keeping kept: [SharedRecord]) {
+        lineage.markAbsorbed(by: fingerprint)
+        records = SharedRecords()
+        for record in kept { records.merge(record) }
+    }
+
+    private mutating func broadcast(_ changed: [SharedRecord]) {
+        let batches = RecordBatch.split(changed, lineage: lineage)
+        outbox += peerIDs.flatMap { peer in batches.map { ($0, peer) } }
+    }
+
+    // MARK: - Exchanging with peers
+
+    /// The present peers, sorted.
+    public var peerIDs: [NodeID] { peers.keys.sorted() }
+
+    /// Replaces the present peers. A peer with a new session has to send its summary again.
+    public mutating func setPeers(_ present: [(session: Session, isAlive: Bool)]) {
+        let previous = peers
+        peers = [:]
+        for (session, isAlive) in present {
+            let known = previous[session.node].flatMap { $0.session == session ? $0 : nil }
+            peers[session.node] = known ?? RecordPeer(session: session, isAlive: isAlive)
+            peers[session.node]?.isAlive = isAlive
+        }
+    }
+
+    /// The summary to send to the peers whenever it changes.
+    public var summary: RecordSummary {
+        var summary = RecordSummary()
+        (summary.lineage, summary.digest, summary.tombstoneHorizon) = (lineage, records.digest, tombstones.horizon)
+        return summary
+    }
+
+    /// Stores a peer's latest summary.
+    public mutating func receive(_ summary: RecordSummary, from peer: NodeID) { peers[peer]?.summary = summary }
+
+    /// Merges a peer's records. Returns whether any of them was new.
+    public mutating func receive(_ batch: RecordBatch) -> Bool {
+        guard isCompatible(with: batch.lineage) else { return false }
+        lineage.adopt(batch.lineage)
+        return batch.records.reduce(false) { didChange, record in records.merge(record) || didChange }
+    }
+
+    /// Returns the batches to send, and clears the queue.
+    public mutating func takeOutgoing() -> [(batch: RecordBatch, peer: NodeID)] {
+        defer { outbox = [] }
+        return outbox
+    }
+
+    /// Whether records of this lineage belong to this node's cluster.
+    public func isCompatible(with other: Lineage) -> Bool { lineage.relation(to: other) == .compatible }
+
+    // MARK: - Acknowledgements
+
+    /// The peers that have confirmed that they have all of this node's records.
+    public var confirmedPeers: Set<NodeID> {
+        Set(
+            peers.filter {
+                $0.value.summary.map { isCompatible(with: $0.lineage) && $0.digest == records.digest } == true
+            }.keys)
+    }
+
+    /// Whether a live peer's records differ from this node's, or are not known yet.
+    public var hasUnsyncedPeers: Bool {
+        peers.values.contains { peer in
+            peer.isAlive && peer.summary.map { isCompatible(with: $0.lineage) && $0.digest != records.digest } ?? true
+        }
+    }
+
+    // MARK: - Anti-entropy
+
+    /// When to call ``synchronize(with:at:)`` again; nil while all peers have the same records.
+    public var nextDeadline: Instant? { peers.values.lazy.compactMap { $0.syncDueAt ?? $0.gracePeriodEnd }.min() }
+
+    /// Compares a peer's lineage and digest with this node's, and queues all records for the peer if they differ.
+    /// - Returns: The peer's origin if its cluster has absorbed this one. The caller must then call
+    ///   ``reset(joining:keeping:)``.
+    public mutating func synchronize(with id: NodeID, at now: Instant) -> UInt64? {
+        guard var peer = peers[id], let summary = peer.summary else { return nil }
+        defer { peers[id] = peer }
+        peer.gracePeriodEnd = nil
+        switch lineage.relation(to: summary.lineage) {
+        case .localAbsorbed: return summary.lineage.origin
+        case .peerAbsorbed, .diverged:
+            peer.cancelSync()
+            let since = peer.incompatibleSince ?? now
+            peer.incompatibleSince = since
+            // The peer may yet learn that its cluster was absorbed, or this node may receive the records that count.
+            let end = since.advanced(by: Self.lineageGracePeriod)
+            if now < end {
+                peer.gracePeriodEnd = end
+            } else if lineage.origin == 0 {
+                lineage.restoreOrigin(summary.lineage.origin)
+            } else if lineage.relation(to: summary.lineage) == .diverged {
+                lineage.merge(with: summary.lineage)
+            }
+        case .compatible:
+            lineage.adopt(summary.lineage)
+            peer.incompatibleSince = nil
+            if summary.digest == records.digest { peer.cancelSync() } else { sendAllIfDue(to: &peer, at: now) }
+        }
+        return nil
+    }
+
+    private mutating func sendAllIfDue(to peer: inout RecordPeer, at now: Instant) {
+        // Wait briefly at first, because the missing records may be in flight.
+        let due = peer.syncDueAt ?? now.advanced(by: RecordPeer.minBackoff)
+        peer.syncDueAt = due
+        guard due <= now else { return }
+        let id = peer.session.node
+        outbox += RecordBatch.split(records.all, lineage: lineage).map { ($0, id) }
+        peer.syncDueAt = now.advanced(by: peer.syncBackoff)
+        peer.syncBackoff = min(peer.syncBackoff + peer.syncBackoff, RecordPeer.maxBackoff)
+    }
+
+    // MARK: - Tombstones
+
+    private var tombstones: Tombstones { cache.digest == records.digest ? cache.tombstones : records.tombstones }
+
+    /// Keeps the number of tombstones bounded. Call it before sending records.
+    ///
+    /// Nothing is purged while a peer runs an older version, which would keep sending the tombstones back. A node that
+    /// has missed purged tombstones drops the records it could resurrect; anti-entropy restores the valid ones.
+    /// - Parameter retained: Returns the names of the records that such a node keeps nevertheless.
+    public mutating func purgeTombstones(retained: (SharedRecords) -> Set<String> = { _ in [] }) {
+        cache = (tombstones, records.digest)
+        let horizons = peers.values.compactMap(\.summary).filter { isCompatible(with: $0.lineage) }
+            .map(\.tombstoneHorizon)
+        if horizons.contains(where: { ($0 ?? 0) > cache.tombstones.latestCount }) {
+            let retained = retained(records)
+            let stale = records.all.filter { record in
+                let isSiteTombstone = record.value != nil && Tombstones.isTombstone(record.name, record.value)
+                return Tombstones.isPurgeable(record.name) && !isSiteTombstone && !retained.contains(record.name)
+            }
+            purge(stale.map(\.name))
+        } else if !horizons.contains(nil) {
+            purge(cache.tombstones.excess)
+        }
+        cache = (tombstones, records.digest)
+    }
+}
