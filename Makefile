@@ -16,7 +16,7 @@ LAB       = $(AS_ROOT) env BRAMBLE="$(abspath $(or $(BRAMBLE),$(DEBUG)))" $(if $
 SOURCES  := Package.swift Sources Tests
 
 .PHONY: help setup setup-run setup-lab setup-bench setup-cross setup-deb setup-image setup-qemu setup-system setup-here build program release run smoke test pictures unit scenarios simulate fuzz \
-        lab conformance test-slow cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-failover bench-failover-stress bench-membership lint format clean
+        lab conformance test-slow test-mixed cross test-cross deb image image-base card-test system-test bench-web bench-balance bench-publish bench-failover bench-failover-stress bench-membership lint format clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-22s %s\n", $$1, $$2}' Makefile
@@ -98,6 +98,19 @@ conformance: setup-lab program ## testssl.sh, slowhttptest and h2load look for f
 
 test-slow: setup-lab ## the lab's slow tests: floods of junk, a link that loses large datagrams
 	@SWIFT="$(SWIFT)" Tests/run build lab-slow
+
+# The oldest version that today's must work with. It is built once.
+OLD_COMMIT := 9aff1511
+OLD_TREE   := .build/$(OLD_COMMIT)
+
+$(OLD_TREE)/$(DEBUG): | setup
+	mkdir -p $(OLD_TREE)
+	git archive $(OLD_COMMIT) | tar -x -C $(OLD_TREE)
+	$(SWIFT) build --package-path $(OLD_TREE) --product bramble
+
+test-mixed: setup-lab $(if $(BRAMBLE),,program) $(if $(OLD),,$(OLD_TREE)/$(DEBUG)) ## clusters of this version and an earlier one (OLD=file: that program)
+	@exec $(LAB) BRAMBLE_OLD="$(abspath $(or $(OLD),$(OLD_TREE)/$(DEBUG)))" $(PYTHON) -m pytest -p no:cacheprovider -n 4 \
+	    Tests/Lab/mixed_versions.py $(ARGS)
 
 # The processor of the nodes that are built for.
 ARCH     ?= arm64

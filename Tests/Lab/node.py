@@ -88,6 +88,7 @@ class Node:
         self.data_path = os.path.join(self.directory, "data")
         self.site_path = os.path.join(self.directory, "site")
         self.process: subprocess.Popen | None = None
+        self.program = BRAMBLE
         self.reachable = True
         self.hung = False
         os.makedirs(self.directory)
@@ -119,7 +120,7 @@ class Node:
 
     def command(self, *arguments: str, through: tuple[str, ...] = ()) -> list[str]:
         """A command line that runs bramble in this node's namespace; `through` is put before it, as `setpriv …`."""
-        return ["nsenter", f"--net=/run/netns/{self.namespace}", "--", *through, BRAMBLE, *arguments]
+        return ["nsenter", f"--net=/run/netns/{self.namespace}", "--", *through, self.program, *arguments]
 
     def start(self, through: tuple[str, ...] = (), write: bool = True, environment: dict[str, str] | None = None,
               output: int | None = None) -> None:

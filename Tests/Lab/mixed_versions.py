@@ -1,0 +1,110 @@
+"""A cluster of this version and an earlier one, which BRAMBLE_OLD names. `make test-mixed` runs these tests.
+
+Every test runs in both directions: the first node acts, and the second one has to follow.
+"""
+
+import os
+
+import pytest
+from lab import Lab
+from programs import ask, running
+from test_cluster_state import wait_app
+from test_maintenance import command
+from test_releases import all_serve, publish
+from test_sharing import SHARED, wait_answering, wait_shared
+from test_upload import curl, known, new_token, pack
+
+
+@pytest.fixture(params=["old to new", "new to old"])
+def mixed(request):
+    """A lab of three nodes that have not started, with one of each version. The third has the second one's."""
+    with Lab(3, SHARED) as lab:
+        first, *others = lab.nodes
+        for node in [first] if request.param == "old to new" else others:
+            node.program = os.environ["BRAMBLE_OLD"]
+        yield lab, first, others[0]
+
+
+def test_publishing_and_rollback(mixed):
+    lab, first, second = mixed
+    lab.start()
+    wait_shared(lab)
+    for text in ("one", "two"):
+        publish(first, text)
+        all_serve(lab, text)
+    assert command(second, "rollback").returncode == 0
+    all_serve(lab, "one")
+    assert second.stop() == 0
+    publish(first, "three")
+    all_serve(lab, "three", first)
+    second.start()
+    all_serve(lab, "three")
+
+
+def test_tokens(mixed):
+    lab, first, second = mixed
+    lab.start()
+    wait_shared(lab)
+    token = new_token(first)
+    lab.wait_until(lambda: known(second) == ["laptop"], "it has the token")
+    pack(lab, "uploaded")
+    assert curl(lab, second, token, "-T", "site.zip")[0] == 200
+    all_serve(lab, "uploaded")
+    assert command(first, "token", "revoke", "laptop").returncode == 0
+    lab.wait_until(lambda: known(second) == [], "the token is gone")
+    assert curl(lab, second, token, "-T", "site.zip")[0] == 401
+
+
+def test_drains(mixed):
+    lab, first, second = mixed
+    lab.start()
+    wait_shared(lab)
+    assert command(first, "drain", second.name).returncode == 0
+    wait_answering(lab, lab.backups(second))
+    assert second.stop() == 0
+    assert command(first, "resume", second.name).returncode == 0
+    second.start()
+    wait_answering(lab, lab.nodes)
+
+
+def test_apps_and_their_drains(mixed):
+    lab, first, second = mixed
+    with running(lab) as (_, programs):
+        for verb, state in [("drain", "draining"), ("resume", "up")]:
+            assert command(first, verb, "--app", "guestbook", second.name).returncode == 0
+            wait_app(lab, second, state)
+        for node in lab.backups(second):
+            programs[node.name].kill()
+        assert ask(lab, address=first.address)["app"] == second.name
+
+
+@pytest.mark.parametrize("how", ["kill", "stop"])
+def test_takeovers(mixed, how):
+    lab, first, _ = mixed
+    lab.start(first)
+    lab.wait_formed(first)
+    publish(first, "stays")
+    others = lab.backups(first)
+    lab.start(*others)
+    all_serve(lab, "stays")
+    assert wait_shared(lab) is first
+    getattr(first, how)()
+    wait_shared(lab, *others)
+    wait_answering(lab, others)
+    assert lab.http("/").body == b"stays"
+
+
+def test_a_node_changes_its_version_and_keeps_its_data(mixed):
+    lab, first, second = mixed
+    lab.start()
+    wait_shared(lab)
+    publish(first, "kept")
+    new_token(first)
+    all_serve(lab, "kept")
+    for node in lab.nodes:
+        assert node.stop() == 0
+    first.program = second.program
+    first.start()
+    lab.wait_formed(first)
+    all_serve(lab, "kept", first)
+    assert known(first) == ["laptop"]
