@@ -22,7 +22,9 @@ public enum DurationFormat {
         case "min": nanosecondsPerUnit = 60_000_000_000
         default: return nil
         }
-        return .nanoseconds(units * nanosecondsPerUnit) + .nanoseconds(millionths * (nanosecondsPerUnit / 1_000_000))
+        // Multiplied as a `Duration`, because nine digits of minutes overflow `Int64` nanoseconds.
+        let wholePart = Duration.nanoseconds(nanosecondsPerUnit) * units
+        return wholePart + .nanoseconds(millionths * (nanosecondsPerUnit / 1_000_000))
     }
 
     /// Formats centiseconds as in the configuration file: `20ms`, `1s`, `1.5s`.
