@@ -68,19 +68,19 @@ struct SettingReader {
                 SettingProblem("must be a list; this is \(node.typeDescription)", advice: example))
             return
         }
-        var values: [Value] = []
+        var accepted: [(index: Int, value: Value)] = []
         for (index, element) in elements.enumerated() {
             do throws(SettingProblem) {
                 let value = try convert(element)
-                if let first = values.firstIndex(of: value) {
+                if let first = accepted.first(where: { $0.value == value })?.index {
                     throw SettingProblem("is the same as \(key)[\(first)]", advice: "List each one once.")
                 }
-                values.append(value)
+                accepted.append((index, value))
             } catch {
                 report("\(path)[\(index)]", isSecret ? nil : element, error.withCurlyQuoteAdvice(for: element))
             }
         }
-        target = values
+        target = accepted.map(\.value)
     }
 
     /// Calls `read` for each `[[name]]` section, passing the table path to use with the other methods, such as
