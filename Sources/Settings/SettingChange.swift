@@ -16,25 +16,19 @@ public struct SettingChange: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension Configuration {
-    /// Returns the settings that differ in `newer`, in the order of the documentation.
+    /// Returns the settings that differ in `newer`, in listing order.
     public func changes(to newer: Configuration) -> [SettingChange] {
-        let before = Dictionary(uniqueKeysWithValues: settings.map { ($0.path, $0.value) })
-        let after = Dictionary(uniqueKeysWithValues: newer.settings.map { ($0.path, $0.value) })
-        // Either side may omit an unset setting, such as `floating.interface`.
-        let all = before.count > after.count ? settings : newer.settings
-        return all.compactMap { setting in
-            if setting.path == "protect", protect != newer.protect, before["protect"] == after["protect"] {
-                return SettingChange(
-                    path: "protect", oldValue: "old passwords", newValue: "new passwords", needsRestart: false)
+        SettingDefinition.listed.compactMap { setting in
+            var (old, new) = (setting.format(self) ?? "none", setting.format(newer) ?? "none")
+            // The listing omits password hashes and the options of virtual hosts.
+            if old == new, setting.path == "protect", protect != newer.protect {
+                (old, new) = ("old passwords", "new passwords")
+            } else if old == new, setting.path == "sites", hosts != newer.hosts {
+                (old, new) = ("old settings", "new settings")
             }
-            if setting.path == "sites", hosts != newer.hosts, before["sites"] == after["sites"] {
-                return SettingChange(
-                    path: "sites", oldValue: "old settings", newValue: "new settings", needsRestart: false)
-            }
-            guard before[setting.path] != after[setting.path] else { return nil }
+            guard old != new else { return nil }
             return SettingChange(
-                path: setting.path, oldValue: before[setting.path] ?? "none", newValue: after[setting.path] ?? "none",
-                needsRestart: setting.needsRestart)
+                path: setting.listedPath, oldValue: old, newValue: new, needsRestart: setting.needsRestart)
         }
     }
 }

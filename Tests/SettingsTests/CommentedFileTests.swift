@@ -18,15 +18,6 @@ struct CommentedFileTests {
         line.hasPrefix("#") && line.dropFirst().first?.isLowercase == true && line.contains(" = ")
     }
 
-    /// The settings of the file, with their tables.
-    private var settings: [String] {
-        var table = ""
-        return text.split(separator: "\n").compactMap { line in
-            if line.hasPrefix("[") { table = String(line.dropFirst().prefix { $0 != "]" }) }
-            return Self.isSetting(line) ? "\(table).\(line.dropFirst().prefix { $0 != " " })" : nil
-        }
-    }
-
     /// The file with every `#` before a setting taken away.
     private var uncommented: String {
         text.split(separator: "\n", omittingEmptySubsequences: false)
@@ -41,16 +32,6 @@ struct CommentedFileTests {
         let empty = Configuration.parse("", file: "bramble.toml", hostName: "pi")
         #expect(reading.configuration == empty.configuration)
         #expect(reading.problems.map(\.message) == empty.problems.map(\.message))
-    }
-
-    @Test("it names every setting once")
-    func isComplete() throws {
-        let known = try #require(Configuration.parse("", file: "", hostName: "pi").configuration).settings.map(\.path)
-        let expected = Set(known).subtracting(["cluster.keys", "protect", "sites", "app", "service"]).union([
-            "cluster.key", "floating.interface",
-        ])
-        #expect(Set(settings) == expected)
-        #expect(settings.count == expected.count)
     }
 
     /// The file with the example that begins with this line in force.

@@ -37,12 +37,12 @@ enum AudienceFormat {
         return network
     }
 
-    /// Returns the setting's string values; several values form a list.
-    static func format(_ audience: Configuration.HTTP.Audience) -> [String] {
+    /// Formats the setting in TOML syntax.
+    static func format(_ audience: Configuration.HTTP.Audience) -> String {
         switch audience {
-        case .everyone: ["everyone"]
-        case .nobody: ["nobody"]
-        case .local(let networks): networks.isEmpty ? ["local"] : networks.map(\.description)
+        case .everyone: TOMLNode.quoted("everyone")
+        case .nobody: TOMLNode.quoted("nobody")
+        case .local(let networks): networks.isEmpty ? TOMLNode.quoted("local") : TOMLNode.list(networks)
         }
     }
 }

@@ -58,9 +58,7 @@ extension Configuration {
             reader.read(section, "path", into: &app.path, App.parsePath)
             reader.readList(section, "names", into: &app.hosts, SettingParser.hostName)
             reader.readList(section, "routes", into: &app.routes, App.parseRoute)
-            reader.read(section, "port", into: &app.port) { node throws(SettingProblem) in
-                try SettingParser.integer(node, in: 1...65535)
-            }
+            reader.read(section, "port", into: &app.port, SettingParser.port)
             reader.read(section, "check", into: &app.healthCheckPath, App.parseHealthCheckPath)
             reader.read(section, "strip", into: &app.stripsPrefix, SettingParser.boolean)
             reader.read(section, "balance", into: &app.balancingPolicy) { node throws(SettingProblem) in

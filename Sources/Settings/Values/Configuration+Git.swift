@@ -1,16 +1,6 @@
 extension Configuration.Git {
-    /// Reads `[git]`.
-    mutating func read(_ reader: inout SettingReader) {
-        reader.read("git", "branch", into: &branch, Self.parseBranch)
-        reader.read("git", "folder", into: &folder, Self.parseFolder)
-        reader.read("git", "build", into: &buildCommand) { node throws(SettingProblem) in
-            let command = try SettingParser.string(node)
-            guard !command.utf8.contains(0) else { throw SettingProblem("must be a command without a zero byte") }
-            return command.allSatisfy(\.isWhitespace) ? "" : command
-        }
-        reader.read("git", "time_limit", into: &buildTimeout) { node throws(SettingProblem) in
-            try SettingParser.duration(node, in: .seconds(1) ... .seconds(3600))
-        }
+    /// Reports a build command without a folder.
+    func validateBuild(_ reader: inout SettingReader) {
         guard !buildCommand.isEmpty, !reader.has("git", "folder") else { return }
         let problem = SettingProblem(
             "needs to know which folder the command makes",
@@ -18,8 +8,15 @@ extension Configuration.Git {
         reader.report("git.build", nil, problem)
     }
 
+    /// Parses a shell command; a blank one means none.
+    static func parseCommand(_ node: TOMLNode) throws(SettingProblem) -> String {
+        let command = try SettingParser.string(node)
+        guard !command.utf8.contains(0) else { throw SettingProblem("must be a command without a zero byte") }
+        return command.allSatisfy(\.isWhitespace) ? "" : command
+    }
+
     /// Parses a short branch name. Whether the branch exists is left to git.
-    private static func parseBranch(_ node: TOMLNode) throws(SettingProblem) -> String {
+    static func parseBranch(_ node: TOMLNode) throws(SettingProblem) -> String {
         let name = try SettingParser.string(node)
         let isValid = name.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7F } && name.first != "-" && name.utf8.count < 256
         guard isValid else { throw SettingProblem("must be the name of a branch, such as \"main\"") }
@@ -27,7 +24,7 @@ extension Configuration.Git {
     }
 
     /// Parses and normalizes a path inside the repository: `./docs/` becomes `docs`.
-    private static func parseFolder(_ node: TOMLNode) throws(SettingProblem) -> String {
+    static func parseFolder(_ node: TOMLNode) throws(SettingProblem) -> String {
         let path = try SettingParser.string(node)
         let parts = path.split(separator: "/").filter { $0 != "." }
         let isValid = path.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7F } && path.utf8.count < 4096

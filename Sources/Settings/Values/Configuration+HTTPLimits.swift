@@ -20,47 +20,6 @@ extension Configuration.HTTP {
     }
 }
 
-extension Configuration.HTTP.Limits {
-    /// Reads the limits from `[http]`.
-    mutating func read(_ reader: inout SettingReader) {
-        reader.read("http", "max_connections", into: &maxConnections) { node throws(SettingProblem) in
-            try SettingParser.integer(node, in: 16...32000)
-        }
-        reader.read("http", "max_connections_per_visitor", into: &maxConnectionsPerClient) {
-            node throws(SettingProblem) in
-            try SettingParser.integer(node, in: 8...32000)
-        }
-        reader.read("http", "request_timeout", into: &requestTimeout, Self.parseTimeout)
-        reader.read("http", "idle_timeout", into: &idleTimeout, Self.parseTimeout)
-        reader.read("http", "answer_timeout", into: &writeTimeout, Self.parseTimeout)
-        reader.read("http", "max_unread", into: &maxBufferedBytes) { node throws(SettingProblem) in
-            try SizeFormat.parse(node, in: 1 << 20...16 << 30)
-        }
-        reader.read("http", "max_upload", into: &maxUploadSize) { node throws(SettingProblem) in
-            try SizeFormat.parse(node, in: 1 << 10...1024 << 30)
-        }
-        reader.read("http", "upload_timeout", into: &uploadTimeout, Self.parseTimeout)
-    }
-
-    private static func parseTimeout(_ node: TOMLNode) throws(SettingProblem) -> Duration {
-        try SettingParser.duration(node, in: .seconds(1) ... .seconds(3600))
-    }
-
-    /// Each limit's key and its value in TOML syntax.
-    var settings: [(key: String, value: String)] {
-        [
-            ("max_connections", "\(maxConnections)"),
-            ("max_connections_per_visitor", "\(maxConnectionsPerClient)"),
-            ("request_timeout", "\"\(DurationFormat.format(requestTimeout))\""),
-            ("idle_timeout", "\"\(DurationFormat.format(idleTimeout))\""),
-            ("answer_timeout", "\"\(DurationFormat.format(writeTimeout))\""),
-            ("max_unread", "\"\(SizeFormat.format(maxBufferedBytes))\""),
-            ("max_upload", "\"\(SizeFormat.format(maxUploadSize))\""),
-            ("upload_timeout", "\"\(DurationFormat.format(uploadTimeout))\""),
-        ]
-    }
-}
-
 /// Parses and formats sizes such as `512KB`, `64MB` and `4GB`, where 1 KB is 1024 bytes.
 enum SizeFormat {
     private static let units = [("GB", 30), ("MB", 20), ("KB", 10)]

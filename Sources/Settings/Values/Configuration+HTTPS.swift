@@ -30,28 +30,16 @@ extension Configuration {
 }
 
 extension Configuration.HTTPS {
-    /// Reads `[https]`.
-    mutating func read(_ reader: inout SettingReader) {
-        reader.read("https", "enabled", into: &isEnabled, SettingParser.boolean)
-        reader.read("https", "port", into: &port) { node throws(SettingProblem) in
-            try SettingParser.integer(node, in: 1...65535)
-        }
-        reader.read("https", "certificate", into: &certificateFile, Self.parseOptionalPath)
-        reader.read("https", "key", into: &keyFile, Self.parseOptionalPath)
-        reader.readList("https", "names", into: &names, Self.parsePublicName)
-        reader.read("https", "issuer", into: &acmeDirectoryURL, Self.parseDirectoryURL)
-        reader.read("https", "email", into: &email, Self.parseEmail)
-        reader.read("https", "eab_key_id", into: &eabKeyID, SettingParser.string)
-        reader.read("https", "eab_hmac_key", into: &eabHMACKey, isSecret: true, Self.parseHMACKey)
-        if eabKeyID.isEmpty != eabHMACKey.isEmpty, !reader.hasErrors(in: "https.eab_hmac_key") {
-            let (present, missing) =
-                eabHMACKey.isEmpty ? ("eab_key_id", "eab_hmac_key") : ("eab_hmac_key", "eab_key_id")
-            reader.report(
-                "https.\(present)", nil,
-                SettingProblem("needs \(missing), too", advice: "The issuer's website shows both."))
-        }
-        reader.read("https", "redirect", into: &redirectsHTTP, SettingParser.boolean)
-        reader.read("https", "strict", into: &usesHSTS, SettingParser.boolean)
+    /// Reports an EAB key ID without its HMAC key, or the reverse.
+    func validateAccountBinding(_ reader: inout SettingReader) {
+        guard eabKeyID.isEmpty != eabHMACKey.isEmpty, !reader.hasErrors(in: "https.eab_hmac_key") else { return }
+        let (present, missing) = eabHMACKey.isEmpty ? ("eab_key_id", "eab_hmac_key") : ("eab_hmac_key", "eab_key_id")
+        let problem = SettingProblem("needs \(missing), too", advice: "The issuer's website shows both.")
+        reader.report("https.\(present)", nil, problem)
+    }
+
+    /// Reports a certificate without its key, or the reverse.
+    func validateCertificateFiles(_ reader: inout SettingReader) {
         let (missing, present) = certificateFile.isEmpty ? ("certificate", "key") : ("key", "certificate")
         guard certificateFile.isEmpty != keyFile.isEmpty, !reader.hasErrors(in: "https.\(missing)") else { return }
         let problem = SettingProblem(
@@ -61,7 +49,7 @@ extension Configuration.HTTPS {
     }
 
     /// Parses a public DNS name for which a CA can issue a certificate.
-    private static func parsePublicName(_ node: TOMLNode) throws(SettingProblem) -> String {
+    static func parsePublicName(_ node: TOMLNode) throws(SettingProblem) -> String {
         let name = try SettingParser.string(node).lowercased()
         guard !name.contains("*") else {
             throw SettingProblem(
@@ -80,7 +68,7 @@ extension Configuration.HTTPS {
         return host.description
     }
 
-    private static func parseDirectoryURL(_ node: TOMLNode) throws(SettingProblem) -> String {
+    static func parseDirectoryURL(_ node: TOMLNode) throws(SettingProblem) -> String {
         let address = try SettingParser.string(node)
         guard address.hasPrefix("https://"), address.utf8.count > 8,
             address.utf8.allSatisfy({ (0x21...0x7E).contains($0) })
@@ -89,11 +77,11 @@ extension Configuration.HTTPS {
     }
 
     /// A short checksum that shows when the HMAC key changes without revealing it.
-    var eabKeyChecksum: String {
-        eabHMACKey.isEmpty ? "" : "secret \(eabHMACKey.reduce(UInt16(0)) { $0 &* 31 &+ UInt16($1) })"
+    static func checksum(of key: [UInt8]) -> String {
+        key.isEmpty ? "" : "secret \(key.reduce(UInt16(0)) { $0 &* 31 &+ UInt16($1) })"
     }
 
-    private static func parseEmail(_ node: TOMLNode) throws(SettingProblem) -> String {
+    static func parseEmail(_ node: TOMLNode) throws(SettingProblem) -> String {
         let address = try SettingParser.string(node)
         let isPrintableASCII = address.utf8.count <= 254 && address.utf8.allSatisfy { (0x21...0x7E).contains($0) }
         guard address.isEmpty || isPrintableASCII && address.split(separator: "@").count == 2 && !address.contains(",")
@@ -104,7 +92,7 @@ extension Configuration.HTTPS {
     }
 
     /// Parses the HMAC key. CAs show it in Base64 or Base64url, with or without padding.
-    private static func parseHMACKey(_ node: TOMLNode) throws(SettingProblem) -> [UInt8] {
+    static func parseHMACKey(_ node: TOMLNode) throws(SettingProblem) -> [UInt8] {
         var text = try SettingParser.string(node).filter { $0 != "=" }.replacing("-", with: "+").replacing(
             "_", with: "/")
         while text.utf8.count % 4 != 0 { text += "=" }
@@ -115,7 +103,7 @@ extension Configuration.HTTPS {
     }
 
     /// Parses an absolute file path; an empty string means none.
-    private static func parseOptionalPath(_ node: TOMLNode) throws(SettingProblem) -> String {
+    static func parseOptionalPath(_ node: TOMLNode) throws(SettingProblem) -> String {
         try SettingParser.string(node).isEmpty ? "" : try SettingParser.absolutePath(node)
     }
 }

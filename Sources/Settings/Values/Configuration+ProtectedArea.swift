@@ -41,6 +41,9 @@ extension Configuration {
 }
 
 extension Configuration.ProtectedArea {
+    /// The path and its users for listings, without the hashes.
+    var summary: String { "\(path) for \(users.keys.sorted().joined(separator: ", "))" }
+
     /// Parses a path without percent-encoding and removes any trailing slash, except for the root.
     fileprivate static func parsePath(_ node: TOMLNode) throws(SettingProblem) -> String {
         let path = try SettingParser.string(node)

@@ -23,9 +23,9 @@ extension Configuration {
         var services: [Service] = []
         reader.forEachArrayTable("service", keys: ["port", "to", "check"]) { reader, section in
             var service = Service()
-            reader.read(section, "port", into: &service.port, Self.parsePort)
+            reader.read(section, "port", into: &service.port, SettingParser.port)
             service.targetPort = service.port
-            reader.read(section, "to", into: &service.targetPort, Self.parsePort)
+            reader.read(section, "to", into: &service.targetPort, SettingParser.port)
             reader.read(section, "check", into: &service) { [service] node throws(SettingProblem) in
                 try service.withHealthCheck(from: node)
             }

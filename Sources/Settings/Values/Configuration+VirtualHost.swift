@@ -31,3 +31,8 @@ extension Configuration {
         self.hosts = hosts
     }
 }
+
+extension Configuration.VirtualHost {
+    /// The host names, for listings.
+    var summary: String { ([host] + aliases).map(\.description).joined(separator: ", ") }
+}

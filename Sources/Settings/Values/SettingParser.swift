@@ -36,6 +36,8 @@ enum SettingParser {
         return value
     }
 
+    static func port(_ node: TOMLNode) throws(SettingProblem) -> UInt16 { try integer(node, in: 1...65535) }
+
     static func enumCase<Value: RawRepresentable & CaseIterable>(
         _ node: TOMLNode, _ enumType: Value.Type
     ) throws(SettingProblem) -> Value where Value.RawValue == String {
@@ -125,6 +127,15 @@ enum SettingParser {
         return path
     }
 
+    /// Parses the destination of the access log: "off", "journal" or an absolute path.
+    static func logDestination(_ node: TOMLNode) throws(SettingProblem) -> String {
+        if case .string(let destination) = node {
+            if ["off", "journal"].contains(destination) { return destination }
+            if destination.hasPrefix("/") { return try absolutePath(node) }
+        }
+        throw SettingProblem("must be \"off\", \"journal\", or the full path of a file")
+    }
+
     /// Parses the path of a page in the site and removes any leading slash; empty means none.
     static func sitePath(_ node: TOMLNode) throws(SettingProblem) -> String {
         let path = try string(node)
@@ -170,6 +181,8 @@ enum SettingParser {
         }
         return name
     }
+
+    static func optionalInterfaceName(_ node: TOMLNode) throws(SettingProblem) -> String? { try interfaceName(node) }
 
     static func interfaceName(_ node: TOMLNode) throws(SettingProblem) -> String {
         let name = try string(node)

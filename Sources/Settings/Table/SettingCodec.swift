@@ -1,0 +1,115 @@
+/// The type of a setting's value, with its limits.
+public enum SettingType: Hashable, Sendable {
+    /// `true` or `false`.
+    case boolean
+    /// A whole number in the range.
+    case integer(ClosedRange<Int>)
+    /// A duration in the range, written as a string such as `"20ms"`.
+    case duration(ClosedRange<Duration>)
+    /// A number of bytes in the range, written as a string such as `"64MB"`.
+    case size(ClosedRange<Int>)
+    /// One of these strings.
+    case choice([String])
+    /// A string.
+    case string
+    /// A list of strings.
+    case list
+    /// A string or a list of strings.
+    case stringOrList
+    /// Any number of sections with keys of their own, each under a header such as this one.
+    case sections(header: String)
+}
+
+/// Reads and formats the values of one type of setting.
+struct SettingCodec<Value>: Sendable {
+    typealias Parser<Result> = @Sendable (TOMLNode) throws(SettingProblem) -> Result
+
+    let type: SettingType
+    let read: @Sendable (inout SettingReader, _ section: String, _ key: String, _ isSecret: Bool, inout Value) -> Void
+    let format: @Sendable (Value) -> String?
+
+    /// A value that is parsed as a whole. `format` returns TOML syntax.
+    static func value(
+        _ type: SettingType, _ parse: @escaping Parser<Value>, format: @escaping @Sendable (Value) -> String?
+    ) -> Self {
+        Self(type: type, read: { $0.read($1, $2, into: &$4, isSecret: $3, parse) }, format: format)
+    }
+
+    /// A value that is written as a string. `text` returns it without quotes.
+    static func string(
+        _ parse: @escaping Parser<Value>, as type: SettingType = .string, text: @escaping @Sendable (Value) -> String?
+    ) -> Self {
+        value(type, parse) { text($0).map { TOMLNode.quoted($0, limit: .max) } }
+    }
+
+    /// A list of strings without duplicates, whose elements are parsed separately.
+    static func list<Element: Hashable & Sendable & CustomStringConvertible>(_ parse: @escaping Parser<Element>) -> Self
+    where Value == [Element] {
+        Self(type: .list, read: { $0.readList($1, $2, into: &$4, isSecret: $3, parse) }, format: { TOMLNode.list($0) })
+    }
+}
+
+extension SettingCodec where Value == Bool {
+    static var boolean: Self { value(.boolean, SettingParser.boolean) { "\($0)" } }
+}
+
+extension SettingCodec where Value == String {
+    static func string(_ parse: @escaping Parser<String>) -> Self { string(parse) { $0 } }
+}
+
+extension SettingCodec where Value == [String] {
+    static var command: Self { value(.list, SettingParser.command) { TOMLNode.list($0) } }
+}
+
+extension SettingCodec where Value: FixedWidthInteger & Sendable {
+    static func integer(_ range: ClosedRange<Value>) -> Self {
+        value(
+            .integer(Int(range.lowerBound)...Int(range.upperBound)),
+            { node throws(SettingProblem) in try SettingParser.integer(node, in: range) }, format: { "\($0)" })
+    }
+}
+
+extension SettingCodec where Value == UInt16 {
+    static var port: Self { integer(1...65535) }
+
+    /// A VRRP advertisement interval, stored in centiseconds.
+    static var centiseconds: Self {
+        string(SettingParser.advertisementInterval, as: .duration(.milliseconds(10) ... .milliseconds(40950))) {
+            DurationFormat.format(centiseconds: $0)
+        }
+    }
+}
+
+extension SettingCodec where Value == Int {
+    static func size(_ range: ClosedRange<Int>) -> Self {
+        string(
+            { node throws(SettingProblem) in try SizeFormat.parse(node, in: range) }, as: .size(range),
+            text: { SizeFormat.format($0) })
+    }
+}
+
+extension SettingCodec where Value == Duration {
+    static func duration(from min: Duration, to max: Duration) -> Self {
+        string(
+            { node throws(SettingProblem) in try SettingParser.duration(node, in: min...max) },
+            as: .duration(min...max), text: { DurationFormat.format($0) })
+    }
+
+    /// A timeout for web clients.
+    static var timeout: Self { duration(from: .seconds(1), to: .seconds(3600)) }
+}
+
+extension SettingCodec where Value: RawRepresentable & CaseIterable & Sendable, Value.RawValue == String {
+    static var choice: Self {
+        string(
+            { node throws(SettingProblem) in try SettingParser.enumCase(node, Value.self) },
+            as: .choice(Value.allCases.map(\.rawValue)), text: { $0.rawValue })
+    }
+}
+
+extension TOMLNode {
+    /// Formats values as a list of strings in TOML syntax.
+    static func list(_ values: [some CustomStringConvertible]) -> String {
+        "[" + values.map { quoted($0.description, limit: .max) }.joined(separator: ", ") + "]"
+    }
+}

@@ -1,0 +1,77 @@
+/// The rows of the settings table for what is served: sites, private pages, apps and services.
+extension SettingDefinition {
+    /// `[site]` and `[sites."…"]`
+    static let site: [Self] = [
+        Self(
+            "site.directory", \.site.directory, .string(SettingParser.absolutePath), [.node, .reloadable],
+            help: "the folder with [your site](publish.md)",
+            comment: "The folder with your website."),
+        Self(
+            "site.fallback", \.site.fallback, .string(SettingParser.sitePath), [.reloadable],
+            help: "the [page for addresses without a file](web-server.md#addresses), for apps: `\"index.html\"`",
+            comment: "For apps that read the address themselves: the page for addresses without a file, such as "
+                + "\"index.html\"."),
+        Self(
+            "site.listings", \.site.hasListings, .boolean, [.reloadable],
+            help: "whether folders without an `index.html` show what's in them",
+            comment: "Whether folders without an index.html show what's in them."),
+        Self(
+            "sites", .sections(header: "[sites.\"blog.example.org\"]"), [.reloadable], read: { $0.readHosts(&$1) },
+            format: { TOMLNode.list($0.hosts.map(\.summary)) },
+            help: "for [the site of one host](web-server.md#more-than-one-site): `names` are other names for it, such "
+                + "as `[\"www.blog.example.org\"]`, and `fallback` and `listings` are as above",
+            comment: "For a host that has a site of its own: other names for it, and the same settings as above.\n"
+                + "[sites.\"blog.example.org\"]\nnames = [\"www.blog.example.org\"]"),
+    ]
+
+    /// `[git]`
+    static let git: [Self] = [
+        Self(
+            "git.branch", \.git.branch, .string(Configuration.Git.parseBranch), [.reloadable],
+            defaultDescription: "`main`, or `master` if there's no `main`",
+            help: "the branch that's published when you [push it](publish.md#with-git-push). Changes to these four "
+                + "settings apply to the next push, without a reload",
+            comment: "For a site that you push with git. The branch to publish, such as \"live\". Default: main, or "
+                + "master if there's no main."),
+        Self(
+            "git.folder", \.git.folder, .string(Configuration.Git.parseFolder), [.reloadable],
+            defaultDescription: "the whole repository",
+            help: "the folder of your repository to publish, or the one that `build` makes: `\"public\"`",
+            comment: "The folder of your repository that has the website, such as \"public\". Default: the whole "
+                + "repository."),
+        Self(
+            "git.build", \.git.buildCommand, .string(Configuration.Git.parseCommand), [.reloadable],
+            help: "the command that [builds your site](publish.md#build-it-on-the-pi) when you push: `\"hugo\"`",
+            comment: "The command that builds the website first, such as \"hugo\". It must be installed on this Pi, "
+                + "and folder must be the one\nthat it makes. After time_limit it's stopped."),
+        Self(
+            "git.time_limit", \.git.buildTimeout, .duration(from: .seconds(1), to: .seconds(3600)), [.reloadable],
+            example: "\"10min\"",
+            help: "how long that command may take, up to an hour"),
+    ]
+
+    /// `[[protect]]`, `[[app]]` and `[[service]]`
+    static let routing: [Self] = [
+        Self(
+            "protect", .sections(header: "[[protect]]"), [.secret, .reloadable], read: { $0.readProtectedAreas(&$1) },
+            format: { TOMLNode.list($0.protect.map(\.summary)) },
+            help: "[pages that need a name and a password](web-server.md#private-pages): a `path`, and its `users` "
+                + "with the hashes of their passwords",
+            comment: "Pages that need a name and a password: everything below the path, or the whole site with \"/\". "
+                + "`bramble password ann` makes\nthese three lines. Write them once for each path.\n\n[[protect]]\n"
+                + "path = \"/private\"\nusers = { ann = \"$2b$10$…\" }"),
+        Self(
+            "app", .sections(header: "[[app]]"), [.reloadable], read: { $0.readApps(&$1) },
+            format: { TOMLNode.list($0.apps) },
+            help: "[a program of yours](apps.md) behind the floating address",
+            comment: "A program of yours that runs on every node and listens on this port. Visitors open it at the "
+                + "path. For more apps, write these\nlines again.\n\n[[app]]\nname = \"guestbook\"\npath = "
+                + "\"/guestbook\"\nport = 8000"),
+        Self(
+            "service", .sections(header: "[[service]]"), [.reloadable], read: { $0.readServices(&$1) },
+            format: { TOMLNode.list($0.services) },
+            help: "[a database or another TCP service](databases.md) at the floating address",
+            comment: "A database, or another TCP service that only some nodes have: the floating address leads to the "
+                + "nodes whose check passes.\n[[service]]\nport = 5432\ncheck = \"http://:8008/primary\""),
+    ]
+}

@@ -1,0 +1,98 @@
+/// One row of the settings table: what a setting is, how it is read and listed, and how it is documented.
+public struct SettingDefinition: Sendable {
+    /// What a setting describes.
+    public enum Scope: Hashable, Sendable {
+        /// One machine, or what that machine needs to find the others.
+        case node
+        /// The cluster as a whole.
+        case cluster
+    }
+
+    /// A deviation from the usual setting, which belongs to the cluster, isn't secret and needs a restart.
+    enum Trait { case node, secret, reloadable }
+
+    /// The section and key, such as `floating.interval`; only the name for repeated sections, such as `app`.
+    public let path: String
+    /// The type of the value.
+    public let type: SettingType
+    /// Whether the setting belongs to the node or to the cluster.
+    public let scope: Scope
+    /// Whether the value must never be displayed.
+    public let isSecret: Bool
+    /// Whether a change takes effect only after the daemon restarts.
+    public let needsRestart: Bool
+    /// What the setting does, in Markdown, with links relative to `docs/`.
+    public let help: String
+    /// The default in words, such as "the host name"; nil if `defaultValue` is clear enough.
+    public let defaultDescription: String?
+    /// The comment in the shipped `bramble.toml`; nil if the comment of the setting above it covers this one, too.
+    let comment: String?
+    /// The value in the shipped `bramble.toml`; nil to show the default.
+    let example: String?
+    /// The path in listings and change reports, which is usually `path`.
+    let listedPath: String
+    /// Reads the setting into a configuration that already has the settings of all earlier rows.
+    let read: @Sendable (inout Configuration, inout SettingReader) -> Void
+    /// Returns the value in TOML syntax, without revealing a secret; nil to omit it from listings.
+    let format: @Sendable (Configuration) -> String?
+
+    /// The name of the section, such as `floating`.
+    public var section: String { String(path.prefix { $0 != "." }) }
+
+    /// The key in the section, such as `interval`; empty for repeated sections.
+    public var key: String { String(path.drop { $0 != "." }.dropFirst()) }
+
+    /// The default in TOML syntax, from the initial value of the property; nil if it is unset or empty.
+    public var defaultValue: String? {
+        format(Configuration(nodeName: "")).flatMap { ["\"\"", "[]"].contains($0) ? nil : $0 }
+    }
+
+    /// Defines a setting that is stored in one property. `validate` runs directly after it is read.
+    init<Value>(
+        _ path: String, _ property: any WritableKeyPath<Configuration, Value> & Sendable, _ codec: SettingCodec<Value>,
+        _ traits: Set<Trait> = [], validate: (@Sendable (Configuration, inout SettingReader) -> Void)? = nil,
+        defaultDescription: String? = nil, example: String? = nil, help: String, comment: String? = nil
+    ) {
+        let (section, key) = (String(path.prefix { $0 != "." }), String(path.drop { $0 != "." }.dropFirst()))
+        self.init(
+            path, codec.type, traits,
+            read: { configuration, reader in
+                codec.read(&reader, section, key, traits.contains(.secret), &configuration[keyPath: property])
+                validate?(configuration, &reader)
+            },
+            format: { codec.format($0[keyPath: property]) }, defaultDescription: defaultDescription, example: example,
+            help: help, comment: comment)
+    }
+
+    /// Defines a setting that has several keys or properties, or whose meaning depends on another setting.
+    init(
+        _ path: String, _ type: SettingType, _ traits: Set<Trait> = [], listedAs listedPath: String? = nil,
+        read: @escaping @Sendable (inout Configuration, inout SettingReader) -> Void,
+        format: @escaping @Sendable (Configuration) -> String?, defaultDescription: String? = nil,
+        example: String? = nil, help: String, comment: String? = nil
+    ) {
+        (self.path, self.listedPath, self.type) = (path, listedPath ?? path, type)
+        scope = traits.contains(.node) ? .node : .cluster
+        (isSecret, needsRestart) = (traits.contains(.secret), !traits.contains(.reloadable))
+        (self.read, self.format) = (read, format)
+        (self.defaultDescription, self.example, self.help, self.comment) = (defaultDescription, example, help, comment)
+    }
+}
+
+extension SettingDefinition {
+    /// The settings table. Settings are read in this order, and messages name them in this order.
+    public static let all: [SettingDefinition] = Array(
+        [cluster, node, floating, hooks, site, git, http, https, routing, lights, log].joined())
+
+    /// The table in the order of listings and change reports.
+    static let listed = all.moving(["floating.interface"], before: "floating.mode")
+        .moving(["http.show_status_to", "http.status_names"], before: "http.trusted_proxies")
+}
+
+extension [SettingDefinition] {
+    /// Returns the settings with those at `paths` placed, in that order, directly before the one at `anchor`.
+    func moving(_ paths: [String], before anchor: String) -> [SettingDefinition] {
+        let moved = paths.compactMap { path in first { $0.path == path } }
+        return filter { !paths.contains($0.path) }.flatMap { $0.path == anchor ? moved + [$0] : [$0] }
+    }
+}

@@ -1,0 +1,56 @@
+@testable import Settings
+
+/// Renders the files that are generated from the settings table.
+enum GeneratedFiles {
+    private static let fileHeader = """
+        # The settings of this node and its cluster. You don't have to change anything: lines like `#port = 7373` show the default
+        # or an example. To change a setting, remove its "#" and edit the value. Use the same file on every card; only [node],
+        # [lights], [hooks], priority and the names of interfaces may differ.
+        #
+        # Then run `sudo systemctl restart bramble`, or unplug the Pi and plug it in again. `sudo bramble check` finds mistakes.
+        # The lights and the node's page show them, too, and the node keeps using its last good settings.
+        """
+
+    /// The first lines of the table in `docs/configuration.md`.
+    static let tableHeader = "| Setting | Default | What it does |\n|---|---|---|\n"
+
+    /// The settings in the order for readers, with `[hooks]` near the end.
+    private static let documented = SettingDefinition.listed
+        .moving(SettingDefinition.hooks.map(\.path), before: "log.level")
+
+    /// The text of `overlays/bootfs/bramble.toml`, in which every setting is commented out.
+    static var shippedFile: String {
+        let settings = documented.moving(["floating.addresses"], before: "floating.interface")
+            .moving(["floating.weight"], before: "floating.share_by")
+        var lines = [fileHeader]
+        var section = ""
+        for setting in settings {
+            if !setting.key.isEmpty, setting.section != section {
+                section = setting.section
+                lines += ["", "[\(section)]"]
+            } else if setting.comment != nil {
+                lines.append("")
+            }
+            let comment = setting.comment?.split(separator: "\n", omittingEmptySubsequences: false) ?? []
+            lines += comment.map { $0.isEmpty ? "#" : "# \($0)" }
+            guard !setting.key.isEmpty else { continue }
+            lines.append("#\(setting.key) = \(setting.example ?? setting.format(Configuration(nodeName: "")) ?? "")")
+        }
+        return lines.joined(separator: "\n") + "\n"
+    }
+
+    /// The table in `docs/configuration.md`, without the final newline.
+    static var table: String {
+        let commonKeys = [
+            "addresses", "mdns", "interface", "interval", "priority", "preempt", "preempt_delay", "spread",
+            "track_interfaces", "track_weight", "share", "share_by", "weight", "virtual_mac",
+        ]
+        let rows = documented.moving(commonKeys.map { "floating.\($0)" }, before: "floating.mode").map { setting in
+            let name =
+                if case .sections(let header) = setting.type { header } else { "[\(setting.section)] \(setting.key)" }
+            let value = setting.defaultDescription ?? setting.defaultValue.map { "`\($0)`" } ?? "none"
+            return "| `\(name)`\(setting.needsRestart ? "" : " ↻") | \(value) | \(setting.help) |"
+        }
+        return tableHeader + rows.joined(separator: "\n")
+    }
+}
