@@ -257,3 +257,9 @@ extension AppRoute {
         (maxInFlight, backups, routes) = (app.maxConcurrentRequests ?? .max, app.backups, app.routes)
     }
 }
+
+extension AppHealthMonitor: SettingsSubscriber {
+    var subscriptions: [SettingsSubscription] {
+        [SettingsSubscription(to: \.self) { self.apply($0) }]
+    }
+}

@@ -225,3 +225,9 @@ final class ProgramDeployer: ThreadService {
         mailbox.post(.updateSite { $0.remove(release, of: host, at: $1) ?? [] })
     }
 }
+
+extension ProgramDeployer: SettingsSubscriber {
+    var subscriptions: [SettingsSubscription] {
+        [SettingsSubscription(to: \.apps) { self.apply($0) }]
+    }
+}

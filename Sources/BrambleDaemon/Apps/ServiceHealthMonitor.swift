@@ -133,3 +133,9 @@ final class ServiceHealthMonitor: Service {
         mailbox.post(.services(services, localPorts: availablePorts))
     }
 }
+
+extension ServiceHealthMonitor: SettingsSubscriber {
+    var subscriptions: [SettingsSubscription] {
+        [SettingsSubscription(to: \.services) { self.apply($0) }]
+    }
+}

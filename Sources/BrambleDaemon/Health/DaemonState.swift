@@ -140,3 +140,9 @@ struct ServedReleaseInfo: Hashable, Sendable {
     /// The first eight bytes of the release ID, as carried by gossip.
     var shortRelease: UInt64 { UInt64(release.prefix(16), radix: 16) ?? 0 }
 }
+
+extension DaemonState: SettingsSubscriber {
+    var subscriptions: [SettingsSubscription] {
+        [SettingsSubscription(to: \.self) { configuration in self.update { $0.trustedClients.apply(configuration) } }]
+    }
+}

@@ -158,9 +158,9 @@ struct Bootstrap {
             daemonState: daemonState,
             drain: drain, privatePages: privatePages, apps: apps.apps, logger: logger)
         let reload = ReloadService(
-            reloader, publisher: publisher, site: site, privatePages: privatePages, apps: apps, programs: programs,
-            services: services, names: names,
-            mailbox: mailbox, daemonState: daemonState, logger: logger)
+            reloader: reloader,
+            subscribers: [privatePages, daemonState, mailbox, names, site, apps, programs, services, publisher],
+            daemonState: daemonState, logger: logger)
         let fetcher = ReleaseFetcher(
             port: configuration.cluster.port, keys: keys.ring?.sealingKeys() ?? keys.sealingKeys, activator: activator,
             apps: apps.apps, mailbox: mailbox, daemonState: daemonState, logger: logger)

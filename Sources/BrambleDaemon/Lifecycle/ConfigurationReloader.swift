@@ -4,7 +4,6 @@ internal import ServiceLifecycle
 internal import Settings
 internal import Synchronization
 internal import UnixSignals
-internal import WebServer
 internal import Wire
 
 /// Coalesces requests to reload the configuration, and reads and validates the file.
@@ -69,37 +68,12 @@ final class ConfigurationReloader: Sendable {
     }
 }
 
-/// Reloads the configuration on SIGHUP or a control request, and applies the settings that can change at run time. It
-/// also publishes the site directory again.
+/// Reloads the configuration on SIGHUP or a control request, and passes it to the subscribers in their order.
 struct ReloadService: Service {
-    private let reloader: ConfigurationReloader
-    private let publisher: FolderPublisher
-    private let site: ServedSite
-    private let privatePages: PrivatePages
-    private let apps: AppHealthMonitor
-    private let programs: ProgramDeployer
-    private let services: ServiceHealthMonitor
-    private let names: MDNSService
-    private let mailbox: Mailbox
-    private let daemonState: DaemonState
-    private let logger: Logger
-
-    init(
-        _ reloader: ConfigurationReloader, publisher: FolderPublisher, site: ServedSite, privatePages: PrivatePages,
-        apps: AppHealthMonitor, programs: ProgramDeployer, services: ServiceHealthMonitor, names: MDNSService,
-        mailbox: Mailbox,
-        daemonState: DaemonState, logger: Logger
-    ) {
-        self.reloader = reloader
-        self.publisher = publisher
-        self.site = site
-        (self.privatePages, self.apps, self.programs) = (privatePages, apps, programs)
-        self.services = services
-        self.names = names
-        self.mailbox = mailbox
-        self.daemonState = daemonState
-        self.logger = logger
-    }
+    let reloader: ConfigurationReloader
+    let subscribers: [any SettingsSubscriber]
+    let daemonState: DaemonState
+    let logger: Logger
 
     func run() async throws {
         let (reloader, requests) = (reloader, reloader.requests)
@@ -119,21 +93,12 @@ struct ReloadService: Service {
             logger.error("the old settings still apply")
             daemonState.recordConfiguration(problems: problems, isRejected: true)
         case .accepted(let configuration, let changes, let warnings):
-            // Before any slow step, so that newly private pages are protected immediately.
-            privatePages.setAreas(configuration.protect.map { PrivateArea($0) })
+            let subscriptions = subscribers.flatMap(\.subscriptions)
+            for subscription in subscriptions where subscription.isUrgent { subscription.apply(configuration) }
             for warning in warnings { logger.warning("\(warning)") }
             for change in changes { logger.notice("\(change)") }
             daemonState.recordConfiguration(problems: warnings, isRejected: false)
-            daemonState.update { $0.trustedClients.apply(configuration) }
-            if let sealingKeys = configuration.cluster.sealingKeys { mailbox.post(.setConfiguredKeys(sealingKeys)) }
-            mailbox.post(.setPrivatePagesFingerprint(configuration.privatePagesFingerprint))
-            mailbox.post(.setQuietHours(configuration.lights.quietHours))
-            names.setLabel(configuration.floating.publishedName)
-            site.applySettings(configuration)
-            apps.apply(configuration)
-            programs.apply(configuration.apps)
-            services.apply(configuration.services)
-            publisher.publish(configuration.site.directory)
+            for subscription in subscriptions where !subscription.isUrgent { subscription.apply(configuration) }
         }
     }
 }

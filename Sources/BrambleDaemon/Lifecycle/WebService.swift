@@ -114,6 +114,13 @@ extension HTTPServer.Configuration {
     }
 }
 
+extension PrivatePages: SettingsSubscriber {
+    var subscriptions: [SettingsSubscription] {
+        // Urgent, so that newly private pages are protected before any slow step.
+        [SettingsSubscription(to: \.protect, isUrgent: true) { self.setAreas($0.map { PrivateArea($0) }) }]
+    }
+}
+
 extension PrivateArea {
     /// Creates a password-protected area from its configuration.
     init(_ area: Configuration.ProtectedArea) {

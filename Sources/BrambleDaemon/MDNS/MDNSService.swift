@@ -1,5 +1,6 @@
 internal import LinuxPlatform
 internal import Logging
+internal import Settings
 internal import Synchronization
 internal import Wire
 
@@ -76,5 +77,11 @@ final class MDNSService: ThreadService {
         var random = SystemRandomNumberGenerator()
         let stateMachine = MDNSStateMachine(label: label, port: port, random: SeededGenerator(seed: random.next()))
         return MDNSDriver(stateMachine, poller: poller, logger: logger)
+    }
+}
+
+extension MDNSService: SettingsSubscriber {
+    var subscriptions: [SettingsSubscription] {
+        [SettingsSubscription(to: \.floating.publishedName) { self.setLabel($0) }]
     }
 }

@@ -1,7 +1,9 @@
 internal import Settings
 internal import WebServer
 
-extension ServedSite {
+extension ServedSite: SettingsSubscriber {
+    var subscriptions: [SettingsSubscription] { [SettingsSubscription(to: \.self) { self.applySettings($0) }] }
+
     /// Applies the configured options to the main site and the virtual hosts.
     func applySettings(_ configuration: Configuration) {
         options = SiteOptions(configuration.site)

@@ -88,3 +88,15 @@ final class Mailbox: Sendable {
         }
     }
 }
+
+extension Mailbox: SettingsSubscriber {
+    var subscriptions: [SettingsSubscription] {
+        [
+            SettingsSubscription(to: \.cluster.sealingKeys) {
+                if let keys = $0 { self.post(.setConfiguredKeys(keys)) }
+            },
+            SettingsSubscription(to: \.privatePagesFingerprint) { self.post(.setPrivatePagesFingerprint($0)) },
+            SettingsSubscription(to: \.lights.quietHours) { self.post(.setQuietHours($0)) },
+        ]
+    }
+}

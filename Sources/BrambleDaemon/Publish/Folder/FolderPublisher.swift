@@ -312,3 +312,9 @@ final class FolderPublisher: Service {
         }
     }
 }
+
+extension FolderPublisher: SettingsSubscriber {
+    var subscriptions: [SettingsSubscription] {
+        [SettingsSubscription(to: \.site.directory) { self.publish($0) }]
+    }
+}
