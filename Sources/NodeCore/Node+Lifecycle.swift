@@ -118,7 +118,7 @@ extension Node {
     public mutating func stopNow(at now: Instant) -> [Action] {
         guard !isStopped else { return [] }
         var actions: [Action] = []
-        (lifecycle.isStopping, sharing.hasOpenConnections) = (true, false)
+        (lifecycle.isStopping, drain.shutdownStartedAt) = (true, nil)
         for index in routers.indices {
             perform(routers[index].vrrp.shutdown(reason: .stopping, at: now), of: index, at: now, into: &actions)
         }

@@ -74,6 +74,7 @@ public struct Node: Sendable {
     /// The amount subtracted from the configured priority.
     var priorityPenalty: UInt8 = 0
     var lifecycle = NodeLifecycleState()
+    var drain = DrainProgress()
     /// The current problems between this node and others.
     var diagnosis: Diagnosis
     var identifyTracker = IdentifyTracker()
@@ -168,7 +169,7 @@ public struct Node: Sendable {
         reconcileLifelines(into: &actions)
         // Whether an address should move to a less loaded node.
         rebalanceAddresses(at: now, into: &actions)
-        if isStopping && !sharing.hasOpenConnections && routers.allSatisfy({ $0.vrrp.state != .active }) {
+        if isStopping && drain.shutdownStartedAt == nil && routers.allSatisfy({ $0.vrrp.state != .active }) {
             perform(membership.leave(at: now), at: now, into: &actions)
             lifecycle.isStopped = true
         }

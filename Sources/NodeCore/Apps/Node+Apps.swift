@@ -87,7 +87,7 @@ extension Node {
     }
 
     /// Whether other nodes may proxy requests to apps on this node.
-    public var servesAppsToPeers: Bool { !apps.local.isEmpty && membershipView.hasPresentPeers }
+    var servesAppsToPeers: Bool { !apps.local.isEmpty && membershipView.hasPresentPeers }
 
     /// Notifies peers immediately when this node's apps become unavailable (drain or stop) or available again.
     mutating func reconcileApps(at now: Instant, into actions: inout [Action]) {

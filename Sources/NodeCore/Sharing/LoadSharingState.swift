@@ -62,8 +62,6 @@ struct LoadSharingState: Sendable {
     var plan: SharePlan?
     /// The plan that the daemon last applied, by which this node handles packets.
     var appliedPlan: SharePlan?
-    /// Whether connections to the floating addresses are open here, which a stopping node finishes first.
-    var hasOpenConnections = false
     var probe = Probe()
     var peers: [NodeID: Peer] = [:]
     /// The last announcement sent.

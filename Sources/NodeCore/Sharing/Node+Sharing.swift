@@ -25,14 +25,6 @@ extension Node {
         return reconcileActions(at: now)
     }
 
-    /// Sets whether connections to the floating addresses are still open here. A stopping node stays a member until
-    /// they close.
-    public mutating func setHasOpenConnections(_ hasOpenConnections: Bool, at now: Instant) -> [Action] {
-        guard !isStopped else { return [] }
-        sharing.hasOpenConnections = hasOpenConnections
-        return reconcileActions(at: now)
-    }
-
     /// Whether this node can serve connections to a floating address while another node holds it.
     public var isSharing: Bool { sharing.appliedPlan != nil && sharing.plan != nil }
 
@@ -58,7 +50,7 @@ extension Node {
             busyNodes: Set(busy))
     }
 
-    private mutating func reconcileActions(at now: Instant) -> [Action] {
+    mutating func reconcileActions(at now: Instant) -> [Action] {
         var actions: [Action] = []
         reconcile(at: now, into: &actions)
         return actions

@@ -17,9 +17,6 @@ struct LingeringAddress {
     /// The number of open connections at the last count; nil if unknown.
     var connectionCount: Int?
 
-    /// The minimum time to linger, for clients that haven't learned of the move. By then the successor has announced
-    /// the address three times.
-    static let minDuration = Duration.milliseconds(300)
     /// How long suppressing ARP and NDP may take. Two nodes replying is worse than a broken connection.
     static let suppressionTimeout = Duration.milliseconds(250)
     static let renewalInterval = Duration.milliseconds(250)
@@ -117,7 +114,7 @@ extension NodeLoop {
     func advanceLingering(at now: Instant) {
         for (ip, lingering) in addresses.lingering {
             let isFinished =
-                lingering.connectionCount == 0 && lingering.startedAt.advanced(by: LingeringAddress.minDuration) <= now
+                lingering.connectionCount == 0 && lingering.startedAt.advanced(by: Node.minDrainDuration) <= now
             let suppressionTimedOut = lingering.suppressionDeadline.map { $0 <= now } ?? false
             if isFinished || lingering.deadline <= now || suppressionTimedOut {
                 stopLingering(ip)

@@ -239,7 +239,7 @@ final class NodeLoop {
         lights.update(at: now)
         controlSocket.notifySystemd(
             watchdog.feed(with: lastSelfCheck, isSiteWithheld: node.siteAccess != .open, at: now))
-        updateBusyState(at: now)
+        reportDrainCounts(at: now)
         if previousPublish == publishedAt, publishedAt.advanced(by: Self.minPublishInterval) <= now {
             publishState(at: now)
         }

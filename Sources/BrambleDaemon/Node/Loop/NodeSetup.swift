@@ -40,7 +40,9 @@ struct NodeSetup: Sendable {
         nodeConfiguration.pairing = nodeConfiguration.pairing.flatMap { setup in
             setup.renewed(PairingIdentity(bytes: renewed.pairingSecret), as: node)
         }
-        return makeNode(renewed.session, nodeConfiguration, at: now)
+        var successor = makeNode(renewed.session, nodeConfiguration, at: now)
+        successor.inheritDrainProgress(from: node)
+        return successor
     }
 
     private func makeNode(_ session: Session, _ nodeConfiguration: Node.Configuration, at now: Instant) -> Node {

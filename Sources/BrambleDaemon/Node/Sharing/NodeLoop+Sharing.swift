@@ -21,12 +21,6 @@ struct LocalSharingState {
     /// The configured services, and the ports of those that are available on this node.
     var services: [Configuration.Service] = []
     var localServicePorts: [UInt16] = []
-    /// False once the node is out of service and has finished its last request.
-    var isBusy = true
-    /// When `isBusy` was last checked, and whether the node was draining then.
-    var lastBusyCheck = (at: Instant.zero, wasDraining: false)
-    /// When the node started draining its connections for shutdown.
-    var shutdownDrainStartedAt: Instant?
     /// The number of open connections to the floating addresses during shutdown; nil while unknown.
     var connectionCount: Int?
 
@@ -86,7 +80,7 @@ extension NodeLoop {
         var capability = ShareCapability(
             address: shareAddress, weight: sharing.problem == nil ? setup.configuration.floating.weight : nil)
         (capability.hasServices, capability.services) = (!sharing.services.isEmpty, sharing.localServicePorts)
-        capability.isBusy = sharing.isBusy
+        capability.isBusy = node.isBusy
         capability.scope = ShareAnnouncement.hashEndpoints(of: sharedAddresses, ports: setup.configuration.sharedPorts)
         setup.daemonState.update { $0.shareAddress = shareAddress.ipv4 }
         perform(node.setShareCapability(capability, at: now))
@@ -160,41 +154,32 @@ extension NodeLoop {
 
     // MARK: - Draining and shutdown
 
-    /// Tells the other nodes whether requests are still in flight here, so that they know when this node can be turned
-    /// off.
-    func updateBusyState(at now: Instant) {
-        guard sharing.lastBusyCheck.at.advanced(by: .milliseconds(100)) <= now else { return }
-        finishShutdownDrainIfIdle(at: now)
-        // The web server needs a moment to count its requests.
-        let isCounted = node.isDraining && sharing.lastBusyCheck.wasDraining
-        sharing.lastBusyCheck = (now, node.isDraining)
-        let isBusy = !isCounted || (setup.daemonState.snapshot.readTraffic?().requestsInFlight ?? 0) > 0
-        guard isBusy != sharing.isBusy else { return }
-        sharing.isBusy = isBusy
-        updateSharing(at: now)
+    /// Reports the counts from which the node decides whether a drain or a graceful stop is finished.
+    func reportDrainCounts(at now: Instant) {
+        guard withNode({ $0.isDrainReportDue(at: now) }) else { return }
+        reportOpenConnections(at: now)
+        let hasChanged = node.reportRequestsInFlight(
+            setup.daemonState.snapshot.readTraffic?().requestsInFlight ?? 0, at: now)
+        if hasChanged { updateSharing(at: now) }
     }
 
-    /// Starts draining this node's connections before it stops, while other nodes take new clients.
+    /// Starts draining this node's connections before it stops, if the node has any to wait for.
     func startShutdownDrain(at now: Instant) {
-        guard node.isSharing || node.servesAppsToPeers else { return }
+        guard let actions = node.startShutdownDrain(at: now) else { return }
         let deadline = now.advanced(by: setup.configuration.http.drainTimeout + LingeringAddress.closeMargin)
-        sharing.shutdownDrainStartedAt = now
         stopDeadline = max(stopDeadline ?? deadline, deadline)
-        perform(node.setHasOpenConnections(true, at: now))
+        perform(actions)
         if node.isSharing { sharing.ruleManager?.startCountingConnections() } else { sharing.connectionCount = 0 }
     }
 
     /// Records the number of open connections during shutdown; nil if it is unknown.
     func handleSharedConnectionCount(_ count: Int?, at now: Instant) {
         sharing.connectionCount = count
-        finishShutdownDrainIfIdle(at: now)
+        reportOpenConnections(at: now)
     }
 
-    private func finishShutdownDrainIfIdle(at now: Instant) {
-        guard let since = sharing.shutdownDrainStartedAt, since.advanced(by: LingeringAddress.minDuration) <= now,
-            sharing.connectionCount == 0, setup.fetcher.exchange.tunnelCount() == 0
-        else { return }
-        sharing.shutdownDrainStartedAt = nil
-        perform(node.setHasOpenConnections(false, at: now))
+    private func reportOpenConnections(at now: Instant) {
+        perform(
+            node.reportOpenConnections(sharing.connectionCount, tunnels: setup.fetcher.exchange.tunnelCount(), at: now))
     }
 }
