@@ -10,11 +10,12 @@ internal import Wire
 extension NodeLoop {
     /// Drains or resumes an app on the node called `name`, or on this node if that is nil.
     func setDraining(_ draining: Bool, app: String, on name: String?, at now: Instant) throws -> ControlReply {
-        let members = node.snapshot.members
+        let members = driver.node.snapshot.members
         let id = try name.map { try NodeLookup.find($0, among: members.map(NodeLookup.Candidate.init)) }
-        let target = id.flatMap(NodeID.init) ?? node.session.node
+        let target = id.flatMap(NodeID.init) ?? driver.node.session.node
         let displayName =
-            target == node.session.node ? "this node" : members.first { $0.id == target }?.info.name ?? target.short
+            target == driver.node.session.node
+            ? "this node" : members.first { $0.id == target }?.info.name ?? target.short
         let appStates = setup.daemonState.snapshot.apps.statuses
         guard let appState = appStates.first(where: { $0.route.name == app }) else {
             let names = appStates.map(\.route.name)
@@ -22,13 +23,13 @@ extension NodeLoop {
                 names.isEmpty ? "There is no [[app]] in the settings." : "The apps are \(HumanFormat.list(names))."
             return .failure("there is no app called \(TerminalText.escape(app)). \(hint)")
         }
-        let (delivery, actions) = node.setAppDraining(draining, of: app, on: target, at: now)
+        let (delivery, actions) = driver.node.setAppDraining(draining, of: app, on: target, at: now)
         guard delivery != .undeliverable else {
             return .failure(
                 "\(TerminalText.escape(displayName)) doesn't answer, so nothing was changed. It gets no requests anyway"
             )
         }
-        perform(actions)
+        driver.perform(actions)
         let argument = name.map { " \(TerminalText.escape($0))" } ?? ""
         guard delivery == .immediate else {
             let outcome =

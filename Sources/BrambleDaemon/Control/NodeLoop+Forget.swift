@@ -8,9 +8,9 @@ internal import Wire
 extension NodeLoop {
     /// Removes a dead or departed member from the member list on every node.
     func forget(_ name: String, at now: Instant) throws -> ControlReply {
-        let members = node.snapshot.members
+        let members = driver.node.snapshot.members
         // These peers aren't listed as members, but `bramble key drop` may ask the user to forget them.
-        let unseen = node.unseenPeers.map(NodeLookup.Candidate.init)
+        let unseen = driver.node.unseenPeers.map(NodeLookup.Candidate.init)
         let gone = members.filter { !$0.state.isPresent }.map(NodeLookup.Candidate.init) + unseen
         // If a live node has the same name, the departed one is meant.
         let isGone = gone.contains { $0.name == name }
@@ -21,10 +21,10 @@ extension NodeLoop {
         if let member = members.first(where: { "\($0.id)" == found }), member.state.isPresent {
             return .failure(forgetRejectionMessage(of: member, displayName))
         }
-        guard let id = NodeID(found), let actions = node.forget(id, at: now) else {
+        guard let id = NodeID(found), let actions = driver.node.forget(id, at: now) else {
             return .failure("can't forget \(displayName): this node is stopping; ask another one")
         }
-        perform(actions)
+        driver.perform(actions)
         var reply = ControlReply.success(
             "\(displayName) is forgotten. The other nodes hear of it in a moment. If it ever comes back, it becomes a "
                 + "member again")
@@ -33,7 +33,7 @@ extension NodeLoop {
     }
 
     private func forgetRejectionMessage(of member: Member, _ displayName: String) -> String {
-        if member.id == node.session.node {
+        if member.id == driver.node.session.node {
             return "can't forget \(displayName): it's the node that you're asking. Nothing was changed"
         }
         guard member.state == .alive else {
@@ -41,7 +41,7 @@ extension NodeLoop {
                 "\(displayName) stopped answering only a moment ago and may still be there. Nothing was changed; try again "
                 + "in a few seconds"
         }
-        let all = node.snapshot.members.map(NodeLookup.Candidate.init)
+        let all = driver.node.snapshot.members.map(NodeLookup.Candidate.init)
         let name = NodeLookup.Candidate(member).argument(among: all)
         return
             "\(displayName) is running, so it stays a member. Nothing was changed. To take it out of service, run "

@@ -10,7 +10,7 @@ extension NodeLoop {
     /// Makes this node or another blink its lights; 0 seconds stops the blinking.
     func identify(_ name: String, seconds: UInt16?, at now: Instant) throws -> ControlReply {
         let seconds = seconds ?? IdentifyRequest.defaultSeconds
-        let members = node.snapshot.members
+        let members = driver.node.snapshot.members
         let id = NodeID(try NodeLookup.find(name, among: members.map(NodeLookup.Candidate.init)))
         let member = members.first { $0.id == id }
         let displayName = TerminalText.escape(member?.info.name ?? name)
@@ -19,12 +19,12 @@ extension NodeLoop {
         case .left: return .failure("bramble is stopped on \(displayName), so it can't blink")
         default: break
         }
-        guard let id, let (actions, number) = node.identify(id, seconds: seconds, at: now) else {
+        guard let id, let (actions, number) = driver.node.identify(id, seconds: seconds, at: now) else {
             return .failure(
                 "can't reach \(displayName): its address isn't known yet, or this node is stopping. Try again in a moment"
             )
         }
-        perform(actions)
+        driver.perform(actions)
         var reply = ControlReply.success(
             number == nil
                 ? IdentifyMessages.done(
@@ -38,10 +38,10 @@ extension NodeLoop {
 
     /// Returns the progress of the identify request with this number, which was sent to another node.
     func identifyResult(_ number: UInt32) -> ControlReply {
-        guard let request = node.identifyRequest(number) else {
+        guard let request = driver.node.identifyRequest(number) else {
             return .failure("this node no longer knows about that request; try again")
         }
-        let member = node.snapshot.members.first { $0.id == request.node }
+        let member = driver.node.snapshot.members.first { $0.id == request.node }
         let displayName = TerminalText.escape(member?.info.name ?? request.node.short)
         var reply: ControlReply
         switch request.outcome {

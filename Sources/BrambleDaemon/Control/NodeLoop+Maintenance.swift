@@ -16,7 +16,7 @@ extension NodeLoop {
             logger.notice(
                 "this node was out of service when it stopped, and stays out of service until you run `bramble resume`")
         }
-        perform(node.restoreDraining(wasDraining, at: now))
+        driver.perform(driver.node.restoreDraining(wasDraining, at: now))
     }
 
     /// Applies a change of the drain state to the web server, and stores it on disk.
@@ -27,15 +27,15 @@ extension NodeLoop {
 
     /// Drains or resumes the node called `name`, or this node if that is nil.
     func setDraining(_ draining: Bool, _ name: String?, at now: Instant) throws -> ControlReply {
-        let members = node.snapshot.members
+        let members = driver.node.snapshot.members
         let id = try name.map { try NodeLookup.find($0, among: members.map(NodeLookup.Candidate.init)) }
-        let target = id.flatMap(NodeID.init) ?? node.session.node
+        let target = id.flatMap(NodeID.init) ?? driver.node.session.node
         let name = members.first { $0.id == target }?.info.name
-        let displayName = target == node.session.node ? "this node" : name ?? target.short
+        let displayName = target == driver.node.session.node ? "this node" : name ?? target.short
         // Only checked for this node, because the known state of another may be stale.
-        let isUnchanged = target == node.session.node && node.isDraining == draining
-        let (delivery, actions) = node.setDraining(draining, of: target, at: now)
-        perform(actions)
+        let isUnchanged = target == driver.node.session.node && driver.node.isDraining == draining
+        let (delivery, actions) = driver.node.setDraining(draining, of: target, at: now)
+        driver.perform(actions)
         switch delivery {
         case .immediate: break
         case .deferred:
@@ -57,7 +57,7 @@ extension NodeLoop {
 
     private func drainStartedMessage(_ displayName: String, _ target: NodeID, _ members: [Member]) -> String {
         let all = members.map(NodeLookup.Candidate.init)
-        let other = target == node.session.node ? nil : all.first { $0.id == "\(target)" }
+        let other = target == driver.node.session.node ? nil : all.first { $0.id == "\(target)" }
         let named = other.map { " " + $0.argument(among: all) } ?? ""
         let text =
             "\(displayName) is going out of service. It stays out of service until you run `bramble resume\(named)`, even if it "
@@ -65,7 +65,7 @@ extension NodeLoop {
         let others = members.filter {
             $0.id != target && $0.state == .alive && $0.info.isServing && !$0.info.isDraining
         }
-        return others.isEmpty && !floating.isEmpty
+        return others.isEmpty && !driver.floating.isEmpty
             ? text + ". No other node serves the site: until one does, no node has a floating address" : text
     }
 
@@ -75,14 +75,14 @@ extension NodeLoop {
         if let address, ip == nil {
             return .failure("\(TerminalText.escape(address)) isn't an IP address; nothing was changed")
         }
-        let held = node.snapshot.floatingAddresses.filter { $0.state == .active }.map(\.address.ip)
+        let held = driver.node.snapshot.floatingAddresses.filter { $0.state == .active }.map(\.address.ip)
         let desired = address == nil ? held : held.filter { $0 == ip }
         guard !desired.isEmpty else {
             let what = address.map { "the floating address \(TerminalText.escape($0))" } ?? "any floating address"
             return .failure("this node doesn't have \(what), so there is nothing to give up. \(holdersHint)")
         }
-        let successors = node.snapshot.members.filter {
-            $0.id != node.session.node && $0.state == .alive && $0.info.isServing && !$0.info.isDraining
+        let successors = driver.node.snapshot.members.filter {
+            $0.id != driver.node.session.node && $0.state == .alive && $0.info.isServing && !$0.info.isDraining
         }
         guard !successors.isEmpty else {
             return .failure(
@@ -90,17 +90,17 @@ extension NodeLoop {
                     + "the other nodes")
         }
         if let rejection = preemptionRejection(desired, among: successors) { return .failure(rejection) }
-        perform(node.resign(ip, at: now) ?? [])
+        driver.perform(driver.node.resign(ip, at: now) ?? [])
         return .success("this node is giving up \(HumanFormat.list(desired.map(\.description))) and stays in service")
     }
 
     /// A hint that names the current holders, where the command should be run instead.
     private var holdersHint: String {
-        let own = node.snapshot.floatingAddresses.filter { $0.state == .active }.map(\.address.ip.description)
-        let names = node.snapshot.floatingAddresses.compactMap { floating -> String? in
-            guard let holder = floating.holder, holder != node.session.node else { return nil }
-            let name = node.snapshot.members.first { $0.id == holder }?.info.name ?? holder.short
-            return "\(TerminalText.escape(name)) has \(floating.address.ip)"
+        let own = driver.node.snapshot.floatingAddresses.filter { $0.state == .active }.map(\.address.ip.description)
+        let names = driver.node.snapshot.floatingAddresses.compactMap { status -> String? in
+            guard let holder = status.holder, holder != driver.node.session.node else { return nil }
+            let name = driver.node.snapshot.members.first { $0.id == holder }?.info.name ?? holder.short
+            return "\(TerminalText.escape(name)) has \(status.address.ip)"
         }
         if names.isEmpty { return own.isEmpty ? "No node has one right now" : "It has \(HumanFormat.list(own))" }
         return "\(names.joined(separator: ", ")): run this there"
@@ -111,7 +111,9 @@ extension NodeLoop {
     private func preemptionRejection(_ desired: [IPAddress], among successors: [Member]) -> String? {
         guard setup.configuration.floating.preempt else { return nil }
         let best = successors.map(\.info.priority).max() ?? 0
-        let kept = node.snapshot.floatingAddresses.filter { desired.contains($0.address.ip) && $0.priority > best }
+        let kept = driver.node.snapshot.floatingAddresses.filter {
+            desired.contains($0.address.ip) && $0.priority > best
+        }
         guard let priority = kept.first?.priority else { return nil }
         return
             "with [floating] preempt = true, the node with the highest priority leads. This node has \(priority), so "

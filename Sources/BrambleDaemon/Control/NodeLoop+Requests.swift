@@ -18,7 +18,7 @@ extension NodeLoop {
     /// Runs a command that changes shared records.
     private func updateRecords(at now: Instant, _ command: (inout RecordReplica) -> ControlReply) -> ControlReply {
         var reply = ControlReply.failure("this node is stopping; ask another one")
-        perform(node.updateRecords(at: now) { reply = command(&$0) })
+        driver.perform(driver.node.updateRecords(at: now) { reply = command(&$0) })
         return reply
     }
 
@@ -46,14 +46,14 @@ extension NodeLoop {
         case .removeSite(let host): return removeSite(of: host, at: now)
         case .newToken(let name, let digest):
             return updateRecords(at: now) { TokenCommands.add(name, digest: digest, to: &$0) }
-        case .tokens: return TokenCommands.list(node.records)
+        case .tokens: return TokenCommands.list(driver.node.records)
         case .revokeToken(let name): return updateRecords(at: now) { TokenCommands.revoke(name, in: &$0) }
         case .certificate: return certificateRequests(at: now).statusReply
         case .renewCertificate:
             let requests = certificateRequests(at: now)
             if let rejection = requests.renewalRejection { return .failure(rejection) }
             if let renewal = requests.desiredCertificate {
-                perform(node.updateRecords(at: now) { $0.requestRenewal(for: renewal) })
+                driver.perform(driver.node.updateRecords(at: now) { $0.requestRenewal(for: renewal) })
             }
             return certificateRequests(at: now).statusReply
         case .reload:

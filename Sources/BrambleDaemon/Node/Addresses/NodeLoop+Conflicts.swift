@@ -9,11 +9,11 @@ extension NodeLoop {
     func startConflictProbes(at now: Instant) {
         guard announcer != nil else { return }
         do {
-            try conflictProbe?.monitor(floating.map(\.ip))
+            try conflictProbe?.monitor(driver.floating.map(\.ip))
         } catch {
             logger.warning("can't tell whether another device uses a floating address: \(error)")
         }
-        for address in floating {
+        for address in driver.floating {
             conflictProbe?.probeIfNeeded(for: address.ip, on: baseInterface(of: address.ip), at: now)
         }
     }
@@ -27,7 +27,7 @@ extension NodeLoop {
             // router share (RFC 9568 §7.3).
             let isShared = claim.owner.isVirtualRouter && usesVirtualMACs
             guard !interfaces.contains(where: { $0.mac == claim.owner }), !isShared else { continue }
-            perform(node.addressClaimed(claim.address, by: "\(claim.owner)", at: now))
+            driver.perform(driver.node.addressClaimed(claim.address, by: "\(claim.owner)", at: now))
         }
     }
 
@@ -38,15 +38,15 @@ extension NodeLoop {
 
     /// Sends the conflict probes that are due, and tells the node who replied when a round ends.
     func advanceConflictProbes(at now: Instant) {
-        conflictProbe?.watch(over: withNode { $0.conflictedAddresses }, at: now, baseInterface: baseInterface)
+        conflictProbe?.watch(over: driver.withNode { $0.conflictedAddresses }, at: now, baseInterface: baseInterface)
         guard let announcer, let due = conflictProbe?.nextDeadline, due <= now else { return }
-        let heldByMembers = node.snapshot.floatingAddresses.filter(\.isHeld).map(\.address.ip)
+        let heldByMembers = driver.node.snapshot.floatingAddresses.filter(\.isHeld).map(\.address.ip)
         let ended = conflictProbe?.advance(at: now, announcer: announcer) { heldByMembers.contains($0) }
         guard let answers = ended else { return }
         for answer in answers {
-            perform(node.addressProbeAnswered(answer.address, by: "\(answer.owner)", at: now))
+            driver.perform(driver.node.addressProbeAnswered(answer.address, by: "\(answer.owner)", at: now))
         }
-        conflictProbe?.watch(over: node.conflictedAddresses, at: now, baseInterface: baseInterface)
+        conflictProbe?.watch(over: driver.node.conflictedAddresses, at: now, baseInterface: baseInterface)
         updateHealth(at: now)
     }
 }

@@ -20,7 +20,7 @@ extension NodeLoop {
         guard setup.configuration.floating.usesDHCP else { return }
         guard dhcp.problem == nil, let interface = leaseInterface, let own = interface.mac else {
             let problem = dhcp.problem ?? "no interface has both a link and an IPv4 address of its own"
-            perform(node.setLeaseLink(nil, problem: problem, at: now))
+            driver.perform(driver.node.setLeaseLink(nil, problem: problem, at: now))
             return
         }
         if let open = dhcp.socket?.interface, open != interface.index { closeDHCPSocket() }
@@ -30,7 +30,7 @@ extension NodeLoop {
         let link = LeaseLink(
             ownHardwareAddress: interface.medium == .wireless ? own.bytes : nil, networks: networks,
             localAddresses: Set(interfaces.flatMap(DHCPInterfaceSelector.networks).map(\.number)))
-        perform(node.setLeaseLink(link, at: now))
+        driver.perform(driver.node.setLeaseLink(link, at: now))
     }
 
     private var leaseInterface: Interface? {
@@ -81,7 +81,7 @@ extension NodeLoop {
     /// Passes the received DHCP messages to the node.
     func receiveDHCP() {
         for frame in dhcp.socket?.drain() ?? [] {
-            perform(node.receiveDHCP(frame.message, from: frame.source.bytes, at: MonotonicClock.now()))
+            driver.perform(driver.node.receiveDHCP(frame.message, from: frame.source.bytes, at: MonotonicClock.now()))
         }
     }
 
@@ -89,7 +89,7 @@ extension NodeLoop {
     /// address.
     func closeIdleDHCPSocket() {
         // Pending requests are sent first, even those that get no reply, such as DHCPDECLINE.
-        if dhcp.socket != nil, !node.isAwaitingDHCP { closeDHCPSocket() }
+        if dhcp.socket != nil, !driver.node.isAwaitingDHCP { closeDHCPSocket() }
     }
 
     private func closeDHCPSocket() {

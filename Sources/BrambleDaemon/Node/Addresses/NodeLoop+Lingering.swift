@@ -29,9 +29,11 @@ struct LingeringAddress {
 extension NodeLoop {
     static func makeHandoverManager(_ setup: NodeSetup) -> HandoverManager? {
         // With a virtual MAC address, two nodes would send from the same MAC address and confuse the switch.
-        let node = setup.nodeConfiguration
-        let hasAddresses = !node.floatingAddresses.isEmpty || node.leasedRouterID != nil
-        guard hasAddresses, node.mode == .sealed, !setup.configuration.floating.usesVirtualMAC else { return nil }
+        let nodeConfiguration = setup.nodeConfiguration
+        let hasAddresses = !nodeConfiguration.floatingAddresses.isEmpty || nodeConfiguration.leasedRouterID != nil
+        guard hasAddresses, nodeConfiguration.mode == .sealed, !setup.configuration.floating.usesVirtualMAC else {
+            return nil
+        }
         let maxDuration = setup.configuration.http.drainTimeout + LingeringAddress.closeMargin + .seconds(1)
         return try? HandoverManager(
             port: setup.configuration.cluster.port, maxDuration: maxDuration, mailbox: setup.mailbox,
@@ -40,7 +42,9 @@ extension NodeLoop {
     }
 
     private func handoverLink(on index: UInt32?) -> HandoverRules.Link? {
-        interfaces.first { $0.index == index }.flatMap { HandoverRules.Link($0, floating: Set(floating.map(\.ip))) }
+        interfaces.first { $0.index == index }.flatMap {
+            HandoverRules.Link($0, floating: Set(driver.floating.map(\.ip)))
+        }
     }
 
     // MARK: - The successor
@@ -54,7 +58,7 @@ extension NodeLoop {
     }
 
     func handleAdopted(_ ip: IPAddress, at now: Instant) {
-        perform(node.didPrepareTakeover(ip, at: now))
+        driver.perform(driver.node.didPrepareTakeover(ip, at: now))
         // The takeover didn't happen, but the new rules let this node reply to ARP, so suppress it again.
         guard let lingering = addresses.lingering[ip], let link = handoverLink(on: lingering.interface) else { return }
         handover?.post(.suppressARP(ip, on: link))
@@ -79,7 +83,7 @@ extension NodeLoop {
             let link = handoverLink(on: interface)
         else {
             release(address.ip)
-            return perform(node.didRelinquish(address.ip))
+            return driver.perform(driver.node.didRelinquish(address.ip))
         }
         let now = MonotonicClock.now()
         let deadline = now.advanced(by: setup.configuration.http.drainTimeout + LingeringAddress.closeMargin)
@@ -102,7 +106,7 @@ extension NodeLoop {
         } else {
             stopLingering(ip)
         }
-        perform(node.didRelinquish(ip))
+        driver.perform(driver.node.didRelinquish(ip))
     }
 
     func updateConnectionCounts(_ counts: [IPAddress: Int], at now: Instant) {
@@ -118,7 +122,7 @@ extension NodeLoop {
             let suppressionTimedOut = lingering.suppressionDeadline.map { $0 <= now } ?? false
             if isFinished || lingering.deadline <= now || suppressionTimedOut {
                 stopLingering(ip)
-                if suppressionTimedOut { perform(node.didRelinquish(ip)) }
+                if suppressionTimedOut { driver.perform(driver.node.didRelinquish(ip)) }
             } else if lingering.renewAt <= now {
                 addresses.lingering[ip]?.renewAt = now.advanced(by: LingeringAddress.renewalInterval)
                 interfaceManager.claim(AddressBinding(ip: ip, interface: lingering.interface), at: now)
@@ -133,7 +137,7 @@ extension NodeLoop {
         switch lingering.connectionCount {
         case .none: break
         case .some(0): logger.info("\(ip): all connections here have finished")
-        case .some(let count) where node.isSharing:
+        case .some(let count) where driver.node.isSharing:
             let connections = HumanFormat.count(count, "connection")
             logger.info("\(ip): \(connections) \(count == 1 ? "goes" : "go") on without it")
         case .some(let count):
@@ -144,7 +148,7 @@ extension NodeLoop {
 
     /// Makes the web server drain while the node is out of service or stopping, or while an address lingers.
     func updateDrainMode() {
-        let isOutOfService = node.snapshot.isDraining || stopDeadline != nil
+        let isOutOfService = driver.node.snapshot.isDraining || stopDeadline != nil
         let lingers = addresses.lingering.values.contains { $0.suppressionDeadline == nil }
         setup.drain.set(isOutOfService ? .bounded : lingers ? .unbounded : .off)
     }

@@ -7,13 +7,12 @@ internal import Settings
 internal import Wire
 
 extension NodeLoop {
-    var floating: [FloatingAddress] { node.floatingAddresses }
     var interfaces: [Interface] { interfaceCache.interfaces }
 
     /// Requests a new listing of the interfaces. The kernel may be slow, so the result arrives through the mailbox.
     func refreshInterfaces() {
         interfaceCache.retryAt = nil
-        interfaceManager.refresh(for: floating)
+        interfaceManager.refresh(for: driver.floating)
     }
 
     /// Handles the result of listing the interfaces.
@@ -49,16 +48,16 @@ extension NodeLoop {
         setup.daemonState.update { $0.trustedClients.networks = networks }
         updateOrphanedAddresses(at: now)
         // An address whose DHCP lease is lost may go to another host, so release it despite open connections.
-        for ip in Array(addresses.lingering.keys) where !isFloating(ip) { stopLingering(ip) }
+        for ip in Array(addresses.lingering.keys) where !driver.isFloating(ip) { stopLingering(ip) }
         gossip.update(
-            interfaces: gossipInterfaces, floating: Set(floating.map(\.ip)),
+            interfaces: gossipInterfaces, floating: Set(driver.floating.map(\.ip)),
             unicastOnly: setup.configuration.cluster.unicastOnly)
         updateGossipAddresses(at: now)
         pruneClaimFailures()
         updateVRRPTransport(at: now)
         startConflictProbes(at: now)
         updatePenaltyAndWarnings(at: now)
-        lifelines.floating = Set(floating.map(\.ip))
+        lifelines.floating = Set(driver.floating.map(\.ip))
         dhcp.problem = nil
         updateLeaseLink(at: now)
         updateSharing(at: now)
@@ -84,7 +83,7 @@ extension NodeLoop {
     func updateMDNSAddresses(of snapshot: NodeSnapshot) {
         // Older versions mistake the IPv6 form of an address for a foreign host's, and give up the name.
         let areAllMembersRecent = snapshot.members.allSatisfy { !$0.state.isPresent || $0.info.answersTCPProbes }
-        let baseInterfaces = floating.map { (ip: $0.ip, interface: baseInterface(of: $0.ip)?.index) }
+        let baseInterfaces = driver.floating.map { (ip: $0.ip, interface: baseInterface(of: $0.ip)?.index) }
         let candidates = baseInterfaces.compactMap { ip, interface in
             interface.map { MDNSDesiredState.HeldAddress(ip: ip, interface: $0) }
         }
@@ -102,7 +101,7 @@ extension NodeLoop {
 
     /// Updates the priority penalty and the warnings that follow from the state of the interfaces.
     private func updatePenaltyAndWarnings(at now: Instant) {
-        perform(node.setPriorityPenalty(interfaceSelector.priorityPenalty(interfaces), at: now))
+        driver.perform(driver.node.setPriorityPenalty(interfaceSelector.priorityPenalty(interfaces), at: now))
         let warnings = interfaceSelector.warnings(interfaces)
         for warning in warnings where !interfaceCache.warnings.contains(warning) { logger.warning("\(warning)") }
         interfaceCache.warnings = warnings
@@ -133,29 +132,30 @@ extension NodeLoop {
         for removed in addresses.externallyRemoved
         where addresses.held[removed.binding.ip]?.interface == removed.binding.interface {
             addresses.held[removed.binding.ip]?.pendingSince = now
-            perform(node.addressRemoved(removed.binding.ip, by: removed.removedBy, at: now))
+            driver.perform(driver.node.addressRemoved(removed.binding.ip, by: removed.removedBy, at: now))
         }
     }
 
     /// Whether a change is more than the renewal of a floating address, which most notifications are.
     private func requiresRefresh(_ change: NetworkChange) -> Bool {
         switch change {
-        case .addressAdded(let address, _): !isFloating(address.ip)
-        case .addressRemoved(let ip, _, _): !isFloating(ip)
+        case .addressAdded(let address, _): !driver.isFloating(address.ip)
+        case .addressRemoved(let ip, _, _): !driver.isFloating(ip)
         default: true
         }
     }
 
     /// Tells the node when a new local address has appeared. A renewed address doesn't count.
     private func updateGossipAddresses(at now: Instant) {
-        let usable = gossipInterfaces.flatMap(\.addresses).filter { !$0.isTentative && !isFloating($0.ip) }.map(\.ip)
+        let usable = gossipInterfaces.flatMap(\.addresses).filter { !$0.isTentative && !driver.isFloating($0.ip) }.map(
+            \.ip)
         let isNew = usable.contains { interfaceCache.gossipAddresses?.contains($0) == false }
         interfaceCache.gossipAddresses = Set(usable)
-        if isNew { perform(node.addressesChanged(at: now)) }
+        if isNew { driver.perform(driver.node.addressesChanged(at: now)) }
     }
 
     private func updateOrphanedAddresses(at now: Instant) {
-        for ip in floating.map(\.ip) {
+        for ip in driver.floating.map(\.ip) {
             let hasNetwork = addresses.held[ip] == nil || interfaceSelector.interface(for: ip, in: interfaces) != nil
             addresses.orphaned.update(ip, hasNetwork: hasNetwork, at: now)
         }
@@ -168,26 +168,24 @@ extension NodeLoop {
         updateHealth(at: now)
     }
 
-    private func isFloating(_ ip: IPAddress) -> Bool { floating.contains { $0.ip == ip } }
-
     /// Tells the node its health, from the last self-check and the state of the network.
     func updateHealth(at now: Instant) {
         guard interfaceCache.isInitialized else { return }
-        let actions = node.update(
+        let actions = driver.node.update(
             health: Health(
                 lastSelfCheck.reasons + interfaceSelector.nodeFaults(interfaces),
                 needsAttention: lastSelfCheck.needsAttention,
                 lacksData: lastSelfCheck.hasLostData),
             faults: addressProblems(at: now),
             release: lastSelfCheck.release, at: now)
-        perform(actions)
+        driver.perform(actions)
     }
 
     /// Returns why this node can't hold each address. Problems are per address, so that one bad address doesn't affect
     /// the others.
     private func addressProblems(at now: Instant) -> [IPAddress: Health.Reason] {
         var problems: [IPAddress: Health.Reason] = [:]
-        for address in floating {
+        for address in driver.floating {
             problems[address.ip] =
                 addressProblem(of: address.ip, at: now) ?? interfaceCache.virtualMACs?.unavailableReason(of: address)
         }
@@ -232,7 +230,7 @@ extension NodeLoop {
     /// Forgets the failures of addresses that are gone or have moved to another interface, where a claim may succeed.
     private func pruneClaimFailures() {
         addresses.claimFailures = addresses.claimFailures.filter {
-            isFloating($0.key) && baseInterface(of: $0.key)?.index == $0.value.interface
+            driver.isFloating($0.key) && baseInterface(of: $0.key)?.index == $0.value.interface
         }
     }
 }

@@ -26,17 +26,19 @@ extension NodeLoop {
     func updateVRRPTransport(at now: Instant) {
         guard vrrpTransport != nil else { return }
         var baseInterfaces: [IPAddress: Interface] = [:]
-        for address in floating { baseInterfaces[address.ip] = baseInterface(of: address.ip) }
-        for error in vrrpTransport?.update(baseInterfaces: baseInterfaces, floating: Set(floating.map(\.ip))) ?? [] {
+        for address in driver.floating { baseInterfaces[address.ip] = baseInterface(of: address.ip) }
+        for error in vrrpTransport?.update(baseInterfaces: baseInterfaces, floating: Set(driver.floating.map(\.ip)))
+            ?? []
+        {
             logger.warning("\(error)")
         }
-        perform(node.update(primary: vrrpTransport?.primaryAddresses ?? PrimaryAddresses(), at: now))
+        driver.perform(driver.node.update(primary: vrrpTransport?.primaryAddresses ?? PrimaryAddresses(), at: now))
     }
 
     /// Passes the received advertisements to the node.
     func receiveAdvertisements() {
         for (advertisement, source) in vrrpTransport?.receive() ?? [] {
-            perform(node.receive(advertisement, from: source, at: MonotonicClock.now()))
+            driver.perform(driver.node.receive(advertisement, from: source, at: MonotonicClock.now()))
         }
     }
 

@@ -7,20 +7,8 @@ internal import Publishing
 internal import Settings
 internal import Wire
 
-extension NodeLoop {
-    /// Executes the node's actions in order, followed by any that they cause. A reentrant call only enqueues its
-    /// actions and returns.
-    func perform(_ actions: [Action]) {
-        guard actionQueue.enqueue(actions) else { return }
-        var needsPublish = false
-        while let action = actionQueue.dequeue() {
-            execute(action, at: MonotonicClock.now())
-            if action.requiresPublish { needsPublish = true }
-        }
-        if needsPublish { publishState(at: MonotonicClock.now()) }
-    }
-
-    private func execute(_ action: Action, at now: Instant) {
+extension NodeLoop: ActionExecutor {
+    func execute(_ action: Action, at now: Instant) {
         switch action {
         case .send(let bytes, let destination): send(bytes, to: destination)
         case .advertise(let advertisement): advertise(advertisement)
@@ -60,7 +48,7 @@ extension NodeLoop {
         case .showSignal(let signal): lights.show(signal, at: now)
         case .log(let event):
             log(event)
-            setup.hooks.enqueueHook(event, on: node.session.node)
+            setup.hooks.enqueueHook(event, on: driver.node.session.node)
             if case .draining(let isDraining) = event { applyDrainState(isDraining) }
         case .restartWithNewID: requestNewIdentity()
         }
@@ -97,10 +85,10 @@ extension NodeLoop {
     func restartNode(_ identity: RenewedIdentity, at now: Instant) {
         // Don't restart during shutdown.
         guard stopDeadline == nil else { return }
-        let wasDraining = node.snapshot.isDraining
+        let wasDraining = driver.node.snapshot.isDraining
         if !setup.pairingSecret.isEmpty { setup.pairingSecret = identity.pairingSecret }
-        node = setup.makeNode(identity, after: node, at: now)
-        if let record = node.pairingRecord { store(record) }
+        driver.node = setup.makeNode(identity, after: driver.node, at: now)
+        if let record = driver.node.pairingRecord { store(record) }
         logger.notice("this node's ID is now \(identity.session.node)")
         setSharePlan(to: nil)
         // This makes the activator report the releases on disk again.
@@ -108,17 +96,7 @@ extension NodeLoop {
         // The new node knows no conflicts, leaders or links yet.
         conflictProbe?.reset()
         lifelines.setPeers([], at: now)
-        perform(node.restoreDraining(wasDraining, at: now))
+        driver.perform(driver.node.restoreDraining(wasDraining, at: now))
         reconcileNetwork(at: now)
-    }
-}
-
-extension Action {
-    /// Whether the node's state is published right after this action. Routine actions wait for the periodic publish.
-    fileprivate var requiresPublish: Bool {
-        switch self {
-        case .send, .sendFrom, .advertise, .claim, .probeLiveness, .probeTCP, .setUpstreams: false
-        default: true
-        }
     }
 }

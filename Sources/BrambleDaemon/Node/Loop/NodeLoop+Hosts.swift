@@ -9,7 +9,7 @@ internal import Wire
 extension NodeLoop {
     /// Rolls a host's site back to an earlier release on all nodes, as soon as they have it.
     func rollBack(_ name: String?, forHost host: HostName, at now: Instant) -> ControlReply {
-        let site = node.snapshot.site
+        let site = driver.node.snapshot.site
         guard let list = site.hosts.first(where: { $0.site == host }) else { return Self.unknownHostReply(host) }
         let target: PublishedRelease
         switch ReleaseLookup.find(name, in: site, of: host) {
@@ -20,12 +20,13 @@ extension NodeLoop {
             return .failure(
                 "release \(target.edition) of \(AppSite.displayName(host)) is live already; nothing was changed")
         }
-        guard site.nodes.contains(where: { $0.node == node.session.node && $0.holds(target.edition.release) }) else {
+        guard site.nodes.contains(where: { $0.node == driver.node.session.node && $0.holds(target.edition.release) })
+        else {
             return .failure(
                 "this node doesn't have the files of release \(target.edition), so \(AppSite.displayName(host)) stays as it is. Run the "
                     + "command on another node")
         }
-        perform(node.updateSite(at: now) { $0.startRollout(target, at: now) })
+        driver.perform(driver.node.updateSite(at: now) { $0.startRollout(target, at: now) })
         let what = target.isDraft ? "publishing draft" : "going back to release"
         return .success("\(what) \(target.edition) of \(AppSite.displayName(host)) on all nodes")
     }
@@ -33,8 +34,8 @@ extension NodeLoop {
     /// Removes a host's own site, so that the host serves the main site again.
     func removeSite(of host: HostName, at now: Instant) -> ControlReply {
         var isRemoved = false
-        perform(
-            node.updateSite(at: now) { replication in
+        driver.perform(
+            driver.node.updateSite(at: now) { replication in
                 let actions = replication.removeSite(of: host, at: now)
                 isRemoved = actions != nil
                 return actions ?? []

@@ -16,13 +16,13 @@ extension NodeLoop {
 
     /// Handles the result of writing the key ring to disk.
     func handleKeysStored(_ ring: KeyRing, _ isStored: Bool, at now: Instant) {
-        perform(isStored ? node.keysStored(ring, at: now) : node.keysNotStored(ring, at: now))
-        conflictProbe?.updateNonces(node.keyRing)
+        driver.perform(isStored ? driver.node.keysStored(ring, at: now) : driver.node.keysNotStored(ring, at: now))
+        conflictProbe?.updateNonces(driver.node.keyRing)
     }
 
     /// Applies the keys from a reloaded configuration file.
     func applyConfiguredKeys(_ sealingKeys: SealingKeys, at now: Instant) {
-        let (ring, keyStatus) = node.keyRing.applying(file: sealingKeys)
+        let (ring, keyStatus) = driver.node.keyRing.applying(file: sealingKeys)
         setup.daemonState.update { daemonState in
             daemonState.configuredKeys = sealingKeys
             daemonState.keyWarnings.removeAll { $0 == StartupKeys.keyRemovedWarning }
@@ -32,9 +32,9 @@ extension NodeLoop {
             setup.daemonState.update { $0.keyWarnings = [Self.clusterChangedWarning] }
             setup.fileWriter.save(nil) { _ in }
         }
-        perform(node.setKeyRing(ring, at: now))
-        perform(node.pinConfiguredKey())
-        conflictProbe?.updateNonces(node.keyRing)
+        driver.perform(driver.node.setKeyRing(ring, at: now))
+        driver.perform(driver.node.pinConfiguredKey())
+        conflictProbe?.updateNonces(driver.node.keyRing)
     }
 
     static let clusterChangedWarning =
@@ -46,7 +46,7 @@ extension NodeLoop {
     func rotateKey(at now: Instant) -> ControlReply {
         let key = ClusterKey.generate()
         do throws(KeyRotationError) {
-            perform(try node.rotateKey(to: key, at: now))
+            driver.perform(try driver.node.rotateKey(to: key, at: now))
         } catch {
             return .failure(Self.errorMessage(error))
         }
@@ -57,10 +57,10 @@ extension NodeLoop {
 
     /// Drops every key but the newest.
     func dropKey(force: Bool, at now: Instant) -> ControlReply {
-        let ring = node.keyRing
-        let keyless = node.snapshot.membersLackingKey
+        let ring = driver.node.keyRing
+        let keyless = driver.node.snapshot.membersLackingKey
         do throws(KeyRotationError) {
-            perform(try node.dropOldKeys(force: force, at: now))
+            driver.perform(try driver.node.dropOldKeys(force: force, at: now))
         } catch {
             return .failure(Self.errorMessage(error))
         }

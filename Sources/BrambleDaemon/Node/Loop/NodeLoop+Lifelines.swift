@@ -28,10 +28,10 @@ extension NodeLoop {
             let now = MonotonicClock.now()
             switch change.kind {
             case .disconnected:
-                perform(node.lifelineClosed(change.node, at: now))
+                driver.perform(driver.node.lifelineClosed(change.node, at: now))
                 logger.debug("the lifeline to \(change.node.short) has ended")
             case .refused:
-                perform(node.lifelineRefused(change.node, at: now))
+                driver.perform(driver.node.lifelineRefused(change.node, at: now))
                 logger.debug("\(change.node.short) refuses another lifeline")
             }
         }
@@ -39,19 +39,21 @@ extension NodeLoop {
 
     func sendLivenessProbe(_ holder: NodeID, at now: Instant) {
         guard !lifelines.sendLivenessProbe(holder, at: now) else { return }
-        perform(node.livenessProbeUnavailable(holder, at: now))
+        driver.perform(driver.node.livenessProbeUnavailable(holder, at: now))
     }
 
     /// Passes liveness acknowledgements to the node. Called before its deadline, so that it keeps waiting for a peer
     /// that is alive.
     func receiveLivenessAcks() {
-        for id in lifelines.takeLivenessAcks() { perform(node.livenessProbeSucceeded(id, at: MonotonicClock.now())) }
+        for id in lifelines.takeLivenessAcks() {
+            driver.perform(driver.node.livenessProbeSucceeded(id, at: MonotonicClock.now()))
+        }
     }
 
     /// Passes on the members' addresses. The lifeline listener reserves slots for them, and the gossip socket gives
     /// them priority.
     func updateMemberAddresses(of snapshot: NodeSnapshot, at now: Instant) {
         lifelines.update(members: Set(snapshot.members.compactMap(\.address?.ip)))
-        gossip.update(members: withNode { $0.peerAddresses }, at: now)
+        gossip.update(members: driver.withNode { $0.peerAddresses }, at: now)
     }
 }

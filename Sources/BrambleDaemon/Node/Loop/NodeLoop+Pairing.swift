@@ -11,19 +11,19 @@ extension NodeLoop {
         setup.fileWriter.save(PairingFile(secret: setup.pairingSecret, record: record)) {
             mailbox.post(.pairingStored(record, $0))
         }
-        conflictProbe?.updateNonces(node.keyRing)
+        conflictProbe?.updateNonces(driver.node.keyRing)
     }
 
     /// Handles the result of writing the pairing record to disk.
     func handlePairingStored(_ record: PairingRecord, _ isStored: Bool, at now: Instant) {
-        perform(isStored ? node.pairingStored(record) : node.pairingNotStored(record, at: now))
+        driver.perform(isStored ? driver.node.pairingStored(record) : driver.node.pairingNotStored(record, at: now))
     }
 
     /// Admits the node with this fingerprint to the cluster.
     func admit(_ fingerprint: String, at now: Instant) -> ControlReply {
         do throws(PairingError) {
-            let (other, actions) = try node.admit(fingerprint, at: now)
-            perform(actions)
+            let (other, actions) = try driver.node.admit(fingerprint, at: now)
+            driver.perform(actions)
             var reply = ControlReply.success(
                 "\(TerminalText.escape(other.name)) (\(other.key.fingerprint)) at \(other.address.ip) gets the cluster's "
                     + "key and joins in a moment. If it doesn't, it's waiting for the node that you chose there with "
@@ -31,7 +31,7 @@ extension NodeLoop {
             reply.key = other.key.fingerprint
             return reply
         } catch {
-            return .failure(Self.errorMessage(error, node.snapshot.pairing))
+            return .failure(Self.errorMessage(error, driver.node.snapshot.pairing))
         }
     }
 
@@ -40,21 +40,21 @@ extension NodeLoop {
         do throws(PairingError) {
             switch request {
             case .open:
-                perform(try node.openPairing(at: now))
+                driver.perform(try driver.node.openPairing(at: now))
                 return .success("nodes without a key can join this cluster for the next three minutes")
             case .close:
-                perform(try node.closePairing(at: now))
+                driver.perform(try driver.node.closePairing(at: now))
                 return .success("from now on, a node can join this cluster only with `bramble admit`")
             case .join(let other):
-                perform(try node.requestAdmission(by: other, at: now))
-                let fingerprint = node.snapshot.pairing?.fingerprint ?? ""
+                driver.perform(try driver.node.requestAdmission(by: other, at: now))
+                let fingerprint = driver.node.snapshot.pairing?.fingerprint ?? ""
                 return .success(
                     "for the next three minutes, this node asks to join the cluster of the node with the fingerprint "
                         + "\(other). Run `bramble admit \(fingerprint)` there. The other nodes of this cluster join too"
                 )
             }
         } catch {
-            return .failure(Self.errorMessage(error, node.snapshot.pairing))
+            return .failure(Self.errorMessage(error, driver.node.snapshot.pairing))
         }
     }
 

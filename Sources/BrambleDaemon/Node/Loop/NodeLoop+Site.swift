@@ -36,7 +36,7 @@ extension NodeLoop {
     /// Rolls back to an earlier release on all nodes.
     func rollBack(_ name: String?, of host: HostName?, at now: Instant) -> ControlReply {
         if let host { return rollBack(name, forHost: host, at: now) }
-        let site = node.snapshot.site
+        let site = driver.node.snapshot.site
         let target: PublishedRelease
         switch ReleaseLookup.find(name, in: site) {
         case .found(let release): target = release
@@ -51,8 +51,8 @@ extension NodeLoop {
                     + "is off, turn it on and try again")
         }
         var number: UInt64 = 0
-        perform(
-            node.updateSite(at: now) { replication in
+        driver.perform(
+            driver.node.updateSite(at: now) { replication in
                 let (release, actions) = replication.rollBack(to: target, at: now)
                 number = release.edition.number
                 return actions
@@ -67,14 +67,14 @@ extension NodeLoop {
     /// Removes a release from all nodes, along with the files that no other release uses.
     func removeRelease(_ name: String, of host: HostName?, at now: Instant) -> ControlReply {
         let release: PublishedRelease
-        let site = node.snapshot.site
+        let site = driver.node.snapshot.site
         switch ReleaseLookup.find(name, in: site, of: host) {
         case .found(let found): release = found
         case .failed(let reason): return .failure(reason)
         }
         var isRemoved = false
-        perform(
-            node.updateSite(at: now) { replication in
+        driver.perform(
+            driver.node.updateSite(at: now) { replication in
                 let actions = replication.remove(release.edition.release, of: host, at: now)
                 isRemoved = actions != nil
                 return actions ?? []

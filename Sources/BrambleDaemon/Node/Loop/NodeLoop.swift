@@ -26,6 +26,9 @@ final class NodeLoop {
     private static let deadlineTolerance = Duration.milliseconds(1)
     /// The minimum interval for publishing routine changes such as counters, because snapshots are expensive.
     private static let minPublishInterval = Duration.milliseconds(250)
+    /// How long the node may take to hand over at shutdown. It asks three members in turn, one per advertisement
+    /// interval; fewer if the interval is long.
+    private static let handoverTimeout = Duration.seconds(1)
 
     var setup: NodeSetup
     let logger: Logger
@@ -35,7 +38,7 @@ final class NodeLoop {
     let interfaceManager: InterfaceManager
     let announcer: AddressAnnouncer?
     let monitor: NetworkMonitor
-    var node: Node
+    let driver: NodeDriver
     /// The machine's interfaces as last listed.
     var interfaceCache = InterfaceCache()
     /// The floating addresses that are, or should be, on those interfaces.
@@ -55,8 +58,6 @@ final class NodeLoop {
     private var publishedAt = Instant.zero
     /// The key from which the salt for visitor hashes was derived.
     private var visitorSaltKey: ClusterKey?
-    /// The node's actions that are waiting to be executed.
-    var actionQueue = ActionQueue()
     /// When the loop exits even if the handover is incomplete; nil until a stop is requested.
     var stopDeadline: Instant?
     /// The commands that wait for the other nodes to confirm their change.
@@ -65,10 +66,6 @@ final class NodeLoop {
     let handover: HandoverManager?
     /// The state of load sharing on this node.
     var sharing: LocalSharingState
-
-    /// How long the node may take to hand over at shutdown. It asks three members in turn, one per advertisement
-    /// interval; fewer if the interval is long.
-    private static let handoverTimeout = Duration.seconds(1)
 
     init(_ setup: NodeSetup) throws(SystemError) {
         let now = MonotonicClock.now()
@@ -87,7 +84,7 @@ final class NodeLoop {
             setup.daemonState.update { $0.warnings.append(warning) }
             setup.logger.warning("\(warning)")
         }
-        node = setup.makeNode(at: now)
+        driver = NodeDriver(setup.makeNode(at: now))
         lights = LightsDriver(
             configuration: setup.configuration.lights, triggerFile: setup.configuration.node.ledTriggerFile,
             daemonState: setup.daemonState,
@@ -106,7 +103,7 @@ final class NodeLoop {
             }
         }
         conflictProbe = try? ConflictProbe(
-            for: setup.nodeConfiguration.floatingAddresses.map(\.ip), of: node.keyRing, poller: poller,
+            for: setup.nodeConfiguration.floatingAddresses.map(\.ip), of: driver.node.keyRing, poller: poller,
             token: WakeSource.addressClaims.token)
         lifelines = Lifelines(port: gossip.port, floating: Set(setup.nodeConfiguration.floatingAddresses.map(\.ip)))
         if let problem = lifelines.problem {
@@ -124,9 +121,10 @@ final class NodeLoop {
         try poller.add(monitor.descriptor, token: WakeSource.network.token)
         interfaceManager = try InterfaceManager(
             setup.configuration,
-            leftovers: Set(node.floatingAddresses.map(\.ip) + [setup.files.leasedAddress()].compactMap { $0 }),
+            leftovers: Set(driver.node.floatingAddresses.map(\.ip) + [setup.files.leasedAddress()].compactMap { $0 }),
             groups: gossip.groups, announcer: announcer, mailbox: setup.mailbox, logger: setup.logger)
         controlSocket = try ControlSocketHandler(setup)
+        driver.executor = self
         isComplete = true
     }
 
@@ -157,8 +155,8 @@ final class NodeLoop {
     /// Releases all addresses, rules and threads, whatever state the node is in.
     private func tearDown() {
         // Tell the peers now, so that they needn't wait for a timeout.
-        perform(node.stopNow(at: MonotonicClock.now()))
-        for address in floating { release(address.ip) }
+        driver.perform(driver.node.stopNow(at: MonotonicClock.now()))
+        for address in driver.floating { release(address.ip) }
         for ip in addresses.lingering.keys { stopLingering(ip) }
         handover?.post(.stop)
         sharing.ruleManager?.stop()
@@ -166,17 +164,17 @@ final class NodeLoop {
         lights.stop()
         interfaceManager.waitUntilStopped()
         sharing.ruleManager?.waitUntilStopped()
-        confirmations.respond(with: node.replicationProgress, at: Instant(nanoseconds: .max))
+        confirmations.respond(with: driver.node.replicationProgress, at: Instant(nanoseconds: .max))
         controlSocket.close()
     }
 
     private var isDone: Bool {
         guard let stopDeadline else { return false }
-        return node.isStopped && addresses.lingering.isEmpty || stopDeadline <= MonotonicClock.now()
+        return driver.node.isStopped && addresses.lingering.isEmpty || stopDeadline <= MonotonicClock.now()
     }
 
     private var nextDeadline: Instant {
-        var next = min(withNode { $0.nextDeadline }, publishedAt.advanced(by: Self.maxPublishInterval))
+        var next = min(driver.withNode { $0.nextDeadline }, publishedAt.advanced(by: Self.maxPublishInterval))
         func consider(_ deadline: Instant?) {
             if let deadline, deadline < next { next = deadline }
         }
@@ -191,11 +189,6 @@ final class NodeLoop {
         consider(stopDeadline)
         return next
     }
-
-    /// Gives access to the node without copying it, for calls made on every loop iteration (hundreds per second). A
-    /// non-mutating call on a class property copies the value, which for `Node` means dozens of retains and releases;
-    /// `inout` avoids that.
-    func withNode<Value>(_ body: (inout Node) -> Value) -> Value { body(&node) }
 
     /// Runs one loop iteration. Input is read before deadlines are checked: after a stall of this process, the leader's
     /// advertisements may be waiting in the socket and must not be taken as missed. Without a stall, the poller's
@@ -217,14 +210,14 @@ final class NodeLoop {
         }
         handleLifelineEvents(ready.filter { WakeSource($0.token) == .lifeline })
         let now = MonotonicClock.now()
-        let due = withNode { $0.nextDeadline }
+        let due = driver.withNode { $0.nextDeadline }
         if due <= now {
             if due.duration(to: now) > Self.deadlineTolerance || startedAt.duration(to: now) > Self.deadlineTolerance {
                 receiveGossip()
                 receiveAdvertisements()
             }
             receiveLivenessAcks()
-            perform(node.deadlineReached(at: MonotonicClock.now()))
+            driver.perform(driver.node.deadlineReached(at: MonotonicClock.now()))
         }
         if let due = interfaceCache.retryAt, due <= now { refreshInterfaces() }
         expireOrphanedAddresses(at: now)
@@ -238,7 +231,7 @@ final class NodeLoop {
         publishRecords(at: now)
         lights.update(at: now)
         controlSocket.notifySystemd(
-            watchdog.feed(with: lastSelfCheck, isSiteWithheld: node.siteAccess != .open, at: now))
+            watchdog.feed(with: lastSelfCheck, isSiteWithheld: driver.node.siteAccess != .open, at: now))
         reportDrainCounts(at: now)
         if previousPublish == publishedAt, publishedAt.advanced(by: Self.minPublishInterval) <= now {
             publishState(at: now)
@@ -247,14 +240,14 @@ final class NodeLoop {
 
     /// Passes the shared records to their subscribers, and answers the commands that wait for confirmations.
     private func publishRecords(at now: Instant) {
-        setup.daemonState.recordFeed.publish(withNode { $0.records })
-        if !confirmations.isEmpty { confirmations.respond(with: node.replicationProgress, at: now) }
+        setup.daemonState.recordFeed.publish(driver.withNode { $0.records })
+        if !confirmations.isEmpty { confirmations.respond(with: driver.node.replicationProgress, at: now) }
     }
 
     /// Passes the received gossip datagrams to the node.
     func receiveGossip(ipv4: Bool = true, ipv6: Bool = true) {
         for datagram in gossip.receive(ipv4: ipv4, ipv6: ipv6) where !duplicateFilter.checkForDuplicate(datagram) {
-            perform(node.receive(datagram.bytes, from: sender(of: datagram), at: MonotonicClock.now()))
+            driver.perform(driver.node.receive(datagram.bytes, from: sender(of: datagram), at: MonotonicClock.now()))
         }
     }
 
@@ -275,39 +268,41 @@ final class NodeLoop {
         case .lingeringConnectionCounts(let counts): updateConnectionCounts(counts, at: now)
         case .services(let services, let localPorts): updateServices(services, localPorts: localPorts, at: now)
         case .sharingSupportChecked(let problem): handleSharingSupport(problem, at: now)
-        case .sharePlanApplied(let plan): perform(node.didApplySharePlan(plan, at: now))
+        case .sharePlanApplied(let plan): driver.perform(driver.node.didApplySharePlan(plan, at: now))
         case .sharedConnectionCount(let count): handleSharedConnectionCount(count, at: now)
         case .claimConfirmed(let binding): handleClaimConfirmed(binding)
         case .claimFailed(let ip, let interface, let problem): handleClaimFailed(ip, on: interface, problem, at: now)
         case .interfacesListed(let result): handleInterfaceListing(result, at: now)
         case .dhcpSocketOpened(let result): handleDHCPSocketOpened(result, at: now)
-        case .updateSite(let change): perform(node.updateSite(at: now) { change(&$0, now) })
-        case .updateRecords(let change): perform(node.updateRecords(at: now, change))
-        case .setPrivatePagesFingerprint(let privacy): perform(node.setPrivatePagesFingerprint(privacy, at: now))
-        case .appReports(let reports): perform(node.reportApps(reports, at: now))
-        case .programReports(let programs): perform(node.reportPrograms(programs, at: now))
-        case .trafficReports(let traffic): perform(node.reportTraffic(traffic))
-        case .setReleasesUnreachable(let isCutOff): perform(node.setReleaseSourcesUnreachable(isCutOff, at: now))
+        case .updateSite(let change): driver.perform(driver.node.updateSite(at: now) { change(&$0, now) })
+        case .updateRecords(let change): driver.perform(driver.node.updateRecords(at: now, change))
+        case .setPrivatePagesFingerprint(let privacy):
+            driver.perform(driver.node.setPrivatePagesFingerprint(privacy, at: now))
+        case .appReports(let reports): driver.perform(driver.node.reportApps(reports, at: now))
+        case .programReports(let programs): driver.perform(driver.node.reportPrograms(programs, at: now))
+        case .trafficReports(let traffic): driver.perform(driver.node.reportTraffic(traffic))
+        case .setReleasesUnreachable(let isCutOff):
+            driver.perform(driver.node.setReleaseSourcesUnreachable(isCutOff, at: now))
         case .controlRequest(let request, let reply): handleControlRequest(request, respond: reply)
         case .stop:
             setup.drain.set(.bounded)
             stopDeadline = addresses.lingering.values.map(\.deadline).reduce(
                 now.advanced(by: Self.handoverTimeout), max)
             startShutdownDrain(at: now)
-            perform(node.stop(at: now))
+            driver.perform(driver.node.stop(at: now))
         }
     }
 
     /// Publishes the node's state to the other threads.
     func publishState(at now: Instant) {
         publishedAt = now
-        node.hasLights = lights.isAvailable
-        let snapshot = withNode { $0.snapshot }
+        driver.node.hasLights = lights.isAvailable
+        let snapshot = driver.withNode { $0.snapshot }
         let droppedDatagrams = (duplicateFilter.duplicateCount, gossip.loopedBackCount, gossip.kernelDropCount)
         let lifelines = lifelines.stats
         updateMemberAddresses(of: snapshot, at: now)
         updateMDNSAddresses(of: snapshot)
-        let key = node.keyRing.newest.key
+        let key = driver.node.keyRing.newest.key
         if key != visitorSaltKey {
             visitorSaltKey = key
             setup.daemonState.visits.salt = key.visitorSalt

@@ -26,9 +26,9 @@ struct LocalSharingState {
 
     init(_ setup: NodeSetup) {
         let configuration = setup.configuration
-        let node = setup.nodeConfiguration
-        let hasAddresses = !node.floatingAddresses.isEmpty || node.leasedRouterID != nil
-        if node.mode == .standard {
+        let nodeConfiguration = setup.nodeConfiguration
+        let hasAddresses = !nodeConfiguration.floatingAddresses.isEmpty || nodeConfiguration.leasedRouterID != nil
+        if nodeConfiguration.mode == .standard {
             problem = "in standard mode only the leader answers"
         } else if configuration.floating.usesVirtualMAC {
             problem = "with [floating] virtual_mac only the leader answers"
@@ -62,8 +62,8 @@ extension NodeLoop {
             setup.daemonState.update { $0.sharingProblem = problem }
         }
         guard sharing.ruleManager != nil, sharing.isSupported == true else { return }
-        guard let link = floating.lazy.compactMap({ self.baseInterface(of: $0.ip) }).first else {
-            return perform(node.setShareCapability(nil, at: now))
+        guard let link = driver.floating.lazy.compactMap({ self.baseInterface(of: $0.ip) }).first else {
+            return driver.perform(driver.node.setShareCapability(nil, at: now))
         }
         let isNewLink = link.name != sharing.interfaceName
         sharing.interfaceName = link.name
@@ -73,17 +73,17 @@ extension NodeLoop {
         } else if MacvlanLinks.isWireless(link.name) {
             sharing.problem = "\(link.name) is a Wi-Fi interface, and only nodes on a cable answer together"
         }
-        let floatingIPs = Set(floating.map(\.ip))
+        let floatingIPs = Set(driver.floating.map(\.ip))
         let shareAddress = ShareAddress(
             ipv4: link.sourceAddress(ipv4: true, except: floatingIPs)?.ip,
             ipv6: link.sourceAddress(ipv4: false, except: floatingIPs)?.ip)
         var capability = ShareCapability(
             address: shareAddress, weight: sharing.problem == nil ? setup.configuration.floating.weight : nil)
         (capability.hasServices, capability.services) = (!sharing.services.isEmpty, sharing.localServicePorts)
-        capability.isBusy = node.isBusy
+        capability.isBusy = driver.node.isBusy
         capability.scope = ShareAnnouncement.hashEndpoints(of: sharedAddresses, ports: setup.configuration.sharedPorts)
         setup.daemonState.update { $0.shareAddress = shareAddress.ipv4 }
-        perform(node.setShareCapability(capability, at: now))
+        driver.perform(driver.node.setShareCapability(capability, at: now))
         if isNewLink || sharing.plan != nil { applySharePlan() }
     }
 
@@ -101,7 +101,7 @@ extension NodeLoop {
     }
 
     private var sharedAddresses: [IPAddress] {
-        floating.map(\.ip).filter { baseInterface(of: $0)?.name == sharing.interfaceName }
+        driver.floating.map(\.ip).filter { baseInterface(of: $0)?.name == sharing.interfaceName }
     }
 
     private func applySharePlan() {
@@ -115,8 +115,8 @@ extension NodeLoop {
     /// Returns the ports of an address whose connections are routed by the share plan, including those that started at
     /// its holder.
     func sharedPorts(at ip: IPAddress) -> [UInt16] {
-        guard node.isSharing, let plan = sharing.plan, sharedAddresses.contains(ip),
-            let former = node.holder(of: ip),
+        guard driver.node.isSharing, let plan = sharing.plan, sharedAddresses.contains(ip),
+            let former = driver.node.holder(of: ip),
             plan.members.contains(where: { $0.node == former })
         else { return [] }
         return setup.configuration.sharedPorts + sharing.services.map(\.port)
@@ -126,7 +126,7 @@ extension NodeLoop {
         func weightedNodes(_ plan: SharePlan?) -> [NodeID] { plan?.members.filter { $0.weight > 0 }.map(\.node) ?? [] }
         let current = weightedNodes(new)
         guard current != weightedNodes(old), current.count > 1 || weightedNodes(old).count > 1 else { return }
-        let names = node.snapshot.names
+        let names = driver.node.snapshot.names
         let list = HumanFormat.list(current.map { names[$0] ?? $0.short }.sorted(by: NameOrder.isBefore))
         logger.info("new connections to the floating address go to \(list.isEmpty ? "its holder" : list)")
     }
@@ -147,7 +147,7 @@ extension NodeLoop {
         guard datagram.source.port == ShareRules.probeSourcePort,
             sharing.plan?.members.contains(where: { [$0.address.ipv4, $0.address.ipv6].contains(datagram.source.ip) })
                 == true,
-            let node = SealedLink.claimedSender(of: datagram.bytes), let address = self.node.address(of: node)
+            let id = SealedLink.claimedSender(of: datagram.bytes), let address = driver.node.address(of: id)
         else { return datagram.source }
         return address
     }
@@ -156,20 +156,24 @@ extension NodeLoop {
 
     /// Reports the counts from which the node decides whether a drain or a graceful stop is finished.
     func reportDrainCounts(at now: Instant) {
-        guard withNode({ $0.isDrainReportDue(at: now) }) else { return }
+        guard driver.withNode({ $0.isDrainReportDue(at: now) }) else { return }
         reportOpenConnections(at: now)
-        let hasChanged = node.reportRequestsInFlight(
+        let hasChanged = driver.node.reportRequestsInFlight(
             setup.daemonState.snapshot.readTraffic?().requestsInFlight ?? 0, at: now)
         if hasChanged { updateSharing(at: now) }
     }
 
     /// Starts draining this node's connections before it stops, if the node has any to wait for.
     func startShutdownDrain(at now: Instant) {
-        guard let actions = node.startShutdownDrain(at: now) else { return }
+        guard let actions = driver.node.startShutdownDrain(at: now) else { return }
         let deadline = now.advanced(by: setup.configuration.http.drainTimeout + LingeringAddress.closeMargin)
         stopDeadline = max(stopDeadline ?? deadline, deadline)
-        perform(actions)
-        if node.isSharing { sharing.ruleManager?.startCountingConnections() } else { sharing.connectionCount = 0 }
+        driver.perform(actions)
+        if driver.node.isSharing {
+            sharing.ruleManager?.startCountingConnections()
+        } else {
+            sharing.connectionCount = 0
+        }
     }
 
     /// Records the number of open connections during shutdown; nil if it is unknown.
@@ -179,7 +183,8 @@ extension NodeLoop {
     }
 
     private func reportOpenConnections(at now: Instant) {
-        perform(
-            node.reportOpenConnections(sharing.connectionCount, tunnels: setup.fetcher.exchange.tunnelCount(), at: now))
+        driver.perform(
+            driver.node.reportOpenConnections(
+                sharing.connectionCount, tunnels: setup.fetcher.exchange.tunnelCount(), at: now))
     }
 }
