@@ -1,4 +1,5 @@
 internal import LinuxPlatform
+internal import Settings
 internal import Synchronization
 
 /// Tracks why the services are stopping, and notifies systemd.
@@ -36,5 +37,13 @@ final class Shutdown: Sendable {
         guard isFirst else { return }
         Systemd.notify(.status("a part of bramble has failed, so all of it restarts"))
         if Systemd.watchdogInterval() != nil { Systemd.notify(.watchdogInterval(maxDuration)) }
+    }
+}
+
+extension Configuration {
+    /// The maximum duration of a graceful shutdown. First the connections of handed-over addresses drain. Then the web
+    /// server's last responses finish in parallel with two hooks: one that may be running, and the final one.
+    var maxShutdownDuration: Duration {
+        http.drainTimeout + max(http.drainTimeout, (hooks.timeout + RunningHook.gracePeriod) * 2) + .seconds(5)
     }
 }

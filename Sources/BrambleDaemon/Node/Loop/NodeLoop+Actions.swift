@@ -4,7 +4,9 @@ internal import Logging
 internal import Membership
 internal import NodeCore
 internal import Publishing
+internal import Releases
 internal import Settings
+internal import WebServer
 internal import Wire
 
 extension NodeLoop: ActionExecutor {
@@ -63,6 +65,27 @@ extension NodeLoop: ActionExecutor {
             for error in gossip.multicast(bytes) { logger.trace("\(error)") }
         case .broadcast:
             for error in gossip.broadcast(bytes) { logger.trace("\(error)") }
+        }
+    }
+
+    /// Tells the web server whether to serve the site or withhold it.
+    private func applySiteAccess(_ access: SiteAccess) { setup.site.setSuspensionReason(access.unavailableMessage) }
+
+    /// Activates the hosts' own sites and app programs. These hosts stop showing the main site immediately, although
+    /// loading their own may take a moment.
+    private func serve(_ hosts: [HostedSite]) {
+        let sites = hosts.filter { AppSite.app(of: $0.host) == nil }
+        setup.site.setVirtualHosts(sites.map(\.host))
+        setup.activator.serveHosts(sites)
+        setup.programs.apply(hosts.filter { AppSite.app(of: $0.host) != nil })
+    }
+
+    /// Writes the site replication state to disk in the background, and posts the result to the mailbox.
+    private func storeSite(_ bytes: [UInt8], _ number: UInt32) {
+        let mailbox = setup.mailbox
+        setup.fileWriter.save(site: bytes) { isStored in
+            mailbox.post(
+                .updateSite { isStored ? $0.persistCompleted(number, at: $1) : $0.persistFailed(number, at: $1) })
         }
     }
 

@@ -60,12 +60,11 @@ final class NodeLoop {
     private var visitorSaltKey: ClusterKey?
     /// When the loop exits even if the handover is incomplete; nil until a stop is requested.
     var stopDeadline: Instant?
-    /// The commands that wait for the other nodes to confirm their change.
-    var confirmations = ConfirmationQueue()
     /// Nil if handover doesn't apply to this configuration, or its thread couldn't be started.
     let handover: HandoverManager?
     /// The state of load sharing on this node.
     var sharing: LocalSharingState
+    let commands: CommandDispatcher
 
     init(_ setup: NodeSetup) throws(SystemError) {
         let now = MonotonicClock.now()
@@ -124,6 +123,7 @@ final class NodeLoop {
             leftovers: Set(driver.node.floatingAddresses.map(\.ip) + [setup.files.leasedAddress()].compactMap { $0 }),
             groups: gossip.groups, announcer: announcer, mailbox: setup.mailbox, logger: setup.logger)
         controlSocket = try ControlSocketHandler(setup)
+        commands = CommandDispatcher(setup, driver: driver)
         driver.executor = self
         isComplete = true
     }
@@ -164,7 +164,7 @@ final class NodeLoop {
         lights.stop()
         interfaceManager.waitUntilStopped()
         sharing.ruleManager?.waitUntilStopped()
-        confirmations.respond(with: driver.node.replicationProgress, at: Instant(nanoseconds: .max))
+        commands.respondToConfirmed(at: Instant(nanoseconds: .max))
         controlSocket.close()
     }
 
@@ -185,7 +185,7 @@ final class NodeLoop {
         consider(interfaceCache.retryAt)
         consider(lifelines.nextDeadline)
         consider(portProbes.nextDeadline)
-        consider(confirmations.nextDeadline)
+        consider(commands.nextDeadline)
         consider(stopDeadline)
         return next
     }
@@ -228,7 +228,8 @@ final class NodeLoop {
         handlePortProbeEvents(ready.filter { WakeSource($0.token) == .portProbe }, at: now)
         closeIdleDHCPSocket()
         advanceLingering(at: now)
-        publishRecords(at: now)
+        setup.daemonState.recordFeed.publish(driver.withNode { $0.records })
+        commands.respondToConfirmed(at: now)
         lights.update(at: now)
         controlSocket.notifySystemd(
             watchdog.feed(with: lastSelfCheck, isSiteWithheld: driver.node.siteAccess != .open, at: now))
@@ -236,12 +237,6 @@ final class NodeLoop {
         if previousPublish == publishedAt, publishedAt.advanced(by: Self.minPublishInterval) <= now {
             publishState(at: now)
         }
-    }
-
-    /// Passes the shared records to their subscribers, and answers the commands that wait for confirmations.
-    private func publishRecords(at now: Instant) {
-        setup.daemonState.recordFeed.publish(driver.withNode { $0.records })
-        if !confirmations.isEmpty { confirmations.respond(with: driver.node.replicationProgress, at: now) }
     }
 
     /// Passes the received gossip datagrams to the node.
@@ -283,7 +278,8 @@ final class NodeLoop {
         case .trafficReports(let traffic): driver.perform(driver.node.reportTraffic(traffic))
         case .setReleasesUnreachable(let isCutOff):
             driver.perform(driver.node.setReleaseSourcesUnreachable(isCutOff, at: now))
-        case .controlRequest(let request, let reply): handleControlRequest(request, respond: reply)
+        case .controlRequest(let request, let reply):
+            commands.handle(request, hasLights: { lights.isAvailable }, respond: reply)
         case .stop:
             setup.drain.set(.bounded)
             stopDeadline = addresses.lingering.values.map(\.deadline).reduce(

@@ -154,6 +154,22 @@ extension NodeLoop {
 
     // MARK: - Draining and shutdown
 
+    /// Restores the drain state from disk at startup, so that a node under maintenance stays drained across restarts.
+    func restoreDrainState(at now: Instant) {
+        let wasDraining = setup.files.isDraining
+        if wasDraining {
+            logger.notice(
+                "this node was out of service when it stopped, and stays out of service until you run `bramble resume`")
+        }
+        driver.perform(driver.node.restoreDraining(wasDraining, at: now))
+    }
+
+    /// Applies a change of the drain state to the web server, and stores it on disk.
+    func applyDrainState(_ isDraining: Bool) {
+        updateDrainMode()
+        setup.fileWriter.save(isDraining: isDraining)
+    }
+
     /// Reports the counts from which the node decides whether a drain or a graceful stop is finished.
     func reportDrainCounts(at now: Instant) {
         guard driver.withNode({ $0.isDrainReportDue(at: now) }) else { return }

@@ -1,14 +1,17 @@
 internal import ControlAPI
-internal import LinuxPlatform
 internal import Membership
 internal import NodeCore
 internal import Settings
 internal import Wire
 
 /// `bramble identify`: finding a physical node by blinking its lights.
-extension NodeLoop {
+struct IdentifyCommands {
+    let driver: NodeDriver
+    /// Whether the settings disable this node's lights.
+    let areLightsOff: Bool
+
     /// Makes this node or another blink its lights; 0 seconds stops the blinking.
-    func identify(_ name: String, seconds: UInt16?, at now: Instant) throws -> ControlReply {
+    func identify(_ name: String, seconds: UInt16?, hasLights: () -> Bool, at now: Instant) throws -> ControlReply {
         let seconds = seconds ?? IdentifyRequest.defaultSeconds
         let members = driver.node.snapshot.members
         let id = NodeID(try NodeLookup.find(name, among: members.map(NodeLookup.Candidate.init)))
@@ -28,8 +31,7 @@ extension NodeLoop {
         var reply = ControlReply.success(
             number == nil
                 ? IdentifyMessages.done(
-                    displayName, seconds, hasLights: lights.isAvailable,
-                    isOff: setup.configuration.lights.output == .off)
+                    displayName, seconds, hasLights: hasLights(), isOff: areLightsOff)
                 : IdentifyMessages.pending(displayName))
         reply.node = "\(id)"
         reply.pending = number

@@ -1,41 +1,17 @@
 internal import ControlAPI
-internal import LinuxPlatform
 internal import NodeCore
 internal import Publishing
 internal import Releases
 internal import Settings
-internal import WebServer
 internal import Wire
 
-/// Executes the node's decisions about the replicated site, by passing them to other threads.
-extension NodeLoop {
-    /// Tells the web server whether to serve the site or withhold it.
-    func applySiteAccess(_ access: SiteAccess) { setup.site.setSuspensionReason(access.unavailableMessage) }
+/// The commands that roll back or remove releases.
+struct ReleaseCommands {
+    let driver: NodeDriver
 
-    /// Activates the hosts' own sites and app programs. These hosts stop showing the main site immediately, although
-    /// loading their own may take a moment.
-    func serve(_ hosts: [HostedSite]) {
-        let sites = hosts.filter { AppSite.app(of: $0.host) == nil }
-        setup.site.setVirtualHosts(sites.map(\.host))
-        setup.activator.serveHosts(sites)
-        setup.programs.apply(hosts.filter { AppSite.app(of: $0.host) != nil })
-    }
-
-    /// Writes the site replication state to disk in the background, and posts the result to the mailbox.
-    func storeSite(_ bytes: [UInt8], _ number: UInt32) {
-        let mailbox = setup.mailbox
-        setup.fileWriter.save(site: bytes) { isStored in
-            mailbox.post(
-                .updateSite { isStored ? $0.persistCompleted(number, at: $1) : $0.persistFailed(number, at: $1) })
-        }
-    }
-}
-
-// Control requests for releases.
-extension NodeLoop {
     /// Rolls back to an earlier release on all nodes.
     func rollBack(_ name: String?, of host: HostName?, at now: Instant) -> ControlReply {
-        if let host { return rollBack(name, forHost: host, at: now) }
+        if let host { return HostCommands(driver: driver).rollBack(name, of: host, at: now) }
         let site = driver.node.snapshot.site
         let target: PublishedRelease
         switch ReleaseLookup.find(name, in: site) {
@@ -88,9 +64,7 @@ extension NodeLoop {
             "\(Self.releaseSubject(of: release.edition.release, in: site.releases(of: host))) removed, with all files that no other release has. Nodes that "
                 + "are off remove the files when they come back")
     }
-}
 
-extension NodeLoop {
     /// Names a release at the start of a reply. After a rollback, one release has several numbers.
     private static func releaseSubject(of release: ReleaseID, in releases: [PublishedRelease]) -> String {
         let all = releases.filter { $0.edition.release == release }.map(\.edition)

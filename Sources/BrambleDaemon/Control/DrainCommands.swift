@@ -1,29 +1,15 @@
 internal import ControlAPI
-internal import LinuxPlatform
-internal import Logging
 internal import Membership
 internal import NodeCore
 internal import Settings
 internal import VRRP
 internal import Wire
 
-/// Draining, resuming and resigning.
-extension NodeLoop {
-    /// Restores the drain state from disk at startup, so that a node under maintenance stays drained across restarts.
-    func restoreDrainState(at now: Instant) {
-        let wasDraining = setup.files.isDraining
-        if wasDraining {
-            logger.notice(
-                "this node was out of service when it stopped, and stays out of service until you run `bramble resume`")
-        }
-        driver.perform(driver.node.restoreDraining(wasDraining, at: now))
-    }
-
-    /// Applies a change of the drain state to the web server, and stores it on disk.
-    func applyDrainState(_ isDraining: Bool) {
-        updateDrainMode()
-        setup.fileWriter.save(isDraining: isDraining)
-    }
+/// The commands that drain or resume a node, or make it resign its addresses.
+struct DrainCommands {
+    let driver: NodeDriver
+    /// Whether `[floating] preempt` is on.
+    let preempts: Bool
 
     /// Drains or resumes the node called `name`, or this node if that is nil.
     func setDraining(_ draining: Bool, _ name: String?, at now: Instant) throws -> ControlReply {
@@ -109,7 +95,7 @@ extension NodeLoop {
     /// Returns an error message if this node would take the addresses straight back, because preemption is on and it
     /// has the highest priority.
     private func preemptionRejection(_ desired: [IPAddress], among successors: [Member]) -> String? {
-        guard setup.configuration.floating.preempt else { return nil }
+        guard preempts else { return nil }
         let best = successors.map(\.info.priority).max() ?? 0
         let kept = driver.node.snapshot.floatingAddresses.filter {
             desired.contains($0.address.ip) && $0.priority > best
@@ -136,13 +122,5 @@ enum DrainMessages {
         return draining
             ? "\(why). When it comes back, it stays out of service until you run `bramble resume \(name)`"
             : "\(why). When it comes back, it's in service"
-    }
-}
-
-extension Configuration {
-    /// The maximum duration of a graceful shutdown. First the connections of handed-over addresses drain. Then the web
-    /// server's last responses finish in parallel with two hooks: one that may be running, and the final one.
-    var maxShutdownDuration: Duration {
-        http.drainTimeout + max(http.drainTimeout, (hooks.timeout + RunningHook.gracePeriod) * 2) + .seconds(5)
     }
 }

@@ -5,10 +5,12 @@ internal import Releases
 internal import Settings
 internal import Wire
 
-/// Control requests for the sites of virtual hosts.
-extension NodeLoop {
+/// The commands for the sites of virtual hosts.
+struct HostCommands {
+    let driver: NodeDriver
+
     /// Rolls a host's site back to an earlier release on all nodes, as soon as they have it.
-    func rollBack(_ name: String?, forHost host: HostName, at now: Instant) -> ControlReply {
+    func rollBack(_ name: String?, of host: HostName, at now: Instant) -> ControlReply {
         let site = driver.node.snapshot.site
         guard let list = site.hosts.first(where: { $0.site == host }) else { return Self.unknownHostReply(host) }
         let target: PublishedRelease

@@ -4,8 +4,10 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// Removing members that won't come back.
-extension NodeLoop {
+/// `bramble forget`: removing members that won't come back.
+struct ForgetCommand {
+    let driver: NodeDriver
+
     /// Removes a dead or departed member from the member list on every node.
     func forget(_ name: String, at now: Instant) throws -> ControlReply {
         let members = driver.node.snapshot.members

@@ -6,8 +6,11 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// Draining and resuming one app on one node.
-extension NodeLoop {
+/// The commands that drain or resume one app on one node.
+struct AppCommands {
+    let driver: NodeDriver
+    let daemonState: DaemonState
+
     /// Drains or resumes an app on the node called `name`, or on this node if that is nil.
     func setDraining(_ draining: Bool, app: String, on name: String?, at now: Instant) throws -> ControlReply {
         let members = driver.node.snapshot.members
@@ -16,7 +19,7 @@ extension NodeLoop {
         let displayName =
             target == driver.node.session.node
             ? "this node" : members.first { $0.id == target }?.info.name ?? target.short
-        let appStates = setup.daemonState.snapshot.apps.statuses
+        let appStates = daemonState.snapshot.apps.statuses
         guard let appState = appStates.first(where: { $0.route.name == app }) else {
             let names = appStates.map(\.route.name)
             let hint =

@@ -1,0 +1,96 @@
+internal import ClusterState
+internal import ControlAPI
+internal import LinuxPlatform
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// Executes the operator's commands on the node thread.
+final class CommandDispatcher {
+    private let driver: NodeDriver
+    private let configuration: Configuration
+    private let daemonState: DaemonState
+    private let reloader: ConfigurationReloader
+    /// The commands that wait for the other nodes to confirm their change.
+    private var confirmations = ConfirmationQueue()
+
+    init(_ setup: NodeSetup, driver: NodeDriver) {
+        self.driver = driver
+        (configuration, daemonState, reloader) = (setup.configuration, setup.daemonState, setup.reloader)
+    }
+
+    var nextDeadline: Instant? { confirmations.nextDeadline }
+
+    private var drains: DrainCommands { .init(driver: driver, preempts: configuration.floating.preempt) }
+    private var apps: AppCommands { .init(driver: driver, daemonState: daemonState) }
+    private var identify: IdentifyCommands { .init(driver: driver, areLightsOff: configuration.lights.output == .off) }
+    private var keys: KeyCommands { .init(driver: driver) }
+    private var pairing: PairingCommands { .init(driver: driver) }
+    private var releases: ReleaseCommands { .init(driver: driver) }
+
+    /// Executes a request from the control socket, and responds now or when the other nodes have confirmed the change.
+    func handle(_ request: ControlRequest, hasLights: () -> Bool, respond: @escaping (ControlReply) -> Void) {
+        let reply: ControlReply
+        do { reply = try execute(request, hasLights: hasLights) } catch { reply = .failure("\(error)") }
+        guard reply.ok, let message = TokenCommands.confirmationMessage(for: request) else { return respond(reply) }
+        confirmations.add(at: MonotonicClock.now()) { respond(.success(message($0))) }
+    }
+
+    /// Responds to the commands whose change is confirmed or whose timeout has expired.
+    func respondToConfirmed(at now: Instant) {
+        if !confirmations.isEmpty { confirmations.respond(with: driver.node.replicationProgress, at: now) }
+    }
+
+    /// Runs a command that changes shared records.
+    private func updateRecords(at now: Instant, _ command: (inout RecordReplica) -> ControlReply) -> ControlReply {
+        var reply = ControlReply.failure("this node is stopping; ask another one")
+        driver.perform(driver.node.updateRecords(at: now) { reply = command(&$0) })
+        return reply
+    }
+
+    private func execute(_ request: ControlRequest, hasLights: () -> Bool) throws -> ControlReply {
+        let now = MonotonicClock.now()
+        switch request {
+        case .status, .visits:
+            // `ControlSocketHandler` builds the report on its own thread.
+            driver.publishState(at: now)
+            return .success()
+        case .identify(let name, let seconds):
+            return try identify.identify(name, seconds: seconds, hasLights: hasLights, at: now)
+        case .identifyResult(let number): return identify.identifyResult(number)
+        case .drain(let name): return try drains.setDraining(true, name, at: now)
+        case .resume(let name): return try drains.setDraining(false, name, at: now)
+        case .drainApp(let app, let name): return try apps.setDraining(true, app: app, on: name, at: now)
+        case .resumeApp(let app, let name): return try apps.setDraining(false, app: app, on: name, at: now)
+        case .resign(let address): return drains.resign(address, at: now)
+        case .forget(let name): return try ForgetCommand(driver: driver).forget(name, at: now)
+        case .rotateKey: return keys.rotateKey(at: now)
+        case .dropKey(let force): return keys.dropKey(force: force, at: now)
+        case .admit(let fingerprint): return pairing.admit(fingerprint, at: now)
+        case .pair(let pairingRequest): return pairing.pair(pairingRequest, at: now)
+        case .rollBack(let release, let host): return releases.rollBack(release, of: host, at: now)
+        case .removeRelease(let release, let host): return releases.removeRelease(release, of: host, at: now)
+        case .removeSite(let host): return HostCommands(driver: driver).removeSite(of: host, at: now)
+        case .newToken(let name, let digest):
+            return updateRecords(at: now) { TokenCommands.add(name, digest: digest, to: &$0) }
+        case .tokens: return TokenCommands.list(driver.node.records)
+        case .revokeToken(let name): return updateRecords(at: now) { TokenCommands.revoke(name, in: &$0) }
+        case .certificate: return certificateRequests(at: now).statusReply
+        case .renewCertificate:
+            let requests = certificateRequests(at: now)
+            if let rejection = requests.renewalRejection { return .failure(rejection) }
+            if let renewal = requests.desiredCertificate {
+                driver.perform(driver.node.updateRecords(at: now) { $0.requestRenewal(for: renewal) })
+            }
+            return certificateRequests(at: now).statusReply
+        case .reload:
+            reloader.requestReload()
+            return .success("reloading the settings; the log shows the result")
+        }
+    }
+
+    private func certificateRequests(at now: Instant) -> CertificateCommandHandler {
+        driver.publishState(at: now)
+        return CertificateCommandHandler(configuration.https, daemonState: daemonState.snapshot)
+    }
+}
