@@ -14,7 +14,7 @@ extension NodeLoop {
             logger.warning("can't tell whether another device uses a floating address: \(error)")
         }
         for address in driver.floating {
-            conflictProbe?.probeIfNeeded(for: address.ip, on: baseInterface(of: address.ip), at: now)
+            conflictProbe?.probeIfNeeded(for: address.ip, on: addresses.baseInterface(of: address.ip), at: now)
         }
     }
 
@@ -26,19 +26,20 @@ extension NodeLoop {
             // Ignore this machine's own interfaces (RFC 5227 §2.4), and the MAC address that all holders of a virtual
             // router share (RFC 9568 §7.3).
             let isShared = claim.owner.isVirtualRouter && usesVirtualMACs
-            guard !interfaces.contains(where: { $0.mac == claim.owner }), !isShared else { continue }
+            guard !network.interfaces.contains(where: { $0.mac == claim.owner }), !isShared else { continue }
             driver.perform(driver.node.addressClaimed(claim.address, by: "\(claim.owner)", at: now))
         }
     }
 
     /// Whether other holders of an address may reply with its virtual router's MAC address.
     private var usesVirtualMACs: Bool {
-        interfaceCache.virtualMACs != nil || setup.configuration.floating.mode == .standard
+        network.virtualMACs != nil || setup.configuration.floating.mode == .standard
     }
 
     /// Sends the conflict probes that are due, and tells the node who replied when a round ends.
     func advanceConflictProbes(at now: Instant) {
-        conflictProbe?.watch(over: driver.withNode { $0.conflictedAddresses }, at: now, baseInterface: baseInterface)
+        conflictProbe?.watch(
+            over: driver.withNode { $0.conflictedAddresses }, at: now, baseInterface: addresses.baseInterface)
         guard let announcer, let due = conflictProbe?.nextDeadline, due <= now else { return }
         let heldByMembers = driver.node.snapshot.floatingAddresses.filter(\.isHeld).map(\.address.ip)
         let ended = conflictProbe?.advance(at: now, announcer: announcer) { heldByMembers.contains($0) }
@@ -46,7 +47,7 @@ extension NodeLoop {
         for answer in answers {
             driver.perform(driver.node.addressProbeAnswered(answer.address, by: "\(answer.owner)", at: now))
         }
-        conflictProbe?.watch(over: driver.node.conflictedAddresses, at: now, baseInterface: baseInterface)
+        conflictProbe?.watch(over: driver.node.conflictedAddresses, at: now, baseInterface: addresses.baseInterface)
         updateHealth(at: now)
     }
 }

@@ -29,13 +29,14 @@ extension NodeLoop {
         }
         let link = LeaseLink(
             ownHardwareAddress: interface.medium == .wireless ? own.bytes : nil, networks: networks,
-            localAddresses: Set(interfaces.flatMap(DHCPInterfaceSelector.networks).map(\.number)))
+            localAddresses: Set(network.interfaces.flatMap(DHCPInterfaceSelector.networks).map(\.number)))
         driver.perform(driver.node.setLeaseLink(link, at: now))
     }
 
     private var leaseInterface: Interface? {
         let named = setup.configuration.floating.interface
-        return DHCPInterfaceSelector.choose(named: named, among: named == nil ? gossipInterfaces : interfaces)
+        return DHCPInterfaceSelector.choose(
+            named: named, among: named == nil ? network.gossipInterfaces : network.interfaces)
     }
 
     /// Sends a DHCP message, first opening the socket if it is closed or bound to another MAC address or interface.

@@ -42,7 +42,7 @@ extension NodeLoop {
     }
 
     private func handoverLink(on index: UInt32?) -> HandoverRules.Link? {
-        interfaces.first { $0.index == index }.flatMap {
+        network.interfaces.first { $0.index == index }.flatMap {
             HandoverRules.Link($0, floating: Set(driver.floating.map(\.ip)))
         }
     }
@@ -51,7 +51,7 @@ extension NodeLoop {
 
     /// Prepares to take an address over. The result always arrives through the mailbox, in a later loop iteration.
     func adopt(_ address: FloatingAddress, from holder: SocketAddress) {
-        guard let handover, let link = handoverLink(on: targetInterface(of: address)?.index) else {
+        guard let handover, let link = handoverLink(on: addresses.targetInterface(of: address)?.index) else {
             return setup.mailbox.post(.adopted(address.ip))
         }
         handover.post(.adopt(address.ip, on: link, from: holder.ip, shared: sharedPorts(at: address.ip)))
@@ -60,15 +60,15 @@ extension NodeLoop {
     func handleAdopted(_ ip: IPAddress, at now: Instant) {
         driver.perform(driver.node.didPrepareTakeover(ip, at: now))
         // The takeover didn't happen, but the new rules let this node reply to ARP, so suppress it again.
-        guard let lingering = addresses.lingering[ip], let link = handoverLink(on: lingering.interface) else { return }
+        guard let entry = lingering[ip], let link = handoverLink(on: entry.interface) else { return }
         handover?.post(.suppressARP(ip, on: link))
     }
 
     /// Takes a lingering address back into use, and resumes ARP and NDP replies for it.
     func reclaimLingering(_ binding: AddressBinding) {
-        guard let lingering = addresses.lingering.removeValue(forKey: binding.ip) else { return }
-        if lingering.interface != binding.interface {
-            interfaceManager.release(AddressBinding(ip: binding.ip, interface: lingering.interface))
+        guard let entry = lingering.removeValue(forKey: binding.ip) else { return }
+        if entry.interface != binding.interface {
+            interfaceManager.release(AddressBinding(ip: binding.ip, interface: entry.interface))
         }
         handover?.post(.resumeARP(binding.ip))
         updateDrainMode()
@@ -82,13 +82,13 @@ extension NodeLoop {
         guard let handover, let interface = addresses.held[address.ip]?.interface,
             let link = handoverLink(on: interface)
         else {
-            release(address.ip)
+            addresses.release(address.ip)
             return driver.perform(driver.node.didRelinquish(address.ip))
         }
         let now = MonotonicClock.now()
         let deadline = now.advanced(by: setup.configuration.http.drainTimeout + LingeringAddress.closeMargin)
-        addresses.held[address.ip] = nil
-        addresses.lingering[address.ip] = LingeringAddress(
+        addresses.detach(address.ip)
+        lingering[address.ip] = LingeringAddress(
             interface: interface, startedAt: now, deadline: deadline,
             suppressionDeadline: now.advanced(by: LingeringAddress.suppressionTimeout),
             renewAt: now.advanced(by: LingeringAddress.renewalInterval))
@@ -97,10 +97,10 @@ extension NodeLoop {
     }
 
     func handleARPSuppressed(_ ip: IPAddress, _ isSuppressed: Bool) {
-        guard var lingering = addresses.lingering[ip] else { return }
+        guard var entry = lingering[ip] else { return }
         if isSuppressed {
-            lingering.suppressionDeadline = nil
-            addresses.lingering[ip] = lingering
+            entry.suppressionDeadline = nil
+            lingering[ip] = entry
             // From now on each response closes its connection, so that the client reconnects to the new holder.
             updateDrainMode()
         } else {
@@ -110,31 +110,31 @@ extension NodeLoop {
     }
 
     func updateConnectionCounts(_ counts: [IPAddress: Int], at now: Instant) {
-        for ip in Array(addresses.lingering.keys) { addresses.lingering[ip]?.connectionCount = counts[ip] }
+        for ip in Array(lingering.keys) { lingering[ip]?.connectionCount = counts[ip] }
         advanceLingering(at: now)
     }
 
     /// Renews the lingering addresses, and releases those that are finished or overdue.
     func advanceLingering(at now: Instant) {
-        for (ip, lingering) in addresses.lingering {
+        for (ip, entry) in lingering {
             let isFinished =
-                lingering.connectionCount == 0 && lingering.startedAt.advanced(by: Node.minDrainDuration) <= now
-            let suppressionTimedOut = lingering.suppressionDeadline.map { $0 <= now } ?? false
-            if isFinished || lingering.deadline <= now || suppressionTimedOut {
+                entry.connectionCount == 0 && entry.startedAt.advanced(by: Node.minDrainDuration) <= now
+            let suppressionTimedOut = entry.suppressionDeadline.map { $0 <= now } ?? false
+            if isFinished || entry.deadline <= now || suppressionTimedOut {
                 stopLingering(ip)
                 if suppressionTimedOut { driver.perform(driver.node.didRelinquish(ip)) }
-            } else if lingering.renewAt <= now {
-                addresses.lingering[ip]?.renewAt = now.advanced(by: LingeringAddress.renewalInterval)
-                interfaceManager.claim(AddressBinding(ip: ip, interface: lingering.interface), at: now)
+            } else if entry.renewAt <= now {
+                lingering[ip]?.renewAt = now.advanced(by: LingeringAddress.renewalInterval)
+                interfaceManager.claim(AddressBinding(ip: ip, interface: entry.interface), at: now)
             }
         }
     }
 
     func stopLingering(_ ip: IPAddress) {
-        guard let lingering = addresses.lingering.removeValue(forKey: ip) else { return }
-        interfaceManager.release(AddressBinding(ip: ip, interface: lingering.interface))
+        guard let entry = lingering.removeValue(forKey: ip) else { return }
+        interfaceManager.release(AddressBinding(ip: ip, interface: entry.interface))
         handover?.post(.resumeARP(ip))
-        switch lingering.connectionCount {
+        switch entry.connectionCount {
         case .none: break
         case .some(0): logger.info("\(ip): all connections here have finished")
         case .some(let count) where driver.node.isSharing:
@@ -149,7 +149,7 @@ extension NodeLoop {
     /// Makes the web server drain while the node is out of service or stopping, or while an address lingers.
     func updateDrainMode() {
         let isOutOfService = driver.node.snapshot.isDraining || stopDeadline != nil
-        let lingers = addresses.lingering.values.contains { $0.suppressionDeadline == nil }
+        let lingers = lingering.values.contains { $0.suppressionDeadline == nil }
         setup.drain.set(isOutOfService ? .bounded : lingers ? .unbounded : .off)
     }
 }

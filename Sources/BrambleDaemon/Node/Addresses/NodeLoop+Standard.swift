@@ -26,7 +26,7 @@ extension NodeLoop {
     func updateVRRPTransport(at now: Instant) {
         guard vrrpTransport != nil else { return }
         var baseInterfaces: [IPAddress: Interface] = [:]
-        for address in driver.floating { baseInterfaces[address.ip] = baseInterface(of: address.ip) }
+        for address in driver.floating { baseInterfaces[address.ip] = addresses.baseInterface(of: address.ip) }
         for error in vrrpTransport?.update(baseInterfaces: baseInterfaces, floating: Set(driver.floating.map(\.ip)))
             ?? []
         {

@@ -14,8 +14,8 @@ extension NodeLoop: ActionExecutor {
         switch action {
         case .send(let bytes, let destination): send(bytes, to: destination)
         case .advertise(let advertisement): advertise(advertisement)
-        case .claim(let address): claim(address, at: now)
-        case .release(let address): release(address.ip)
+        case .claim(let address): addresses.claim(address, at: now) { reclaimLingering($0) }
+        case .release(let address): addresses.release(address.ip)
         case .relinquish(let address): startLingering(address)
         case .prepareTakeover(let address, let holder): adopt(address, from: holder)
         case .applySharePlan(let plan): setSharePlan(to: plan)
@@ -23,7 +23,7 @@ extension NodeLoop: ActionExecutor {
         case .setLifelines(let peers): lifelines.setPeers(peers, at: now)
         case .probeLiveness(let holder): sendLivenessProbe(holder, at: now)
         case .probeTCP(let target): startPortProbe(to: target, now: now)
-        case .announce(let address): announce(address)
+        case .announce(let address): addresses.announce(address)
         case .storePeers(let peers): setup.fileWriter.save(peers)
         case .sendDHCP(let request): sendDHCP(request)
         case .storeLease(let record): setup.fileWriter.save(record)

@@ -39,10 +39,8 @@ final class NodeLoop {
     let announcer: AddressAnnouncer?
     let monitor: NetworkMonitor
     let driver: NodeDriver
-    /// The machine's interfaces as last listed.
-    var interfaceCache = InterfaceCache()
-    /// The floating addresses that are, or should be, on those interfaces.
-    var addresses = LocalAddressState()
+    /// The addresses that have moved to another node but stay here until their open connections finish.
+    var lingering: [IPAddress: LingeringAddress] = [:]
     private var duplicateFilter = DuplicateFilter()
     var lastSelfCheck = SelfCheckResult(reasons: [.starting], release: 0, provesLiveness: false)
     var lights: LightsDriver
@@ -65,6 +63,8 @@ final class NodeLoop {
     /// The state of load sharing on this node.
     var sharing: LocalSharingState
     let commands: CommandDispatcher
+    let network: NetworkState
+    let addresses: LocalAddresses
 
     init(_ setup: NodeSetup) throws(SystemError) {
         let now = MonotonicClock.now()
@@ -89,7 +89,6 @@ final class NodeLoop {
             daemonState: setup.daemonState,
             logger: setup.logger)
         watchdog = Watchdog(interval: Systemd.hasNotifySocket ? Systemd.watchdogInterval() : nil, at: now)
-        interfaceCache.virtualMACs = setup.configuration.floating.usesVirtualMAC ? VirtualMACInterfaces.State() : nil
         let (handoverManager, sharingState) = (Self.makeHandoverManager(setup), LocalSharingState(setup))
         handover = handoverManager
         sharing = sharingState
@@ -124,6 +123,8 @@ final class NodeLoop {
             groups: gossip.groups, announcer: announcer, mailbox: setup.mailbox, logger: setup.logger)
         controlSocket = try ControlSocketHandler(setup)
         commands = CommandDispatcher(setup, driver: driver)
+        network = NetworkState(setup, driver: driver, interfaceManager: interfaceManager)
+        addresses = LocalAddresses(setup, driver: driver, interfaceManager: interfaceManager, network: network)
         driver.executor = self
         isComplete = true
     }
@@ -131,9 +132,9 @@ final class NodeLoop {
     /// Runs until it is asked to stop.
     func run() -> ExitReason {
         restoreDrainState(at: MonotonicClock.now())
-        refreshInterfaces()
+        network.refresh()
         // Nothing can be sent or received until the interfaces are known.
-        while !interfaceCache.isInitialized, stopDeadline == nil {
+        while !network.isInitialized, stopDeadline == nil {
             _ = setup.mailbox.wakeUp.wait(until: Instant(nanoseconds: .max))
             for message in setup.mailbox.takeAll() { handleMessage(message) }
         }
@@ -156,8 +157,8 @@ final class NodeLoop {
     private func tearDown() {
         // Tell the peers now, so that they needn't wait for a timeout.
         driver.perform(driver.node.stopNow(at: MonotonicClock.now()))
-        for address in driver.floating { release(address.ip) }
-        for ip in addresses.lingering.keys { stopLingering(ip) }
+        for address in driver.floating { addresses.release(address.ip) }
+        for ip in lingering.keys { stopLingering(ip) }
         handover?.post(.stop)
         sharing.ruleManager?.stop()
         interfaceManager.stop()
@@ -168,9 +169,14 @@ final class NodeLoop {
         controlSocket.close()
     }
 
+    /// When the next lingering address must be renewed or released.
+    private var nextLingeringDeadline: Instant? {
+        lingering.values.map { min($0.deadline, $0.renewAt, $0.suppressionDeadline ?? $0.deadline) }.min()
+    }
+
     private var isDone: Bool {
         guard let stopDeadline else { return false }
-        return driver.node.isStopped && addresses.lingering.isEmpty || stopDeadline <= MonotonicClock.now()
+        return driver.node.isStopped && lingering.isEmpty || stopDeadline <= MonotonicClock.now()
     }
 
     private var nextDeadline: Instant {
@@ -181,8 +187,9 @@ final class NodeLoop {
         consider(lights.nextDeadline)
         consider(watchdog.nextDeadline)
         consider(addresses.nextDeadline)
+        consider(nextLingeringDeadline)
         consider(conflictProbe?.nextDeadline)
-        consider(interfaceCache.retryAt)
+        consider(network.retryAt)
         consider(lifelines.nextDeadline)
         consider(portProbes.nextDeadline)
         consider(commands.nextDeadline)
@@ -219,10 +226,13 @@ final class NodeLoop {
             receiveLivenessAcks()
             driver.perform(driver.node.deadlineReached(at: MonotonicClock.now()))
         }
-        if let due = interfaceCache.retryAt, due <= now { refreshInterfaces() }
-        expireOrphanedAddresses(at: now)
-        retryFailedClaims(at: now)
-        expirePendingClaims(at: now)
+        if let due = network.retryAt, due <= now { network.refresh() }
+        if addresses.expireOrphanedAddresses(at: now) {
+            startConflictProbes(at: now)
+            updateHealth(at: now)
+        }
+        if addresses.retryFailedClaims(at: now) { updateHealth(at: now) }
+        addresses.expirePendingClaims(at: now) { updateHealth(at: now) }
         advanceConflictProbes(at: now)
         advanceLifelines(at: now)
         handlePortProbeEvents(ready.filter { WakeSource($0.token) == .portProbe }, at: now)
@@ -265,8 +275,9 @@ final class NodeLoop {
         case .sharingSupportChecked(let problem): handleSharingSupport(problem, at: now)
         case .sharePlanApplied(let plan): driver.perform(driver.node.didApplySharePlan(plan, at: now))
         case .sharedConnectionCount(let count): handleSharedConnectionCount(count, at: now)
-        case .claimConfirmed(let binding): handleClaimConfirmed(binding)
-        case .claimFailed(let ip, let interface, let problem): handleClaimFailed(ip, on: interface, problem, at: now)
+        case .claimConfirmed(let binding): addresses.handleClaimConfirmed(binding)
+        case .claimFailed(let ip, let interface, let problem):
+            if addresses.handleClaimFailed(ip, on: interface, problem, at: now) { updateHealth(at: now) }
         case .interfacesListed(let result): handleInterfaceListing(result, at: now)
         case .dhcpSocketOpened(let result): handleDHCPSocketOpened(result, at: now)
         case .updateSite(let change): driver.perform(driver.node.updateSite(at: now) { change(&$0, now) })
@@ -282,7 +293,7 @@ final class NodeLoop {
             commands.handle(request, hasLights: { lights.isAvailable }, respond: reply)
         case .stop:
             setup.drain.set(.bounded)
-            stopDeadline = addresses.lingering.values.map(\.deadline).reduce(
+            stopDeadline = lingering.values.map(\.deadline).reduce(
                 now.advanced(by: Self.handoverTimeout), max)
             startShutdownDrain(at: now)
             driver.perform(driver.node.stop(at: now))

@@ -62,7 +62,7 @@ extension NodeLoop {
             setup.daemonState.update { $0.sharingProblem = problem }
         }
         guard sharing.ruleManager != nil, sharing.isSupported == true else { return }
-        guard let link = driver.floating.lazy.compactMap({ self.baseInterface(of: $0.ip) }).first else {
+        guard let link = driver.floating.lazy.compactMap({ self.addresses.baseInterface(of: $0.ip) }).first else {
             return driver.perform(driver.node.setShareCapability(nil, at: now))
         }
         let isNewLink = link.name != sharing.interfaceName
@@ -101,7 +101,7 @@ extension NodeLoop {
     }
 
     private var sharedAddresses: [IPAddress] {
-        driver.floating.map(\.ip).filter { baseInterface(of: $0)?.name == sharing.interfaceName }
+        driver.floating.map(\.ip).filter { addresses.baseInterface(of: $0)?.name == sharing.interfaceName }
     }
 
     private func applySharePlan() {
@@ -135,7 +135,8 @@ extension NodeLoop {
 
     func send(_ bytes: [UInt8], from origin: IPAddress, to destination: SocketAddress) {
         var destination = destination
-        if destination.ip.isLinkLocal, let link = interfaces.first(where: { $0.name == sharing.interfaceName }) {
+        if destination.ip.isLinkLocal, let link = network.interfaces.first(where: { $0.name == sharing.interfaceName })
+        {
             destination = SocketAddress(ip: destination.ip, port: destination.port, interface: link.index)
         }
         if let error = gossip.send(bytes, to: destination, from: origin) { logger.debug("\(error)") }

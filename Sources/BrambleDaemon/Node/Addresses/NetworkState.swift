@@ -1,0 +1,87 @@
+internal import LinuxPlatform
+internal import Logging
+internal import NodeCore
+internal import Settings
+internal import Wire
+
+/// The node thread's copy of the machine's network interfaces, as listed by `InterfaceManager`.
+final class NetworkState {
+    private let driver: NodeDriver
+    private let interfaceManager: InterfaceManager
+    private let daemonState: DaemonState
+    private let logger: Logger
+    let selector: InterfaceSelector
+    private(set) var interfaces: [Interface] = []
+    /// The interfaces with a virtual router's MAC address; nil unless they are configured.
+    private(set) var virtualMACs: VirtualMACInterfaces.State?
+    /// Whether the first listing has finished or failed. Until then, an empty list means nothing.
+    private(set) var isInitialized = false
+    /// Whether the last listing succeeded.
+    private var lastListingSucceeded = true
+    /// When to list the interfaces again, after a failure to list them or to create a virtual one.
+    private(set) var retryAt: Instant?
+    /// The local addresses used for gossip; nil before the first listing.
+    private var gossipAddresses: Set<IPAddress>?
+    /// The interface warnings that were last reported.
+    private var warnings: [String] = []
+
+    init(_ setup: NodeSetup, driver: NodeDriver, interfaceManager: InterfaceManager) {
+        (self.driver, self.interfaceManager) = (driver, interfaceManager)
+        (daemonState, logger) = (setup.daemonState, setup.logger)
+        selector = InterfaceSelector(setup.configuration)
+        virtualMACs = setup.configuration.floating.usesVirtualMAC ? VirtualMACInterfaces.State() : nil
+    }
+
+    var gossipInterfaces: [Interface] { selector.gossipInterfaces(interfaces) }
+
+    /// Requests a new listing of the interfaces. The kernel may be slow, so the result arrives through the mailbox.
+    func refresh() {
+        retryAt = nil
+        interfaceManager.refresh(for: driver.floating)
+    }
+
+    /// Stores the result of listing the interfaces. Returns whether the listing succeeded.
+    func update(_ result: Result<InterfaceSnapshot, SystemError>, at now: Instant) -> Bool {
+        isInitialized = true
+        switch result {
+        case .success(let listing):
+            interfaces = listing.interfaces
+            virtualMACs = listing.virtualMACs
+            retryAt = listing.virtualMACs?.nextRetry
+            lastListingSucceeded = true
+        case .failure(let error):
+            if lastListingSucceeded { logger.error("can't list the network interfaces: \(error)") }
+            lastListingSucceeded = false
+            retryAt = now.advanced(by: .seconds(1))
+        }
+        return lastListingSucceeded
+    }
+
+    /// Updates the priority penalty and the warnings that follow from the state of the interfaces.
+    func updatePenaltyAndWarnings(at now: Instant) {
+        driver.perform(driver.node.setPriorityPenalty(selector.priorityPenalty(interfaces), at: now))
+        let warnings = selector.warnings(interfaces)
+        for warning in warnings where !self.warnings.contains(warning) { logger.warning("\(warning)") }
+        self.warnings = warnings
+        daemonState.update { $0.networkWarnings = warnings }
+    }
+
+    /// Tells the node when a new local address has appeared. A renewed address doesn't count.
+    func updateGossipAddresses(at now: Instant) {
+        let usable = gossipInterfaces.flatMap(\.addresses)
+            .filter { !$0.isTentative && !driver.isFloating($0.ip) }.map(\.ip)
+        let isNew = usable.contains { gossipAddresses?.contains($0) == false }
+        gossipAddresses = Set(usable)
+        if isNew { driver.perform(driver.node.addressesChanged(at: now)) }
+    }
+
+    func outsideNetworkMessage(_ ip: IPAddress) -> String {
+        let networks = interfaces.filter { !$0.isLoopback }.flatMap { interface in
+            interface.addresses.filter { !$0.isHostAddress }.map { "\(interface.name) \($0.ip)/\($0.prefix)" }
+        }
+        let list = networks.isEmpty ? "this node has none yet" : networks.joined(separator: ", ")
+        return
+            "\(ip) isn't in any network of this node (\(list)). In [floating] addresses, set an address from the nodes' "
+            + "network"
+    }
+}
