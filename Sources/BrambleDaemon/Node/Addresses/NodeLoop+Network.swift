@@ -35,14 +35,13 @@ extension NodeLoop {
             unicastOnly: setup.configuration.cluster.unicastOnly)
         network.updateGossipAddresses(at: now)
         addresses.pruneClaimFailures()
-        updateVRRPTransport(at: now)
-        startConflictProbes(at: now)
+        standardMode.update(at: now)
+        conflicts.startProbes(at: now)
         network.updatePenaltyAndWarnings(at: now)
         lifelines.floating = Set(driver.floating.map(\.ip))
-        dhcp.problem = nil
-        updateLeaseLink(at: now)
+        dhcp.handleNetworkChange(at: now)
         updateSharing(at: now)
-        updateHealth(at: now)
+        health.update(at: now)
     }
 
     /// Points the cluster's mDNS name at the addresses held here, on their base interfaces. IPv6 link-local addresses
@@ -84,54 +83,5 @@ extension NodeLoop {
         case .addressRemoved(let ip, _, _): !driver.isFloating(ip)
         default: true
         }
-    }
-
-    /// Tells the node its health, from the last self-check and the state of the network.
-    func updateHealth(at now: Instant) {
-        guard network.isInitialized else { return }
-        let actions = driver.node.update(
-            health: Health(
-                lastSelfCheck.reasons + network.selector.nodeFaults(network.interfaces),
-                needsAttention: lastSelfCheck.needsAttention,
-                lacksData: lastSelfCheck.hasLostData),
-            faults: addressProblems(at: now),
-            release: lastSelfCheck.release, at: now)
-        driver.perform(actions)
-    }
-
-    /// Returns why this node can't hold each address. Problems are per address, so that one bad address doesn't affect
-    /// the others.
-    private func addressProblems(at now: Instant) -> [IPAddress: Health.Reason] {
-        var problems: [IPAddress: Health.Reason] = [:]
-        for address in driver.floating {
-            problems[address.ip] =
-                addressProblem(of: address.ip, at: now) ?? network.virtualMACs?.unavailableReason(of: address)
-        }
-        return problems
-    }
-
-    private func addressProblem(of ip: IPAddress, at now: Instant) -> Health.Reason? {
-        if let owner = network.interfaces.first(where: { $0.hasOwnAddress(ip) }) {
-            return .cannotClaim(Self.ownAddressMessage(ip, on: owner))
-        }
-        if let problem = network.selector.floatingAddressFault(network.interfaces) { return problem }
-        guard let interface = addresses.baseInterface(of: ip) else {
-            return .cannotClaim(network.outsideNetworkMessage(ip))
-        }
-        if interface.isNetworkOrBroadcast(ip) { return .cannotClaim(Self.reservedAddressMessage(ip, on: interface)) }
-        guard interface.isRunning else { return .linkDown("\(interface.name), the interface for \(ip), has no link") }
-        if let problem = addresses.claimProblem(of: ip) { return .cannotClaim(problem) }
-        if let problem = advertisingProblem(of: ip, on: interface) { return problem }
-        return conflictProbe?.isProbing(for: ip) == true ? .starting : nil
-    }
-
-    private static func ownAddressMessage(_ ip: IPAddress, on interface: Interface) -> String {
-        "\(ip) is this node's own address on \(interface.name), so it can't move to another node. The site is still served "
-            + "there. In [floating] addresses, set an address that no device has"
-    }
-
-    private static func reservedAddressMessage(_ ip: IPAddress, on interface: Interface) -> String {
-        "\(ip) is the network address or the broadcast address on \(interface.name), which no device can have. Set another "
-            + "one in [floating] addresses"
     }
 }

@@ -13,7 +13,7 @@ extension NodeLoop: ActionExecutor {
     func execute(_ action: Action, at now: Instant) {
         switch action {
         case .send(let bytes, let destination): send(bytes, to: destination)
-        case .advertise(let advertisement): advertise(advertisement)
+        case .advertise(let advertisement): standardMode.advertise(advertisement)
         case .claim(let address): addresses.claim(address, at: now) { reclaimLingering($0) }
         case .release(let address): addresses.release(address.ip)
         case .relinquish(let address): startLingering(address)
@@ -25,7 +25,7 @@ extension NodeLoop: ActionExecutor {
         case .probeTCP(let target): startPortProbe(to: target, now: now)
         case .announce(let address): addresses.announce(address)
         case .storePeers(let peers): setup.fileWriter.save(peers)
-        case .sendDHCP(let request): sendDHCP(request)
+        case .sendDHCP(let request): dhcp.send(request)
         case .storeLease(let record): setup.fileWriter.save(record)
         case .storeKeys(let ring): store(ring)
         case .archiveKeys: setup.fileWriter.save(nil) { _ in }
@@ -117,7 +117,7 @@ extension NodeLoop: ActionExecutor {
         // This makes the activator report the releases on disk again.
         setup.activator.scheduleGarbageCollection([])
         // The new node knows no conflicts, leaders or links yet.
-        conflictProbe?.reset()
+        conflicts.reset()
         lifelines.setPeers([], at: now)
         driver.perform(driver.node.restoreDraining(wasDraining, at: now))
         reconcileNetwork(at: now)

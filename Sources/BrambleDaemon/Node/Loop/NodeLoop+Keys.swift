@@ -17,7 +17,7 @@ extension NodeLoop {
     /// Handles the result of writing the key ring to disk.
     func handleKeysStored(_ ring: KeyRing, _ isStored: Bool, at now: Instant) {
         driver.perform(isStored ? driver.node.keysStored(ring, at: now) : driver.node.keysNotStored(ring, at: now))
-        conflictProbe?.updateNonces(driver.node.keyRing)
+        conflicts.updateNonces()
     }
 
     /// Applies the keys from a reloaded configuration file.
@@ -34,7 +34,7 @@ extension NodeLoop {
         }
         driver.perform(driver.node.setKeyRing(ring, at: now))
         driver.perform(driver.node.pinConfiguredKey())
-        conflictProbe?.updateNonces(driver.node.keyRing)
+        conflicts.updateNonces()
     }
 
     static let clusterChangedWarning =

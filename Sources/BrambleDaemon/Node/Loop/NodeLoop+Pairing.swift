@@ -11,7 +11,7 @@ extension NodeLoop {
         setup.fileWriter.save(PairingFile(secret: setup.pairingSecret, record: record)) {
             mailbox.post(.pairingStored(record, $0))
         }
-        conflictProbe?.updateNonces(driver.node.keyRing)
+        conflicts.updateNonces()
     }
 
     /// Handles the result of writing the pairing record to disk.

@@ -36,23 +36,16 @@ final class NodeLoop {
     let gossip: GossipSocket
     /// Adds and removes addresses on its own thread, because the kernel may be slow.
     let interfaceManager: InterfaceManager
-    let announcer: AddressAnnouncer?
     let monitor: NetworkMonitor
     let driver: NodeDriver
     /// The addresses that have moved to another node but stay here until their open connections finish.
     var lingering: [IPAddress: LingeringAddress] = [:]
     private var duplicateFilter = DuplicateFilter()
-    var lastSelfCheck = SelfCheckResult(reasons: [.starting], release: 0, provesLiveness: false)
     var lights: LightsDriver
     let controlSocket: ControlSocketHandler
     var watchdog: Watchdog
-    /// Nil if packet sockets aren't permitted; address conflicts then go undetected.
-    var conflictProbe: ConflictProbe?
     var lifelines: Lifelines
     var portProbes = PortProbeTracker()
-    /// The VRRP sockets of standard mode; nil in sealed mode, or if raw sockets aren't permitted.
-    var vrrpTransport: VRRPTransport?
-    var dhcp = DHCPSocketState()
     private var publishedAt = Instant.zero
     /// The key from which the salt for visitor hashes was derived.
     private var visitorSaltKey: ClusterKey?
@@ -65,6 +58,10 @@ final class NodeLoop {
     let commands: CommandDispatcher
     let network: NetworkState
     let addresses: LocalAddresses
+    let standardMode: StandardModeVRRP
+    let conflicts: ConflictMonitor
+    let health: HealthReporter
+    let dhcp: DHCPTransport
 
     init(_ setup: NodeSetup) throws(SystemError) {
         let now = MonotonicClock.now()
@@ -75,6 +72,7 @@ final class NodeLoop {
             port: setup.configuration.cluster.port, requiredPrefix: SealedLink.magicPrefix,
             linkOnlyPrefix: PairingMessage.magic)
         monitor = try NetworkMonitor()
+        let announcer: AddressAnnouncer?
         do {
             announcer = try AddressAnnouncer()
         } catch {
@@ -100,7 +98,7 @@ final class NodeLoop {
                 sharingState.ruleManager?.stop()
             }
         }
-        conflictProbe = try? ConflictProbe(
+        let conflictProbe = try? ConflictProbe(
             for: setup.nodeConfiguration.floatingAddresses.map(\.ip), of: driver.node.keyRing, poller: poller,
             token: WakeSource.addressClaims.token)
         lifelines = Lifelines(port: gossip.port, floating: Set(setup.nodeConfiguration.floatingAddresses.map(\.ip)))
@@ -108,7 +106,7 @@ final class NodeLoop {
             setup.daemonState.update { $0.warnings.append(problem) }
             setup.logger.warning("\(problem)")
         }
-        vrrpTransport = Self.makeVRRPTransport(setup)
+        let vrrpTransport = StandardModeVRRP.makeTransport(setup)
         try poller.add(setup.mailbox.wakeUp.descriptor, token: WakeSource.mailbox.token)
         for (descriptor, source) in zip(gossip.descriptors, [WakeSource.gossip4, .gossip6]) {
             try poller.add(descriptor, token: source.token)
@@ -125,6 +123,13 @@ final class NodeLoop {
         commands = CommandDispatcher(setup, driver: driver)
         network = NetworkState(setup, driver: driver, interfaceManager: interfaceManager)
         addresses = LocalAddresses(setup, driver: driver, interfaceManager: interfaceManager, network: network)
+        standardMode = StandardModeVRRP(setup, driver: driver, addresses: addresses, transport: vrrpTransport)
+        conflicts = ConflictMonitor(
+            setup, driver: driver, network: network, addresses: addresses, announcer: announcer, probe: conflictProbe)
+        health = HealthReporter(
+            driver: driver, network: network, addresses: addresses, standardMode: standardMode, conflicts: conflicts)
+        dhcp = DHCPTransport(
+            setup, driver: driver, poller: poller, interfaceManager: interfaceManager, network: network)
         driver.executor = self
         isComplete = true
     }
@@ -188,7 +193,7 @@ final class NodeLoop {
         consider(watchdog.nextDeadline)
         consider(addresses.nextDeadline)
         consider(nextLingeringDeadline)
-        consider(conflictProbe?.nextDeadline)
+        consider(conflicts.nextDeadline)
         consider(network.retryAt)
         consider(lifelines.nextDeadline)
         consider(portProbes.nextDeadline)
@@ -208,9 +213,9 @@ final class NodeLoop {
             case .gossip4: receiveGossip(ipv6: false)
             case .gossip6: receiveGossip(ipv4: false)
             case .network: handleNetworkChanges(at: MonotonicClock.now())
-            case .addressClaims: receiveAddressClaims(at: MonotonicClock.now())
-            case .advertisements: receiveAdvertisements()
-            case .dhcp: receiveDHCP()
+            case .addressClaims: conflicts.receiveClaims(at: MonotonicClock.now())
+            case .advertisements: standardMode.receiveAdvertisements()
+            case .dhcp: dhcp.receive()
             // Handled after all other input; see `handleLifelineEvents`.
             case .portProbe, .lifeline, nil: continue
             }
@@ -221,28 +226,28 @@ final class NodeLoop {
         if due <= now {
             if due.duration(to: now) > Self.deadlineTolerance || startedAt.duration(to: now) > Self.deadlineTolerance {
                 receiveGossip()
-                receiveAdvertisements()
+                standardMode.receiveAdvertisements()
             }
             receiveLivenessAcks()
             driver.perform(driver.node.deadlineReached(at: MonotonicClock.now()))
         }
         if let due = network.retryAt, due <= now { network.refresh() }
         if addresses.expireOrphanedAddresses(at: now) {
-            startConflictProbes(at: now)
-            updateHealth(at: now)
+            conflicts.startProbes(at: now)
+            health.update(at: now)
         }
-        if addresses.retryFailedClaims(at: now) { updateHealth(at: now) }
-        addresses.expirePendingClaims(at: now) { updateHealth(at: now) }
-        advanceConflictProbes(at: now)
+        if addresses.retryFailedClaims(at: now) { health.update(at: now) }
+        addresses.expirePendingClaims(at: now) { health.update(at: now) }
+        if conflicts.advance(at: now) { health.update(at: now) }
         advanceLifelines(at: now)
         handlePortProbeEvents(ready.filter { WakeSource($0.token) == .portProbe }, at: now)
-        closeIdleDHCPSocket()
+        dhcp.closeIdleSocket()
         advanceLingering(at: now)
         setup.daemonState.recordFeed.publish(driver.withNode { $0.records })
         commands.respondToConfirmed(at: now)
         lights.update(at: now)
         controlSocket.notifySystemd(
-            watchdog.feed(with: lastSelfCheck, isSiteWithheld: driver.node.siteAccess != .open, at: now))
+            watchdog.feed(with: health.lastSelfCheck, isSiteWithheld: driver.node.siteAccess != .open, at: now))
         reportDrainCounts(at: now)
         if previousPublish == publishedAt, publishedAt.advanced(by: Self.minPublishInterval) <= now {
             publishState(at: now)
@@ -260,9 +265,9 @@ final class NodeLoop {
         let now = MonotonicClock.now()
         switch message {
         case .selfCheckFinished(let result):
-            lastSelfCheck = result
+            health.lastSelfCheck = result
             watchdog.record(result, at: now)
-            updateHealth(at: now)
+            health.update(at: now)
         case .setConfiguredKeys(let sealingKeys): applyConfiguredKeys(sealingKeys, at: now)
         case .setQuietHours(let hours): lights.setQuietHours(to: hours, at: now)
         case .keysStored(let ring, let isStored): handleKeysStored(ring, isStored, at: now)
@@ -277,9 +282,9 @@ final class NodeLoop {
         case .sharedConnectionCount(let count): handleSharedConnectionCount(count, at: now)
         case .claimConfirmed(let binding): addresses.handleClaimConfirmed(binding)
         case .claimFailed(let ip, let interface, let problem):
-            if addresses.handleClaimFailed(ip, on: interface, problem, at: now) { updateHealth(at: now) }
+            if addresses.handleClaimFailed(ip, on: interface, problem, at: now) { health.update(at: now) }
         case .interfacesListed(let result): handleInterfaceListing(result, at: now)
-        case .dhcpSocketOpened(let result): handleDHCPSocketOpened(result, at: now)
+        case .dhcpSocketOpened(let result): dhcp.handleSocketOpened(result, at: now)
         case .updateSite(let change): driver.perform(driver.node.updateSite(at: now) { change(&$0, now) })
         case .updateRecords(let change): driver.perform(driver.node.updateRecords(at: now, change))
         case .setPrivatePagesFingerprint(let privacy):
@@ -314,7 +319,7 @@ final class NodeLoop {
             visitorSaltKey = key
             setup.daemonState.visits.salt = key.visitorSalt
         }
-        let advertisementDrops = vrrpTransport?.drops ?? [:]
+        let advertisementDrops = standardMode.drops
         setup.daemonState.update {
             $0.node = snapshot
             $0.advertisementDrops = advertisementDrops
