@@ -28,8 +28,7 @@ extension NodeLoop {
         let networks = TrustedClients.networks(of: network.interfaces)
         setup.daemonState.update { $0.trustedClients.networks = networks }
         addresses.updateOrphanedAddresses(at: now)
-        // An address whose DHCP lease is lost may go to another host, so release it despite open connections.
-        for ip in Array(lingering.keys) where !driver.isFloating(ip) { stopLingering(ip) }
+        handover.releaseLostAddresses()
         gossip.update(
             interfaces: network.gossipInterfaces, floating: Set(driver.floating.map(\.ip)),
             unicastOnly: setup.configuration.cluster.unicastOnly)
@@ -40,7 +39,7 @@ extension NodeLoop {
         network.updatePenaltyAndWarnings(at: now)
         lifelines.floating = Set(driver.floating.map(\.ip))
         dhcp.handleNetworkChange(at: now)
-        updateSharing(at: now)
+        sharing.update(at: now)
         health.update(at: now)
     }
 

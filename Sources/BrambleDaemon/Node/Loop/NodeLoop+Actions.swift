@@ -1,3 +1,4 @@
+internal import Balancing
 internal import Exchange
 internal import LinuxPlatform
 internal import Logging
@@ -14,11 +15,11 @@ extension NodeLoop: ActionExecutor {
         switch action {
         case .send(let bytes, let destination): send(bytes, to: destination)
         case .advertise(let advertisement): standardMode.advertise(advertisement)
-        case .claim(let address): addresses.claim(address, at: now) { reclaimLingering($0) }
+        case .claim(let address): addresses.claim(address, at: now) { handover.reclaim($0) }
         case .release(let address): addresses.release(address.ip)
-        case .relinquish(let address): startLingering(address)
-        case .prepareTakeover(let address, let holder): adopt(address, from: holder)
-        case .applySharePlan(let plan): setSharePlan(to: plan)
+        case .relinquish(let address): handover.startLingering(address)
+        case .prepareTakeover(let address, let holder): handover.adopt(address, from: holder)
+        case .applySharePlan(let plan): sharing.setPlan(to: plan)
         case .sendFrom(let origin, let bytes, let destination): send(bytes, from: origin, to: destination)
         case .setLifelines(let peers): lifelines.setPeers(peers, at: now)
         case .probeLiveness(let holder): sendLivenessProbe(holder, at: now)
@@ -51,7 +52,7 @@ extension NodeLoop: ActionExecutor {
         case .log(let event):
             log(event)
             setup.hooks.enqueueHook(event, on: driver.node.session.node)
-            if case .draining(let isDraining) = event { applyDrainState(isDraining) }
+            if case .draining(let isDraining) = event { drain.applyState(isDraining) }
         case .restartWithNewID: requestNewIdentity()
         }
     }
@@ -89,6 +90,26 @@ extension NodeLoop: ActionExecutor {
         }
     }
 
+    func send(_ bytes: [UInt8], from origin: IPAddress, to destination: SocketAddress) {
+        var destination = destination
+        if destination.ip.isLinkLocal, let link = network.interfaces.first(where: { $0.name == sharing.interfaceName })
+        {
+            destination = SocketAddress(ip: destination.ip, port: destination.port, interface: link.index)
+        }
+        if let error = gossip.send(bytes, to: destination, from: origin) { logger.debug("\(error)") }
+    }
+
+    /// Returns a datagram's real sender. The packet filter marks datagrams whose source is an address that this node
+    /// holds itself; they come from another node, which their header identifies.
+    func sender(of datagram: GossipSocket.Datagram) -> SocketAddress {
+        guard datagram.source.port == ShareRules.probeSourcePort,
+            sharing.plan?.members.contains(where: { [$0.address.ipv4, $0.address.ipv6].contains(datagram.source.ip) })
+                == true,
+            let id = SealedLink.claimedSender(of: datagram.bytes), let address = driver.node.address(of: id)
+        else { return datagram.source }
+        return address
+    }
+
     private func log(_ event: Event) {
         switch event.level {
         case .info: logger.info("\(event.text)")
@@ -107,13 +128,13 @@ extension NodeLoop: ActionExecutor {
     /// Replaces the node with one that has the new identity.
     func restartNode(_ identity: RenewedIdentity, at now: Instant) {
         // Don't restart during shutdown.
-        guard stopDeadline == nil else { return }
+        guard drain.stopDeadline == nil else { return }
         let wasDraining = driver.node.snapshot.isDraining
         if !setup.pairingSecret.isEmpty { setup.pairingSecret = identity.pairingSecret }
         driver.node = setup.makeNode(identity, after: driver.node, at: now)
         if let record = driver.node.pairingRecord { store(record) }
         logger.notice("this node's ID is now \(identity.session.node)")
-        setSharePlan(to: nil)
+        sharing.setPlan(to: nil)
         // This makes the activator report the releases on disk again.
         setup.activator.scheduleGarbageCollection([])
         // The new node knows no conflicts, leaders or links yet.

@@ -26,9 +26,6 @@ final class NodeLoop {
     private static let deadlineTolerance = Duration.milliseconds(1)
     /// The minimum interval for publishing routine changes such as counters, because snapshots are expensive.
     private static let minPublishInterval = Duration.milliseconds(250)
-    /// How long the node may take to hand over at shutdown. It asks three members in turn, one per advertisement
-    /// interval; fewer if the interval is long.
-    private static let handoverTimeout = Duration.seconds(1)
 
     var setup: NodeSetup
     let logger: Logger
@@ -38,8 +35,6 @@ final class NodeLoop {
     let interfaceManager: InterfaceManager
     let monitor: NetworkMonitor
     let driver: NodeDriver
-    /// The addresses that have moved to another node but stay here until their open connections finish.
-    var lingering: [IPAddress: LingeringAddress] = [:]
     private var duplicateFilter = DuplicateFilter()
     var lights: LightsDriver
     let controlSocket: ControlSocketHandler
@@ -49,12 +44,6 @@ final class NodeLoop {
     private var publishedAt = Instant.zero
     /// The key from which the salt for visitor hashes was derived.
     private var visitorSaltKey: ClusterKey?
-    /// When the loop exits even if the handover is incomplete; nil until a stop is requested.
-    var stopDeadline: Instant?
-    /// Nil if handover doesn't apply to this configuration, or its thread couldn't be started.
-    let handover: HandoverManager?
-    /// The state of load sharing on this node.
-    var sharing: LocalSharingState
     let commands: CommandDispatcher
     let network: NetworkState
     let addresses: LocalAddresses
@@ -62,6 +51,9 @@ final class NodeLoop {
     let conflicts: ConflictMonitor
     let health: HealthReporter
     let dhcp: DHCPTransport
+    let sharing: LoadSharing
+    let drain: DrainController
+    let handover: AddressHandover
 
     init(_ setup: NodeSetup) throws(SystemError) {
         let now = MonotonicClock.now()
@@ -87,15 +79,13 @@ final class NodeLoop {
             daemonState: setup.daemonState,
             logger: setup.logger)
         watchdog = Watchdog(interval: Systemd.hasNotifySocket ? Systemd.watchdogInterval() : nil, at: now)
-        let (handoverManager, sharingState) = (Self.makeHandoverManager(setup), LocalSharingState(setup))
-        handover = handoverManager
-        sharing = sharingState
+        let (handoverManager, ruleManager) = (AddressHandover.makeManager(setup), LoadSharing.makeRuleManager(setup))
         // These two threads retain their managers, so they don't stop on deinitialization as the others do.
         var isComplete = false
         defer {
             if !isComplete {
                 handoverManager?.post(.stop)
-                sharingState.ruleManager?.stop()
+                ruleManager?.stop()
             }
         }
         let conflictProbe = try? ConflictProbe(
@@ -130,16 +120,21 @@ final class NodeLoop {
             driver: driver, network: network, addresses: addresses, standardMode: standardMode, conflicts: conflicts)
         dhcp = DHCPTransport(
             setup, driver: driver, poller: poller, interfaceManager: interfaceManager, network: network)
+        sharing = LoadSharing(setup, driver: driver, addresses: addresses, ruleManager: ruleManager)
+        drain = DrainController(setup, driver: driver, sharing: sharing)
+        handover = AddressHandover(
+            setup, driver: driver, interfaceManager: interfaceManager, network: network, addresses: addresses,
+            sharing: sharing, drain: drain, manager: handoverManager)
         driver.executor = self
         isComplete = true
     }
 
     /// Runs until it is asked to stop.
     func run() -> ExitReason {
-        restoreDrainState(at: MonotonicClock.now())
+        drain.restoreState(at: MonotonicClock.now())
         network.refresh()
         // Nothing can be sent or received until the interfaces are known.
-        while !network.isInitialized, stopDeadline == nil {
+        while !network.isInitialized, drain.stopDeadline == nil {
             _ = setup.mailbox.wakeUp.wait(until: Instant(nanoseconds: .max))
             for message in setup.mailbox.takeAll() { handleMessage(message) }
         }
@@ -163,8 +158,7 @@ final class NodeLoop {
         // Tell the peers now, so that they needn't wait for a timeout.
         driver.perform(driver.node.stopNow(at: MonotonicClock.now()))
         for address in driver.floating { addresses.release(address.ip) }
-        for ip in lingering.keys { stopLingering(ip) }
-        handover?.post(.stop)
+        handover.stop()
         sharing.ruleManager?.stop()
         interfaceManager.stop()
         lights.stop()
@@ -174,14 +168,9 @@ final class NodeLoop {
         controlSocket.close()
     }
 
-    /// When the next lingering address must be renewed or released.
-    private var nextLingeringDeadline: Instant? {
-        lingering.values.map { min($0.deadline, $0.renewAt, $0.suppressionDeadline ?? $0.deadline) }.min()
-    }
-
     private var isDone: Bool {
-        guard let stopDeadline else { return false }
-        return driver.node.isStopped && lingering.isEmpty || stopDeadline <= MonotonicClock.now()
+        guard let deadline = drain.stopDeadline else { return false }
+        return driver.node.isStopped && handover.isIdle || deadline <= MonotonicClock.now()
     }
 
     private var nextDeadline: Instant {
@@ -192,13 +181,13 @@ final class NodeLoop {
         consider(lights.nextDeadline)
         consider(watchdog.nextDeadline)
         consider(addresses.nextDeadline)
-        consider(nextLingeringDeadline)
+        consider(handover.nextDeadline)
         consider(conflicts.nextDeadline)
         consider(network.retryAt)
         consider(lifelines.nextDeadline)
         consider(portProbes.nextDeadline)
         consider(commands.nextDeadline)
-        consider(stopDeadline)
+        consider(drain.stopDeadline)
         return next
     }
 
@@ -242,13 +231,13 @@ final class NodeLoop {
         advanceLifelines(at: now)
         handlePortProbeEvents(ready.filter { WakeSource($0.token) == .portProbe }, at: now)
         dhcp.closeIdleSocket()
-        advanceLingering(at: now)
+        handover.advance(at: now)
         setup.daemonState.recordFeed.publish(driver.withNode { $0.records })
         commands.respondToConfirmed(at: now)
         lights.update(at: now)
         controlSocket.notifySystemd(
             watchdog.feed(with: health.lastSelfCheck, isSiteWithheld: driver.node.siteAccess != .open, at: now))
-        reportDrainCounts(at: now)
+        drain.reportCounts(at: now)
         if previousPublish == publishedAt, publishedAt.advanced(by: Self.minPublishInterval) <= now {
             publishState(at: now)
         }
@@ -273,13 +262,13 @@ final class NodeLoop {
         case .keysStored(let ring, let isStored): handleKeysStored(ring, isStored, at: now)
         case .pairingStored(let record, let isStored): handlePairingStored(record, isStored, at: now)
         case .identityRenewed(let identity): restartNode(identity, at: now)
-        case .adopted(let ip): handleAdopted(ip, at: now)
-        case .arpSuppressed(let ip, let isSiteWithheld): handleARPSuppressed(ip, isSiteWithheld)
-        case .lingeringConnectionCounts(let counts): updateConnectionCounts(counts, at: now)
-        case .services(let services, let localPorts): updateServices(services, localPorts: localPorts, at: now)
-        case .sharingSupportChecked(let problem): handleSharingSupport(problem, at: now)
+        case .adopted(let ip): handover.handleAdopted(ip, at: now)
+        case .arpSuppressed(let ip, let isSiteWithheld): handover.handleARPSuppressed(ip, isSiteWithheld)
+        case .lingeringConnectionCounts(let counts): handover.updateConnectionCounts(counts, at: now)
+        case .services(let services, let localPorts): sharing.updateServices(services, localPorts: localPorts, at: now)
+        case .sharingSupportChecked(let problem): sharing.handleSupport(problem, at: now)
         case .sharePlanApplied(let plan): driver.perform(driver.node.didApplySharePlan(plan, at: now))
-        case .sharedConnectionCount(let count): handleSharedConnectionCount(count, at: now)
+        case .sharedConnectionCount(let count): drain.handleConnectionCount(count, at: now)
         case .claimConfirmed(let binding): addresses.handleClaimConfirmed(binding)
         case .claimFailed(let ip, let interface, let problem):
             if addresses.handleClaimFailed(ip, on: interface, problem, at: now) { health.update(at: now) }
@@ -296,12 +285,7 @@ final class NodeLoop {
             driver.perform(driver.node.setReleaseSourcesUnreachable(isCutOff, at: now))
         case .controlRequest(let request, let reply):
             commands.handle(request, hasLights: { lights.isAvailable }, respond: reply)
-        case .stop:
-            setup.drain.set(.bounded)
-            stopDeadline = lingering.values.map(\.deadline).reduce(
-                now.advanced(by: Self.handoverTimeout), max)
-            startShutdownDrain(at: now)
-            driver.perform(driver.node.stop(at: now))
+        case .stop: drain.stop(lingeringUntil: handover.lastDeadline, at: now)
         }
     }
 

@@ -29,6 +29,11 @@ struct NodeSetup: Sendable {
     var shutdown: Shutdown
     var logger: Logger
 
+    /// Whether floating addresses are configured or will be leased.
+    var hasFloatingAddresses: Bool {
+        !nodeConfiguration.floatingAddresses.isEmpty || nodeConfiguration.leasedRouterID != nil
+    }
+
     /// Creates the node for the daemon's initial session.
     func makeNode(at now: Instant) -> Node { makeNode(session, nodeConfiguration, at: now) }
 

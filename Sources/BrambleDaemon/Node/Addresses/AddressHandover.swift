@@ -26,19 +26,49 @@ struct LingeringAddress {
 }
 
 /// Planned address moves, which break no connection on either node (`HandoverRules`).
-extension NodeLoop {
-    static func makeHandoverManager(_ setup: NodeSetup) -> HandoverManager? {
+final class AddressHandover {
+    private let driver: NodeDriver
+    private let interfaceManager: InterfaceManager
+    private let network: NetworkState
+    private let addresses: LocalAddresses
+    private let sharing: LoadSharing
+    private let drain: DrainController
+    private let configuration: Configuration
+    private let mailbox: Mailbox
+    private let logger: Logger
+    /// Nil if handover doesn't apply to this configuration, or its thread couldn't be started.
+    private let manager: HandoverManager?
+    /// The addresses that have moved to another node but stay here until their open connections finish.
+    private var lingering: [IPAddress: LingeringAddress] = [:]
+
+    init(
+        _ setup: NodeSetup, driver: NodeDriver, interfaceManager: InterfaceManager, network: NetworkState,
+        addresses: LocalAddresses, sharing: LoadSharing, drain: DrainController, manager: HandoverManager?
+    ) {
+        (self.driver, self.interfaceManager) = (driver, interfaceManager)
+        (self.network, self.addresses) = (network, addresses)
+        (self.sharing, self.drain, self.manager) = (sharing, drain, manager)
+        (configuration, mailbox, logger) = (setup.configuration, setup.mailbox, setup.logger)
+    }
+
+    static func makeManager(_ setup: NodeSetup) -> HandoverManager? {
         // With a virtual MAC address, two nodes would send from the same MAC address and confuse the switch.
-        let nodeConfiguration = setup.nodeConfiguration
-        let hasAddresses = !nodeConfiguration.floatingAddresses.isEmpty || nodeConfiguration.leasedRouterID != nil
-        guard hasAddresses, nodeConfiguration.mode == .sealed, !setup.configuration.floating.usesVirtualMAC else {
-            return nil
-        }
+        guard setup.hasFloatingAddresses, setup.nodeConfiguration.mode == .sealed,
+            !setup.configuration.floating.usesVirtualMAC
+        else { return nil }
         let maxDuration = setup.configuration.http.drainTimeout + LingeringAddress.closeMargin + .seconds(1)
         return try? HandoverManager(
             port: setup.configuration.cluster.port, maxDuration: maxDuration, mailbox: setup.mailbox,
             daemonState: setup.daemonState,
             logger: setup.logger)
+    }
+
+    var isIdle: Bool { lingering.isEmpty }
+    /// When the last lingering address is removed at the latest.
+    var lastDeadline: Instant? { lingering.values.map(\.deadline).max() }
+    /// When the next lingering address must be renewed or released.
+    var nextDeadline: Instant? {
+        lingering.values.map { min($0.deadline, $0.renewAt, $0.suppressionDeadline ?? $0.deadline) }.min()
     }
 
     private func handoverLink(on index: UInt32?) -> HandoverRules.Link? {
@@ -51,26 +81,26 @@ extension NodeLoop {
 
     /// Prepares to take an address over. The result always arrives through the mailbox, in a later loop iteration.
     func adopt(_ address: FloatingAddress, from holder: SocketAddress) {
-        guard let handover, let link = handoverLink(on: addresses.targetInterface(of: address)?.index) else {
-            return setup.mailbox.post(.adopted(address.ip))
+        guard let manager, let link = handoverLink(on: addresses.targetInterface(of: address)?.index) else {
+            return mailbox.post(.adopted(address.ip))
         }
-        handover.post(.adopt(address.ip, on: link, from: holder.ip, shared: sharedPorts(at: address.ip)))
+        manager.post(.adopt(address.ip, on: link, from: holder.ip, shared: sharing.sharedPorts(at: address.ip)))
     }
 
     func handleAdopted(_ ip: IPAddress, at now: Instant) {
         driver.perform(driver.node.didPrepareTakeover(ip, at: now))
         // The takeover didn't happen, but the new rules let this node reply to ARP, so suppress it again.
         guard let entry = lingering[ip], let link = handoverLink(on: entry.interface) else { return }
-        handover?.post(.suppressARP(ip, on: link))
+        manager?.post(.suppressARP(ip, on: link))
     }
 
     /// Takes a lingering address back into use, and resumes ARP and NDP replies for it.
-    func reclaimLingering(_ binding: AddressBinding) {
+    func reclaim(_ binding: AddressBinding) {
         guard let entry = lingering.removeValue(forKey: binding.ip) else { return }
         if entry.interface != binding.interface {
             interfaceManager.release(AddressBinding(ip: binding.ip, interface: entry.interface))
         }
-        handover?.post(.resumeARP(binding.ip))
+        manager?.post(.resumeARP(binding.ip))
         updateDrainMode()
     }
 
@@ -79,21 +109,21 @@ extension NodeLoop {
     /// Gives up an address that has moved to another node: once its connections finish, or immediately if handover is
     /// unavailable.
     func startLingering(_ address: FloatingAddress) {
-        guard let handover, let interface = addresses.held[address.ip]?.interface,
+        guard let manager, let interface = addresses.held[address.ip]?.interface,
             let link = handoverLink(on: interface)
         else {
             addresses.release(address.ip)
             return driver.perform(driver.node.didRelinquish(address.ip))
         }
         let now = MonotonicClock.now()
-        let deadline = now.advanced(by: setup.configuration.http.drainTimeout + LingeringAddress.closeMargin)
+        let deadline = now.advanced(by: configuration.http.drainTimeout + LingeringAddress.closeMargin)
         addresses.detach(address.ip)
         lingering[address.ip] = LingeringAddress(
             interface: interface, startedAt: now, deadline: deadline,
             suppressionDeadline: now.advanced(by: LingeringAddress.suppressionTimeout),
             renewAt: now.advanced(by: LingeringAddress.renewalInterval))
-        handover.post(.suppressARP(address.ip, on: link))
-        if let stopDeadline { self.stopDeadline = max(stopDeadline, deadline) }
+        manager.post(.suppressARP(address.ip, on: link))
+        drain.postponeStop(until: deadline)
     }
 
     func handleARPSuppressed(_ ip: IPAddress, _ isSuppressed: Bool) {
@@ -111,11 +141,11 @@ extension NodeLoop {
 
     func updateConnectionCounts(_ counts: [IPAddress: Int], at now: Instant) {
         for ip in Array(lingering.keys) { lingering[ip]?.connectionCount = counts[ip] }
-        advanceLingering(at: now)
+        advance(at: now)
     }
 
     /// Renews the lingering addresses, and releases those that are finished or overdue.
-    func advanceLingering(at now: Instant) {
+    func advance(at now: Instant) {
         for (ip, entry) in lingering {
             let isFinished =
                 entry.connectionCount == 0 && entry.startedAt.advanced(by: Node.minDrainDuration) <= now
@@ -130,10 +160,10 @@ extension NodeLoop {
         }
     }
 
-    func stopLingering(_ ip: IPAddress) {
+    private func stopLingering(_ ip: IPAddress) {
         guard let entry = lingering.removeValue(forKey: ip) else { return }
         interfaceManager.release(AddressBinding(ip: ip, interface: entry.interface))
-        handover?.post(.resumeARP(ip))
+        manager?.post(.resumeARP(ip))
         switch entry.connectionCount {
         case .none: break
         case .some(0): logger.info("\(ip): all connections here have finished")
@@ -146,10 +176,17 @@ extension NodeLoop {
         updateDrainMode()
     }
 
-    /// Makes the web server drain while the node is out of service or stopping, or while an address lingers.
-    func updateDrainMode() {
-        let isOutOfService = driver.node.snapshot.isDraining || stopDeadline != nil
-        let lingers = lingering.values.contains { $0.suppressionDeadline == nil }
-        setup.drain.set(isOutOfService ? .bounded : lingers ? .unbounded : .off)
+    /// Releases the lingering addresses that are no longer floating.
+    func releaseLostAddresses() {
+        // An address whose DHCP lease is lost may go to another host, so release it despite open connections.
+        for ip in Array(lingering.keys) where !driver.isFloating(ip) { stopLingering(ip) }
     }
+
+    /// Releases all lingering addresses, and stops the manager's thread.
+    func stop() {
+        for ip in lingering.keys { stopLingering(ip) }
+        manager?.post(.stop)
+    }
+
+    private func updateDrainMode() { drain.setLingering(lingering.values.contains { $0.suppressionDeadline == nil }) }
 }

@@ -1,0 +1,104 @@
+internal import Exchange
+internal import Logging
+internal import NodeCore
+internal import Settings
+internal import WebServer
+internal import Wire
+
+/// Drains the web server while the node is out of service or stopping, and reports the remaining work to the node.
+final class DrainController {
+    private let driver: NodeDriver
+    private let sharing: LoadSharing
+    private let configuration: Configuration
+    private let files: NodeFiles
+    private let fileWriter: NodeFileWriter
+    private let daemonState: DaemonState
+    private let fetcher: ReleaseFetcher
+    private let logger: Logger
+    private let drainSwitch: DrainSwitch
+    private var isLingering = false
+    /// The number of open connections to the floating addresses during shutdown; nil while unknown.
+    private var connectionCount: Int?
+    /// When the loop exits even if the handover is incomplete; nil until a stop is requested.
+    private(set) var stopDeadline: Instant?
+
+    /// How long the node may take to hand over at shutdown. It asks three members in turn, one per advertisement
+    /// interval; fewer if the interval is long.
+    private static let handoverTimeout = Duration.seconds(1)
+
+    init(_ setup: NodeSetup, driver: NodeDriver, sharing: LoadSharing) {
+        (self.driver, self.sharing) = (driver, sharing)
+        (configuration, files, fileWriter) = (setup.configuration, setup.files, setup.fileWriter)
+        (daemonState, fetcher, logger) = (setup.daemonState, setup.fetcher, setup.logger)
+        drainSwitch = setup.drain
+    }
+
+    /// Restores the drain state from disk at startup, so that a node under maintenance stays drained across restarts.
+    func restoreState(at now: Instant) {
+        let wasDraining = files.isDraining
+        if wasDraining {
+            logger.notice(
+                "this node was out of service when it stopped, and stays out of service until you run `bramble resume`")
+        }
+        driver.perform(driver.node.restoreDraining(wasDraining, at: now))
+    }
+
+    /// Applies a change of the drain state to the web server, and stores it on disk.
+    func applyState(_ isDraining: Bool) {
+        updateMode()
+        fileWriter.save(isDraining: isDraining)
+    }
+
+    /// Sets whether an address lingers for which this node no longer answers ARP and NDP.
+    func setLingering(_ isLingering: Bool) {
+        self.isLingering = isLingering
+        updateMode()
+    }
+
+    /// Makes the web server drain while the node is out of service or stopping, or while an address lingers.
+    private func updateMode() {
+        let isOutOfService = driver.node.snapshot.isDraining || stopDeadline != nil
+        drainSwitch.set(isOutOfService ? .bounded : isLingering ? .unbounded : .off)
+    }
+
+    /// Starts a graceful stop. `lingeringUntil` is the last deadline of the addresses that already linger.
+    func stop(lingeringUntil: Instant?, at now: Instant) {
+        drainSwitch.set(.bounded)
+        stopDeadline = max(now.advanced(by: Self.handoverTimeout), lingeringUntil ?? now)
+        startShutdownDrain(at: now)
+        driver.perform(driver.node.stop(at: now))
+    }
+
+    /// Gives a stop in progress at least until `deadline`.
+    func postponeStop(until deadline: Instant) {
+        if let stopDeadline { self.stopDeadline = max(stopDeadline, deadline) }
+    }
+
+    /// Reports the counts from which the node decides whether a drain or a graceful stop is finished.
+    func reportCounts(at now: Instant) {
+        guard driver.withNode({ $0.isDrainReportDue(at: now) }) else { return }
+        reportOpenConnections(at: now)
+        let hasChanged = driver.node.reportRequestsInFlight(
+            daemonState.snapshot.readTraffic?().requestsInFlight ?? 0, at: now)
+        if hasChanged { sharing.update(at: now) }
+    }
+
+    /// Starts draining this node's connections before it stops, if the node has any to wait for.
+    private func startShutdownDrain(at now: Instant) {
+        guard let actions = driver.node.startShutdownDrain(at: now) else { return }
+        postponeStop(until: now.advanced(by: configuration.http.drainTimeout + LingeringAddress.closeMargin))
+        driver.perform(actions)
+        if driver.node.isSharing { sharing.ruleManager?.startCountingConnections() } else { connectionCount = 0 }
+    }
+
+    /// Records the number of open connections during shutdown; nil if it is unknown.
+    func handleConnectionCount(_ count: Int?, at now: Instant) {
+        connectionCount = count
+        reportOpenConnections(at: now)
+    }
+
+    private func reportOpenConnections(at now: Instant) {
+        driver.perform(
+            driver.node.reportOpenConnections(connectionCount, tunnels: fetcher.exchange.tunnelCount(), at: now))
+    }
+}
