@@ -32,7 +32,7 @@ struct LifelinesTests {
     func holds() throws {
         let (first, second) = (try LifelineListener(port: 0), try LifelineListener(port: 0))
         let poller = try Poller()
-        var lifelines = Lifelines(port: 0, floating: [])
+        let lifelines = Lifelines(port: 0, floating: [])
         #expect(lifelines.problem == nil && lifelines.nextDeadline == nil)
         let peers = [
             LifelinePeer(node: oak, address: SocketAddress(ip: loopback, port: first.port)),
@@ -58,7 +58,7 @@ struct LifelinesTests {
         let (before, after) = (try LifelineListener(port: 0), try LifelineListener(port: 0))
         let poller = try Poller()
         let floating = IPAddress.v4(0x7F00_0002)
-        var lifelines = Lifelines(port: 0, floating: [floating])
+        let lifelines = Lifelines(port: 0, floating: [floating])
         lifelines.setPeers([peer(floating, before)], at: MonotonicClock.now())
         #expect(lifelines.stats.outbound.isEmpty)
         for listener in [before, after] {

@@ -4,7 +4,7 @@ internal import Wire
 
 /// This node's lifelines: its outbound connections to Active nodes, and the listener for inbound ones. A lifeline is an
 /// idle TCP connection whose end shows at once that the peer's daemon may have died.
-struct Lifelines {
+final class Lifelines {
     /// An event on an outbound lifeline.
     struct Change: Hashable {
         var node: NodeID
@@ -40,7 +40,7 @@ struct Lifelines {
     }
 
     /// Sets the nodes to keep a lifeline to. Existing lifelines stay; new ones are due to connect at `now`.
-    mutating func setPeers(_ peers: [LifelinePeer], at now: Instant) {
+    func setPeers(_ peers: [LifelinePeer], at now: Instant) {
         outbound = peers.filter { !floating.contains($0.address.ip) }.map { peer in
             if let connection = outbound.first(where: { $0.node == peer.node && $0.client.address == peer.address }) {
                 return connection
@@ -82,7 +82,7 @@ struct Lifelines {
     func update(members: Set<IPAddress>) { listener?.update(members: members) }
 
     /// Closes all lifelines and the listener.
-    mutating func close() {
+    func close() {
         listener?.close()
         listener = nil
         outbound = []

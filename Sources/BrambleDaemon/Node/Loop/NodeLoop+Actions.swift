@@ -1,4 +1,3 @@
-internal import Balancing
 internal import Exchange
 internal import LinuxPlatform
 internal import Logging
@@ -13,17 +12,18 @@ internal import Wire
 extension NodeLoop: ActionExecutor {
     func execute(_ action: Action, at now: Instant) {
         switch action {
-        case .send(let bytes, let destination): send(bytes, to: destination)
+        case .send(let bytes, let destination): gossipTransport.send(bytes, to: destination)
         case .advertise(let advertisement): standardMode.advertise(advertisement)
         case .claim(let address): addresses.claim(address, at: now) { handover.reclaim($0) }
         case .release(let address): addresses.release(address.ip)
         case .relinquish(let address): handover.startLingering(address)
         case .prepareTakeover(let address, let holder): handover.adopt(address, from: holder)
         case .applySharePlan(let plan): sharing.setPlan(to: plan)
-        case .sendFrom(let origin, let bytes, let destination): send(bytes, from: origin, to: destination)
+        case .sendFrom(let origin, let bytes, let destination):
+            gossipTransport.send(bytes, from: origin, to: destination)
         case .setLifelines(let peers): lifelines.setPeers(peers, at: now)
-        case .probeLiveness(let holder): sendLivenessProbe(holder, at: now)
-        case .probeTCP(let target): startPortProbe(to: target, now: now)
+        case .probeLiveness(let holder): lifelineHandler.sendLivenessProbe(holder, at: now)
+        case .probeTCP(let target): portProbes.start(target, at: now)
         case .announce(let address): addresses.announce(address)
         case .storePeers(let peers): setup.fileWriter.save(peers)
         case .sendDHCP(let request): dhcp.send(request)
@@ -57,18 +57,6 @@ extension NodeLoop: ActionExecutor {
         }
     }
 
-    /// Sends a gossip datagram. Errors are only traced, because networks come and go and messages are repeated.
-    private func send(_ bytes: [UInt8], to destination: Destination) {
-        switch destination {
-        case .address(let address):
-            if let error = gossip.send(bytes, to: address) { logger.trace("\(error)") }
-        case .multicast:
-            for error in gossip.multicast(bytes) { logger.trace("\(error)") }
-        case .broadcast:
-            for error in gossip.broadcast(bytes) { logger.trace("\(error)") }
-        }
-    }
-
     /// Tells the web server whether to serve the site or withhold it.
     private func applySiteAccess(_ access: SiteAccess) { setup.site.setSuspensionReason(access.unavailableMessage) }
 
@@ -88,26 +76,6 @@ extension NodeLoop: ActionExecutor {
             mailbox.post(
                 .updateSite { isStored ? $0.persistCompleted(number, at: $1) : $0.persistFailed(number, at: $1) })
         }
-    }
-
-    func send(_ bytes: [UInt8], from origin: IPAddress, to destination: SocketAddress) {
-        var destination = destination
-        if destination.ip.isLinkLocal, let link = network.interfaces.first(where: { $0.name == sharing.interfaceName })
-        {
-            destination = SocketAddress(ip: destination.ip, port: destination.port, interface: link.index)
-        }
-        if let error = gossip.send(bytes, to: destination, from: origin) { logger.debug("\(error)") }
-    }
-
-    /// Returns a datagram's real sender. The packet filter marks datagrams whose source is an address that this node
-    /// holds itself; they come from another node, which their header identifies.
-    func sender(of datagram: GossipSocket.Datagram) -> SocketAddress {
-        guard datagram.source.port == ShareRules.probeSourcePort,
-            sharing.plan?.members.contains(where: { [$0.address.ipv4, $0.address.ipv6].contains(datagram.source.ip) })
-                == true,
-            let id = SealedLink.claimedSender(of: datagram.bytes), let address = driver.node.address(of: id)
-        else { return datagram.source }
-        return address
     }
 
     private func log(_ event: Event) {

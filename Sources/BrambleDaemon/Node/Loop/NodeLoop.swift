@@ -35,12 +35,10 @@ final class NodeLoop {
     let interfaceManager: InterfaceManager
     let monitor: NetworkMonitor
     let driver: NodeDriver
-    private var duplicateFilter = DuplicateFilter()
     var lights: LightsDriver
     let controlSocket: ControlSocketHandler
     var watchdog: Watchdog
-    var lifelines: Lifelines
-    var portProbes = PortProbeTracker()
+    let lifelines: Lifelines
     private var publishedAt = Instant.zero
     /// The key from which the salt for visitor hashes was derived.
     private var visitorSaltKey: ClusterKey?
@@ -54,6 +52,9 @@ final class NodeLoop {
     let sharing: LoadSharing
     let drain: DrainController
     let handover: AddressHandover
+    let gossipTransport: GossipTransport
+    let lifelineHandler: LifelineHandler
+    let portProbes: PortProbeTracker
 
     init(_ setup: NodeSetup) throws(SystemError) {
         let now = MonotonicClock.now()
@@ -125,6 +126,10 @@ final class NodeLoop {
         handover = AddressHandover(
             setup, driver: driver, interfaceManager: interfaceManager, network: network, addresses: addresses,
             sharing: sharing, drain: drain, manager: handoverManager)
+        gossipTransport = GossipTransport(setup, driver: driver, gossip: gossip, network: network, sharing: sharing)
+        lifelineHandler = LifelineHandler(
+            setup, driver: driver, poller: poller, gossipTransport: gossipTransport, lifelines: lifelines)
+        portProbes = PortProbeTracker(driver: driver, poller: poller, port: gossip.port)
         driver.executor = self
         isComplete = true
     }
@@ -199,25 +204,25 @@ final class NodeLoop {
         for event in ready {
             switch WakeSource(event.token) {
             case .mailbox: for message in setup.mailbox.takeAll() { handleMessage(message) }
-            case .gossip4: receiveGossip(ipv6: false)
-            case .gossip6: receiveGossip(ipv4: false)
+            case .gossip4: gossipTransport.receive(ipv6: false)
+            case .gossip6: gossipTransport.receive(ipv4: false)
             case .network: handleNetworkChanges(at: MonotonicClock.now())
             case .addressClaims: conflicts.receiveClaims(at: MonotonicClock.now())
             case .advertisements: standardMode.receiveAdvertisements()
             case .dhcp: dhcp.receive()
-            // Handled after all other input; see `handleLifelineEvents`.
+            // Handled after all other input; see `LifelineHandler.handleEvents`.
             case .portProbe, .lifeline, nil: continue
             }
         }
-        handleLifelineEvents(ready.filter { WakeSource($0.token) == .lifeline })
+        lifelineHandler.handleEvents(ready.filter { WakeSource($0.token) == .lifeline })
         let now = MonotonicClock.now()
         let due = driver.withNode { $0.nextDeadline }
         if due <= now {
             if due.duration(to: now) > Self.deadlineTolerance || startedAt.duration(to: now) > Self.deadlineTolerance {
-                receiveGossip()
+                gossipTransport.receive()
                 standardMode.receiveAdvertisements()
             }
-            receiveLivenessAcks()
+            lifelineHandler.receiveLivenessAcks()
             driver.perform(driver.node.deadlineReached(at: MonotonicClock.now()))
         }
         if let due = network.retryAt, due <= now { network.refresh() }
@@ -228,8 +233,8 @@ final class NodeLoop {
         if addresses.retryFailedClaims(at: now) { health.update(at: now) }
         addresses.expirePendingClaims(at: now) { health.update(at: now) }
         if conflicts.advance(at: now) { health.update(at: now) }
-        advanceLifelines(at: now)
-        handlePortProbeEvents(ready.filter { WakeSource($0.token) == .portProbe }, at: now)
+        lifelineHandler.advance(at: now)
+        portProbes.handleEvents(ready.filter { WakeSource($0.token) == .portProbe }, at: now)
         dhcp.closeIdleSocket()
         handover.advance(at: now)
         setup.daemonState.recordFeed.publish(driver.withNode { $0.records })
@@ -240,13 +245,6 @@ final class NodeLoop {
         drain.reportCounts(at: now)
         if previousPublish == publishedAt, publishedAt.advanced(by: Self.minPublishInterval) <= now {
             publishState(at: now)
-        }
-    }
-
-    /// Passes the received gossip datagrams to the node.
-    func receiveGossip(ipv4: Bool = true, ipv6: Bool = true) {
-        for datagram in gossip.receive(ipv4: ipv4, ipv6: ipv6) where !duplicateFilter.checkForDuplicate(datagram) {
-            driver.perform(driver.node.receive(datagram.bytes, from: sender(of: datagram), at: MonotonicClock.now()))
         }
     }
 
@@ -289,12 +287,19 @@ final class NodeLoop {
         }
     }
 
+    /// Passes on the members' addresses. The lifeline listener reserves slots for them, and the gossip socket gives
+    /// them priority.
+    func updateMemberAddresses(of snapshot: NodeSnapshot, at now: Instant) {
+        lifelines.update(members: Set(snapshot.members.compactMap(\.address?.ip)))
+        gossip.update(members: driver.withNode { $0.peerAddresses }, at: now)
+    }
+
     /// Publishes the node's state to the other threads.
     func publishState(at now: Instant) {
         publishedAt = now
         driver.node.hasLights = lights.isAvailable
         let snapshot = driver.withNode { $0.snapshot }
-        let droppedDatagrams = (duplicateFilter.duplicateCount, gossip.loopedBackCount, gossip.kernelDropCount)
+        let droppedDatagrams = (gossipTransport.duplicateCount, gossip.loopedBackCount, gossip.kernelDropCount)
         let lifelines = lifelines.stats
         updateMemberAddresses(of: snapshot, at: now)
         updateMDNSAddresses(of: snapshot)

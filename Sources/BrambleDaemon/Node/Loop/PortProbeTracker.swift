@@ -3,40 +3,54 @@ internal import NodeCore
 internal import Wire
 
 /// Tracks the TCP probes in progress that test whether a dead member or the gateway is reachable.
-struct PortProbeTracker {
+final class PortProbeTracker {
     /// The result of one probe.
-    struct Result {
+    private struct Result {
         var target: TCPProbeTarget
         /// Nil if the target has no address to probe.
         var outcome: TCPProbeResult?
     }
 
+    private let driver: NodeDriver
+    private let poller: Poller
+    /// The port to probe at the gateway, where any TCP response counts.
+    private let port: UInt16
     private let prober = RemotePortProber()
     private var targets: [UInt64: TCPProbeTarget] = [:]
     private var nextToken = WakeSource.portProbeTokens.lowerBound
 
-    /// When to call `advance`; nil while no probe is pending.
+    init(driver: NodeDriver, poller: Poller, port: UInt16) {
+        (self.driver, self.poller, self.port) = (driver, poller, port)
+    }
+
+    /// When to call `handleEvents`; nil while no probe is pending.
     var nextDeadline: Instant? { prober.nextDeadline }
 
-    /// Starts a probe, and returns its result if that is known immediately. `port` is used for the gateway, where any
-    /// TCP response counts.
-    mutating func start(_ target: TCPProbeTarget, port: UInt16, poller: Poller, at now: Instant) -> Result? {
-        guard let address = Self.address(of: target, port: port) else { return Result(target: target) }
+    /// Starts a probe. The result may reach the node immediately.
+    func start(_ target: TCPProbeTarget, at now: Instant) {
+        guard let address = Self.address(of: target, port: port) else { return report(Result(target: target), at: now) }
         let token = Poller.Token(nextToken)
         nextToken =
             nextToken + 1 == WakeSource.portProbeTokens.upperBound
             ? WakeSource.portProbeTokens.lowerBound : nextToken + 1
         let answer = prober.startProbe(
             at: address, checkingLiveness: target != .gateway, token: token, with: poller, now: now)
-        if let answer {
-            return Result(target: target, outcome: Self.makeOutcome(answer))
-        }
+        if let answer { return report(Result(target: target, outcome: Self.makeOutcome(answer)), at: now) }
         targets[token.rawValue] = target
-        return nil
+    }
+
+    /// Handles the probes' poller events and timeouts, and passes the results to the node.
+    func handleEvents(_ events: [Poller.Event], at now: Instant) {
+        let results = events.compactMap { handle($0, at: now) } + advance(at: now)
+        for result in results { report(result, at: now) }
+    }
+
+    private func report(_ result: Result, at now: Instant) {
+        driver.perform(driver.node.tcpProbeCompleted(result.target, result.outcome, at: now))
     }
 
     /// Handles a poller event, and returns the result if the probe has finished.
-    mutating func handle(_ event: Poller.Event, poller: Poller, at now: Instant) -> Result? {
+    private func handle(_ event: Poller.Event, at now: Instant) -> Result? {
         guard let answer = prober.handleEvent(event.token, with: poller, at: now) else { return nil }
         return targets.removeValue(forKey: event.token.rawValue).map {
             Result(target: $0, outcome: Self.makeOutcome(answer))
@@ -44,7 +58,7 @@ struct PortProbeTracker {
     }
 
     /// Returns the results of the probes that have timed out.
-    mutating func advance(at now: Instant) -> [Result] {
+    private func advance(at now: Instant) -> [Result] {
         prober.expireProbes(at: now).compactMap { token, answer in
             targets.removeValue(forKey: token.rawValue).map { Result(target: $0, outcome: Self.makeOutcome(answer)) }
         }

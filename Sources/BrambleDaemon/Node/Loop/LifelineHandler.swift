@@ -4,26 +4,40 @@ internal import Membership
 internal import NodeCore
 internal import Wire
 
-extension NodeLoop {
+/// Passes the events of the outbound lifelines to the node.
+final class LifelineHandler {
+    private let driver: NodeDriver
+    private let poller: Poller
+    private let gossipTransport: GossipTransport
+    private let lifelines: Lifelines
+    private let logger: Logger
+
+    init(_ setup: NodeSetup, driver: NodeDriver, poller: Poller, gossipTransport: GossipTransport, lifelines: Lifelines)
+    {
+        (self.driver, self.poller) = (driver, poller)
+        (self.gossipTransport, self.lifelines) = (gossipTransport, lifelines)
+        logger = setup.logger
+    }
+
     /// Handles poller events on the outbound lifelines. Gossip is read first, because it may explain them: a resigning
     /// node says so before it closes the connection, and a reply may precede a refused connection.
-    func handleLifelineEvents(_ events: [Poller.Event]) {
+    func handleEvents(_ events: [Poller.Event]) {
         // This method runs on every loop iteration, so it also serves as the heartbeat.
         lifelines.recordHeartbeat()
         guard !events.isEmpty else { return }
         let changes = events.flatMap { lifelines.handle($0, poller: poller, at: MonotonicClock.now()) }
-        handleLifelineChanges(changes)
+        handleChanges(changes)
     }
 
     /// Retries the lifelines that are due.
-    func advanceLifelines(at now: Instant) {
+    func advance(at now: Instant) {
         guard let due = lifelines.nextDeadline, due <= now else { return }
-        handleLifelineChanges(lifelines.advance(poller: poller, at: now))
+        handleChanges(lifelines.advance(poller: poller, at: now))
     }
 
-    private func handleLifelineChanges(_ changes: [Lifelines.Change]) {
+    private func handleChanges(_ changes: [Lifelines.Change]) {
         guard !changes.isEmpty else { return }
-        receiveGossip()
+        gossipTransport.receive()
         for change in changes {
             let now = MonotonicClock.now()
             switch change.kind {
@@ -48,12 +62,5 @@ extension NodeLoop {
         for id in lifelines.takeLivenessAcks() {
             driver.perform(driver.node.livenessProbeSucceeded(id, at: MonotonicClock.now()))
         }
-    }
-
-    /// Passes on the members' addresses. The lifeline listener reserves slots for them, and the gossip socket gives
-    /// them priority.
-    func updateMemberAddresses(of snapshot: NodeSnapshot, at now: Instant) {
-        lifelines.update(members: Set(snapshot.members.compactMap(\.address?.ip)))
-        gossip.update(members: driver.withNode { $0.peerAddresses }, at: now)
     }
 }
