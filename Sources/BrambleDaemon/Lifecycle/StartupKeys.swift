@@ -13,6 +13,11 @@ struct StartupKeys {
     /// Warnings for the log and the status.
     private(set) var warnings: [String] = []
 
+    static let clusterChangedWarning =
+        "bramble.toml has a cluster key that this node's cluster has never used, as far as this node knows. So this "
+        + "node has moved to the cluster with that key. The old keys are still in [node] data, in a file whose name "
+        + "begins with keys.set-aside. If you didn't want this, put the old key back and restart bramble."
+
     /// Loads the stored keys, reconciles them with the configuration and saves the result.
     init(_ configuration: Configuration, _ files: NodeFiles) throws(NodeFilesError) {
         if let configuredKeys = configuration.cluster.sealingKeys {
@@ -44,7 +49,7 @@ struct StartupKeys {
             let (merged, keyStatus) = stored.applying(file: sealingKeys)
             if keyStatus == .foreign {
                 ring = nil
-                warnings.append(NodeLoop.clusterChangedWarning)
+                warnings.append(Self.clusterChangedWarning)
             }
             if merged != stored { try files.save(merged.isRotated ? merged : nil) }
             if keyStatus != .foreign { ring = merged }

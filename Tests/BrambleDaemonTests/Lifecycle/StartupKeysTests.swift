@@ -85,7 +85,7 @@ struct StartupKeysTests {
         let files = NodeFiles(directory: directory.path)
         try files.save(Self.rotated())
         let moved = try Self.start(files, Self.foreign)
-        #expect(moved.ring == nil && moved.warnings == [NodeLoop.clusterChangedWarning])
+        #expect(moved.ring == nil && moved.warnings == [StartupKeys.clusterChangedWarning])
         #expect(try TestFiles.read(directory.file("keys.set-aside")) == Self.rotated().text)
         #expect(try files.loadPairing()?.record == PairingRecord(configured: Self.foreign))
         try TestFiles.write("key\n", to: directory.file("keys"))

@@ -9,6 +9,7 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
+/// Dispatches the node's actions to the jobs of the node thread and to other threads.
 extension NodeLoop: ActionExecutor {
     func execute(_ action: Action, at now: Instant) {
         switch action {
@@ -28,9 +29,9 @@ extension NodeLoop: ActionExecutor {
         case .storePeers(let peers): setup.fileWriter.save(peers)
         case .sendDHCP(let request): dhcp.send(request)
         case .storeLease(let record): setup.fileWriter.save(record)
-        case .storeKeys(let ring): store(ring)
+        case .storeKeys(let ring): keys.store(ring)
         case .archiveKeys: setup.fileWriter.save(nil) { _ in }
-        case .storePairing(let record): store(record)
+        case .storePairing(let record): keys.store(record)
         case .fetch(let release, let sources, let receivers):
             setup.fetcher.fetch(release, from: sources, with: receivers)
         case .prefetch(let release, let sources, let receivers):
@@ -78,6 +79,11 @@ extension NodeLoop: ActionExecutor {
         }
     }
 
+    func publishState(at now: Instant) {
+        driver.node.hasLights = lights.isAvailable
+        publisher.publish(at: now)
+    }
+
     private func log(_ event: Event) {
         switch event.level {
         case .info: logger.info("\(event.text)")
@@ -91,24 +97,5 @@ extension NodeLoop: ActionExecutor {
     private func requestNewIdentity() {
         let mailbox = setup.mailbox
         setup.fileWriter.renewIdentity { mailbox.post(.identityRenewed($0)) }
-    }
-
-    /// Replaces the node with one that has the new identity.
-    func restartNode(_ identity: RenewedIdentity, at now: Instant) {
-        // Don't restart during shutdown.
-        guard drain.stopDeadline == nil else { return }
-        let wasDraining = driver.node.snapshot.isDraining
-        if !setup.pairingSecret.isEmpty { setup.pairingSecret = identity.pairingSecret }
-        driver.node = setup.makeNode(identity, after: driver.node, at: now)
-        if let record = driver.node.pairingRecord { store(record) }
-        logger.notice("this node's ID is now \(identity.session.node)")
-        sharing.setPlan(to: nil)
-        // This makes the activator report the releases on disk again.
-        setup.activator.scheduleGarbageCollection([])
-        // The new node knows no conflicts, leaders or links yet.
-        conflicts.reset()
-        lifelines.setPeers([], at: now)
-        driver.perform(driver.node.restoreDraining(wasDraining, at: now))
-        reconcileNetwork(at: now)
     }
 }

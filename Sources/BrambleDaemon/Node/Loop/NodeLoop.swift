@@ -7,7 +7,8 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// The event loop of the node thread: it feeds events to `Node` and executes the actions that it returns.
+/// The event loop of the node thread: it waits for input and deadlines, and dispatches them and the node's actions to
+/// the jobs that own the sockets and state.
 ///
 /// Gossip, election, lights and the watchdog run here, apart from HTTP, so that ten thousand slow downloads can't delay
 /// an advertisement. The loop is confined to the thread that created it.
@@ -27,7 +28,7 @@ final class NodeLoop {
     /// The minimum interval for publishing routine changes such as counters, because snapshots are expensive.
     private static let minPublishInterval = Duration.milliseconds(250)
 
-    var setup: NodeSetup
+    let setup: NodeSetup
     let logger: Logger
     let poller: Poller
     let gossip: GossipSocket
@@ -39,9 +40,8 @@ final class NodeLoop {
     let controlSocket: ControlSocketHandler
     var watchdog: Watchdog
     let lifelines: Lifelines
-    private var publishedAt = Instant.zero
-    /// The key from which the salt for visitor hashes was derived.
-    private var visitorSaltKey: ClusterKey?
+
+    // The jobs. Each uses only those above it.
     let commands: CommandDispatcher
     let network: NetworkState
     let addresses: LocalAddresses
@@ -55,6 +55,8 @@ final class NodeLoop {
     let gossipTransport: GossipTransport
     let lifelineHandler: LifelineHandler
     let portProbes: PortProbeTracker
+    let keys: KeyStorage
+    let publisher: StatePublisher
 
     init(_ setup: NodeSetup) throws(SystemError) {
         let now = MonotonicClock.now()
@@ -130,6 +132,10 @@ final class NodeLoop {
         lifelineHandler = LifelineHandler(
             setup, driver: driver, poller: poller, gossipTransport: gossipTransport, lifelines: lifelines)
         portProbes = PortProbeTracker(driver: driver, poller: poller, port: gossip.port)
+        keys = KeyStorage(setup, driver: driver, conflicts: conflicts)
+        publisher = StatePublisher(
+            setup, driver: driver, gossip: gossip, addresses: addresses, standardMode: standardMode,
+            gossipTransport: gossipTransport, lifelines: lifelines)
         driver.executor = self
         isComplete = true
     }
@@ -179,7 +185,7 @@ final class NodeLoop {
     }
 
     private var nextDeadline: Instant {
-        var next = min(driver.withNode { $0.nextDeadline }, publishedAt.advanced(by: Self.maxPublishInterval))
+        var next = min(driver.withNode { $0.nextDeadline }, publisher.publishedAt.advanced(by: Self.maxPublishInterval))
         func consider(_ deadline: Instant?) {
             if let deadline, deadline < next { next = deadline }
         }
@@ -200,7 +206,7 @@ final class NodeLoop {
     /// advertisements may be waiting in the socket and must not be taken as missed. Without a stall, the poller's
     /// result is recent enough.
     private func runIteration(_ ready: [Poller.Event]) {
-        let (previousPublish, startedAt) = (publishedAt, MonotonicClock.now())
+        let (previousPublish, startedAt) = (publisher.publishedAt, MonotonicClock.now())
         for event in ready {
             switch WakeSource(event.token) {
             case .mailbox: for message in setup.mailbox.takeAll() { handleMessage(message) }
@@ -243,78 +249,9 @@ final class NodeLoop {
         controlSocket.notifySystemd(
             watchdog.feed(with: health.lastSelfCheck, isSiteWithheld: driver.node.siteAccess != .open, at: now))
         drain.reportCounts(at: now)
-        if previousPublish == publishedAt, publishedAt.advanced(by: Self.minPublishInterval) <= now {
+        if previousPublish == publisher.publishedAt, publisher.publishedAt.advanced(by: Self.minPublishInterval) <= now
+        {
             publishState(at: now)
-        }
-    }
-
-    private func handleMessage(_ message: Mailbox.Message) {
-        let now = MonotonicClock.now()
-        switch message {
-        case .selfCheckFinished(let result):
-            health.lastSelfCheck = result
-            watchdog.record(result, at: now)
-            health.update(at: now)
-        case .setConfiguredKeys(let sealingKeys): applyConfiguredKeys(sealingKeys, at: now)
-        case .setQuietHours(let hours): lights.setQuietHours(to: hours, at: now)
-        case .keysStored(let ring, let isStored): handleKeysStored(ring, isStored, at: now)
-        case .pairingStored(let record, let isStored): handlePairingStored(record, isStored, at: now)
-        case .identityRenewed(let identity): restartNode(identity, at: now)
-        case .adopted(let ip): handover.handleAdopted(ip, at: now)
-        case .arpSuppressed(let ip, let isSiteWithheld): handover.handleARPSuppressed(ip, isSiteWithheld)
-        case .lingeringConnectionCounts(let counts): handover.updateConnectionCounts(counts, at: now)
-        case .services(let services, let localPorts): sharing.updateServices(services, localPorts: localPorts, at: now)
-        case .sharingSupportChecked(let problem): sharing.handleSupport(problem, at: now)
-        case .sharePlanApplied(let plan): driver.perform(driver.node.didApplySharePlan(plan, at: now))
-        case .sharedConnectionCount(let count): drain.handleConnectionCount(count, at: now)
-        case .claimConfirmed(let binding): addresses.handleClaimConfirmed(binding)
-        case .claimFailed(let ip, let interface, let problem):
-            if addresses.handleClaimFailed(ip, on: interface, problem, at: now) { health.update(at: now) }
-        case .interfacesListed(let result): handleInterfaceListing(result, at: now)
-        case .dhcpSocketOpened(let result): dhcp.handleSocketOpened(result, at: now)
-        case .updateSite(let change): driver.perform(driver.node.updateSite(at: now) { change(&$0, now) })
-        case .updateRecords(let change): driver.perform(driver.node.updateRecords(at: now, change))
-        case .setPrivatePagesFingerprint(let privacy):
-            driver.perform(driver.node.setPrivatePagesFingerprint(privacy, at: now))
-        case .appReports(let reports): driver.perform(driver.node.reportApps(reports, at: now))
-        case .programReports(let programs): driver.perform(driver.node.reportPrograms(programs, at: now))
-        case .trafficReports(let traffic): driver.perform(driver.node.reportTraffic(traffic))
-        case .setReleasesUnreachable(let isCutOff):
-            driver.perform(driver.node.setReleaseSourcesUnreachable(isCutOff, at: now))
-        case .controlRequest(let request, let reply):
-            commands.handle(request, hasLights: { lights.isAvailable }, respond: reply)
-        case .stop: drain.stop(lingeringUntil: handover.lastDeadline, at: now)
-        }
-    }
-
-    /// Passes on the members' addresses. The lifeline listener reserves slots for them, and the gossip socket gives
-    /// them priority.
-    func updateMemberAddresses(of snapshot: NodeSnapshot, at now: Instant) {
-        lifelines.update(members: Set(snapshot.members.compactMap(\.address?.ip)))
-        gossip.update(members: driver.withNode { $0.peerAddresses }, at: now)
-    }
-
-    /// Publishes the node's state to the other threads.
-    func publishState(at now: Instant) {
-        publishedAt = now
-        driver.node.hasLights = lights.isAvailable
-        let snapshot = driver.withNode { $0.snapshot }
-        let droppedDatagrams = (gossipTransport.duplicateCount, gossip.loopedBackCount, gossip.kernelDropCount)
-        let lifelines = lifelines.stats
-        updateMemberAddresses(of: snapshot, at: now)
-        updateMDNSAddresses(of: snapshot)
-        let key = driver.node.keyRing.newest.key
-        if key != visitorSaltKey {
-            visitorSaltKey = key
-            setup.daemonState.visits.salt = key.visitorSalt
-        }
-        let advertisementDrops = standardMode.drops
-        setup.daemonState.update {
-            $0.node = snapshot
-            $0.advertisementDrops = advertisementDrops
-            $0.droppedDatagrams = droppedDatagrams
-            $0.lifelines = lifelines
-            $0.nodeUpdatedAt = now
         }
     }
 }

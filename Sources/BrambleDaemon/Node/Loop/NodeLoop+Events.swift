@@ -1,0 +1,127 @@
+internal import ClusterState
+internal import LinuxPlatform
+internal import Logging
+internal import Membership
+internal import NodeCore
+internal import Publishing
+internal import Settings
+internal import Wire
+
+/// Dispatches mailbox messages and network changes to the node and the jobs of the node thread.
+extension NodeLoop {
+    func handleMessage(_ message: Mailbox.Message) {
+        let now = MonotonicClock.now()
+        switch message {
+        case .selfCheckFinished(let result):
+            health.lastSelfCheck = result
+            watchdog.record(result, at: now)
+            health.update(at: now)
+        case .setConfiguredKeys(let sealingKeys): keys.applyConfiguredKeys(sealingKeys, at: now)
+        case .setQuietHours(let hours): lights.setQuietHours(to: hours, at: now)
+        case .keysStored(let ring, let isStored): keys.handleKeysStored(ring, isStored, at: now)
+        case .pairingStored(let record, let isStored): keys.handlePairingStored(record, isStored, at: now)
+        case .identityRenewed(let identity): restartNode(identity, at: now)
+        case .adopted(let ip): handover.handleAdopted(ip, at: now)
+        case .arpSuppressed(let ip, let isSuppressed): handover.handleARPSuppressed(ip, isSuppressed)
+        case .lingeringConnectionCounts(let counts): handover.updateConnectionCounts(counts, at: now)
+        case .services(let services, let localPorts): sharing.updateServices(services, localPorts: localPorts, at: now)
+        case .sharingSupportChecked(let problem): sharing.handleSupport(problem, at: now)
+        case .sharePlanApplied(let plan): driver.perform(driver.node.didApplySharePlan(plan, at: now))
+        case .sharedConnectionCount(let count): drain.handleConnectionCount(count, at: now)
+        case .claimConfirmed(let binding): addresses.handleClaimConfirmed(binding)
+        case .claimFailed(let ip, let interface, let problem):
+            if addresses.handleClaimFailed(ip, on: interface, problem, at: now) { health.update(at: now) }
+        case .interfacesListed(let result): handleInterfaceListing(result, at: now)
+        case .dhcpSocketOpened(let result): dhcp.handleSocketOpened(result, at: now)
+        case .updateSite(let change): driver.perform(driver.node.updateSite(at: now) { change(&$0, now) })
+        case .updateRecords(let change): driver.perform(driver.node.updateRecords(at: now, change))
+        case .setPrivatePagesFingerprint(let privacy):
+            driver.perform(driver.node.setPrivatePagesFingerprint(privacy, at: now))
+        case .appReports(let reports): driver.perform(driver.node.reportApps(reports, at: now))
+        case .programReports(let programs): driver.perform(driver.node.reportPrograms(programs, at: now))
+        case .trafficReports(let traffic): driver.perform(driver.node.reportTraffic(traffic))
+        case .setReleasesUnreachable(let isCutOff):
+            driver.perform(driver.node.setReleaseSourcesUnreachable(isCutOff, at: now))
+        case .controlRequest(let request, let reply):
+            commands.handle(request, hasLights: { lights.isAvailable }, respond: reply)
+        case .stop: drain.stop(lingeringUntil: handover.lastDeadline, at: now)
+        }
+    }
+
+    /// Replaces the node with one that has the new identity.
+    private func restartNode(_ identity: RenewedIdentity, at now: Instant) {
+        // Don't restart during shutdown.
+        guard drain.stopDeadline == nil else { return }
+        let wasDraining = driver.node.snapshot.isDraining
+        keys.renewPairingSecret(identity.pairingSecret)
+        driver.node = setup.makeNode(identity, after: driver.node, at: now)
+        if let record = driver.node.pairingRecord { keys.store(record) }
+        logger.notice("this node's ID is now \(identity.session.node)")
+        sharing.setPlan(to: nil)
+        // This makes the activator report the releases on disk again.
+        setup.activator.scheduleGarbageCollection([])
+        // The new node knows no conflicts, leaders or links yet.
+        conflicts.reset()
+        lifelines.setPeers([], at: now)
+        driver.perform(driver.node.restoreDraining(wasDraining, at: now))
+        reconcileNetwork(at: now)
+    }
+
+    /// Handles the result of listing the interfaces.
+    private func handleInterfaceListing(_ result: Result<InterfaceSnapshot, SystemError>, at now: Instant) {
+        if network.update(result, at: now) {
+            addresses.forgetTimedOutClaims()
+            reconcileNetwork(at: now)
+        }
+        addresses.reportRemovedAddresses(at: now)
+    }
+
+    /// Handles a change in the set of floating addresses.
+    func handleFloatingAddressChange(at now: Instant) {
+        reconcileNetwork(at: now)
+        // New addresses may need a virtual interface.
+        if network.virtualMACs != nil { network.refresh() }
+    }
+
+    /// Updates everything that depends on the current interfaces.
+    private func reconcileNetwork(at now: Instant) {
+        let networks = TrustedClients.networks(of: network.interfaces)
+        setup.daemonState.update { $0.trustedClients.networks = networks }
+        addresses.updateOrphanedAddresses(at: now)
+        handover.releaseLostAddresses()
+        gossip.update(
+            interfaces: network.gossipInterfaces, floating: Set(driver.floating.map(\.ip)),
+            unicastOnly: setup.configuration.cluster.unicastOnly)
+        network.updateGossipAddresses(at: now)
+        addresses.pruneClaimFailures()
+        standardMode.update(at: now)
+        conflicts.startProbes(at: now)
+        network.updatePenaltyAndWarnings(at: now)
+        lifelines.floating = Set(driver.floating.map(\.ip))
+        dhcp.handleNetworkChange(at: now)
+        sharing.update(at: now)
+        health.update(at: now)
+    }
+
+    /// Reads the kernel's notifications of link and address changes.
+    func handleNetworkChanges(at now: Instant) {
+        let changes = monitor.drain()
+        addresses.recordRemovals(changes)
+        // Refresh before reporting: the kernel itself removes the IPv6 addresses of an interface that goes down, which
+        // isn't another program's doing.
+        if changes.contains(where: requiresRefresh) {
+            network.refresh()
+        } else {
+            addresses.reportRemovedAddresses(at: now)
+        }
+    }
+
+    /// Whether a change is more than the renewal of a floating address, which most notifications are.
+    private func requiresRefresh(_ change: NetworkChange) -> Bool {
+        switch change {
+        case .addressAdded(let address, _): !driver.isFloating(address.ip)
+        case .addressRemoved(let ip, _, _): !driver.isFloating(ip)
+        default: true
+        }
+    }
+}

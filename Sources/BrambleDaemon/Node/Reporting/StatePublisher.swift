@@ -1,0 +1,78 @@
+internal import LinuxPlatform
+internal import Membership
+internal import NodeCore
+internal import Settings
+internal import WebServer
+internal import Wire
+
+/// Publishes the node's state to the other threads.
+final class StatePublisher {
+    private let driver: NodeDriver
+    private let gossip: GossipSocket
+    private let addresses: LocalAddresses
+    private let standardMode: StandardModeVRRP
+    private let gossipTransport: GossipTransport
+    private let lifelines: Lifelines
+    private let daemonState: DaemonState
+    private let names: MDNSService
+    private(set) var publishedAt = Instant.zero
+    /// The key from which the salt for visitor hashes was derived.
+    private var visitorSaltKey: ClusterKey?
+
+    init(
+        _ setup: NodeSetup, driver: NodeDriver, gossip: GossipSocket, addresses: LocalAddresses,
+        standardMode: StandardModeVRRP, gossipTransport: GossipTransport, lifelines: Lifelines
+    ) {
+        (self.driver, self.gossip, self.addresses) = (driver, gossip, addresses)
+        (self.standardMode, self.gossipTransport, self.lifelines) = (standardMode, gossipTransport, lifelines)
+        (daemonState, names) = (setup.daemonState, setup.names)
+    }
+
+    func publish(at now: Instant) {
+        publishedAt = now
+        let snapshot = driver.withNode { $0.snapshot }
+        let droppedDatagrams = (gossipTransport.duplicateCount, gossip.loopedBackCount, gossip.kernelDropCount)
+        let lifelines = lifelines.stats
+        updateMemberAddresses(of: snapshot, at: now)
+        updateMDNSAddresses(of: snapshot)
+        let key = driver.node.keyRing.newest.key
+        if key != visitorSaltKey {
+            visitorSaltKey = key
+            daemonState.visits.salt = key.visitorSalt
+        }
+        let advertisementDrops = standardMode.drops
+        daemonState.update {
+            $0.node = snapshot
+            $0.advertisementDrops = advertisementDrops
+            $0.droppedDatagrams = droppedDatagrams
+            $0.lifelines = lifelines
+            $0.nodeUpdatedAt = now
+        }
+    }
+
+    /// Passes on the members' addresses. The lifeline listener reserves slots for them, and the gossip socket gives
+    /// them priority.
+    private func updateMemberAddresses(of snapshot: NodeSnapshot, at now: Instant) {
+        lifelines.update(members: Set(snapshot.members.compactMap(\.address?.ip)))
+        gossip.update(members: driver.withNode { $0.peerAddresses }, at: now)
+    }
+
+    /// Points the cluster's mDNS name at the addresses held here, on their base interfaces. IPv6 link-local addresses
+    /// are omitted, because browsers can't use them without an interface.
+    private func updateMDNSAddresses(of snapshot: NodeSnapshot) {
+        // Older versions mistake the IPv6 form of an address for a foreign host's, and give up the name.
+        let areAllMembersRecent = snapshot.members.allSatisfy { !$0.state.isPresent || $0.info.answersTCPProbes }
+        let baseInterfaces = driver.floating.map { (ip: $0.ip, interface: addresses.baseInterface(of: $0.ip)?.index) }
+        let candidates = baseInterfaces.compactMap { ip, interface in
+            interface.map { MDNSDesiredState.HeldAddress(ip: ip, interface: $0) }
+        }
+        names.setDesiredState(
+            MDNSDesiredState(
+                held: candidates.filter { addresses.held[$0.ip] != nil && !$0.ip.isLinkLocal },
+                floating: Set(baseInterfaces.map(\.ip)),
+                interfaces: Set(candidates.map(\.interface)),
+                unmappedInterfaces: Set(
+                    candidates.filter { !areAllMembersRecent || !$0.ip.isIPv4 && !$0.ip.isLinkLocal }.map(\.interface)))
+        )
+    }
+}
