@@ -55,7 +55,7 @@ struct NodeHistoryTests {
         var random = SeededGenerator(seed: 9)
         let stranger = NodeID(using: &random)
         bench.call { node, now in
-            #expect(node.setDraining(true, of: stranger, at: now).hearing == .undeliverable)
+            #expect(node.setDraining(true, of: stranger, at: now).delivery == .undeliverable)
             return []
         }
     }
