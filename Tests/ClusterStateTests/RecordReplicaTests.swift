@@ -89,6 +89,18 @@ struct RecordReplicaTests {
         }
     }
 
+    @Test("a node that was drained during a long partition stays drained")
+    func drainedWhileStale() {
+        var network = ReplicaNetwork(2)
+        let key = RecordKey.drain(of: node(2))
+        network.change(1) { $0.write(NodeDrain(isDrained: false), to: key) }
+        network.partition()
+        network.change(2) { $0.write(NodeDrain(isDrained: true), to: key) }
+        Self.churn(&network)
+        network.heal()
+        #expect(network.replicas.allSatisfy { $0.records[key]?.isDrained == true })
+    }
+
     @Test("nothing is purged while a peer runs an older version")
     func olderPeers() {
         var network = ReplicaNetwork(2)

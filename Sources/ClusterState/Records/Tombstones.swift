@@ -33,6 +33,15 @@ public struct Tombstones: Sendable {
         value == nil ? isPurgeable(name) : name.utf8.starts(with: "site ".utf8) && name.hasSuffix(" end")
     }
 
+    /// Whether a node that has missed purged tombstones drops this record. It keeps drains, because its own may be the
+    /// latest, and a removed one belongs to a node that is gone.
+    static func isDroppedWhenStale(_ record: SharedRecord) -> Bool {
+        guard isPurgeable(record.name) else { return false }
+        guard record.value != nil else { return true }
+        let isDrain = [NodeDrain.kind, AppDrain.kind].contains { record.name.hasPrefix($0 + " ") }
+        return !isDrain && !isTombstone(record.name, record.value)
+    }
+
     /// The logical clock: the highest version count of any tombstone.
     var clock: UInt64 { max(latestCount, sites.first?.count ?? 0) }
 

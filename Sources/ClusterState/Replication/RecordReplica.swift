@@ -206,11 +206,7 @@ public struct RecordReplica: Sendable {
             .map(\.tombstoneHorizon)
         if horizons.contains(where: { ($0 ?? 0) > cache.tombstones.latestCount }) {
             let retained = retained(records)
-            let stale = records.all.filter { record in
-                let isSiteTombstone = record.value != nil && Tombstones.isTombstone(record.name, record.value)
-                return Tombstones.isPurgeable(record.name) && !isSiteTombstone && !retained.contains(record.name)
-            }
-            purge(stale.map(\.name))
+            purge(records.all.filter { Tombstones.isDroppedWhenStale($0) && !retained.contains($0.name) }.map(\.name))
         } else if !horizons.contains(nil) {
             purge(cache.tombstones.excess)
         }
