@@ -78,6 +78,25 @@ def test_apps_and_their_drains(mixed):
         assert ask(lab, address=first.address)["app"] == second.name
 
 
+def test_an_app_that_was_resumed_under_the_other_version_stays_in_service(mixed):
+    lab, first, second = mixed
+
+    def restart(program: str) -> None:
+        assert first.stop() == 0
+        first.program = program
+        first.start(write=False)
+        wait_shared(lab)
+
+    with running(lab):
+        own = first.program
+        assert command(first, "drain", "--app", "guestbook").returncode == 0
+        restart(second.program)
+        wait_app(lab, first, "draining")
+        assert command(first, "resume", "--app", "guestbook").returncode == 0
+        restart(own)
+        wait_app(lab, first, "up")
+
+
 @pytest.mark.parametrize("how", ["kill", "stop"])
 def test_takeovers(mixed, how):
     lab, first, _ = mixed

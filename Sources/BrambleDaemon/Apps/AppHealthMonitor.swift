@@ -134,7 +134,8 @@ final class AppHealthMonitor: Service {
 
     /// Drains or resumes an app on this node. Without a record, the state in the node's own file stays in effect.
     private func applyDrain(_ key: RecordKey<AppDrain>, _ drain: AppDrain?) {
-        guard let app = key.app(on: node), let drain else { return }
+        // The node's ID changes while the daemon runs if another node turns out to have the same one.
+        guard let app = key.app(on: daemonState.snapshot.node?.session.node ?? node), let drain else { return }
         let drained = state.withLock { state in
             if drain.isDrained { state.drained.insert(app) } else { state.drained.remove(app) }
             return state.drained

@@ -63,6 +63,15 @@ extension RecordKey<AppDrain> {
 }
 
 extension RecordReplica {
+    /// Corrects a node's app drain records at startup, given the apps that its own file lists as drained.
+    ///
+    /// If the two disagree, the file is newer: an earlier version, which ignores these records, has changed it.
+    public mutating func restoreAppDrains(_ drained: Set<String>, of node: NodeID) {
+        for key in records.values(of: AppDrain.self).keys.sorted(by: { $0.id < $1.id }) {
+            if let app = key.app(on: node) { write(AppDrain(isDrained: drained.contains(app)), to: key) }
+        }
+    }
+
     /// Removes the drain records of a node that was removed permanently.
     public mutating func removeDrains(of node: NodeID) {
         if records[.drain(of: node)] != nil { write(nil, to: .drain(of: node)) }

@@ -86,6 +86,13 @@ extension Node {
         return (member.state.isPresent ? .immediate : .deferred, actions)
     }
 
+    /// Makes this node's app drain records agree with its own file at startup; see `RecordReplica.restoreAppDrains`.
+    public mutating func restoreAppDrains(_ drained: Set<String>, at now: Instant) -> [Action] {
+        guard !records.values(of: AppDrain.self).isEmpty else { return [] }
+        let node = session.node
+        return updateRecords(at: now) { $0.restoreAppDrains(drained, of: node) }
+    }
+
     /// Whether other nodes may proxy requests to apps on this node.
     var servesAppsToPeers: Bool { !apps.local.isEmpty && membershipView.hasPresentPeers }
 

@@ -41,6 +41,7 @@ final class DrainController {
                 "this node was out of service when it stopped, and stays out of service until you run `bramble resume`")
         }
         driver.perform(driver.node.restoreDraining(wasDraining, at: now))
+        driver.perform(driver.node.restoreAppDrains(files.drainedApps, at: now))
     }
 
     /// Applies a change of the drain state to the web server, and stores it on disk.
