@@ -163,9 +163,9 @@ struct ProgramDirectory: Sendable {
         do throws(SystemError) { try ChildProcess.run(arguments) } catch { throw Failure(description: "\(error)") }
     }
 
-    private static func errnoFailure(_ call: String) -> Failure {
+    private static func errnoFailure(_ call: @autoclosure () -> String) -> Failure {
         let code = errno
-        return Failure(description: "\(SystemError(operation: call, code: code))")
+        return Failure(description: "\(SystemError(operation: call(), code: code))")
     }
 
     private static func listEntries(in path: String) -> [String] {

@@ -16,7 +16,7 @@ struct ErrorNumberTests {
             let code = line.drop { $0 == " " }
             if code.hasPrefix("//") { continue }
             let pieces = code.components(separatedBy: "errno")
-            let isRead = pieces.count > 1 && !pieces[1].hasPrefix("Code")
+            let isRead = pieces.dropFirst().contains { $0.first?.isLetter != true }
             if isRead, hasWords || pieces[0].contains("\\(") { late.append(index + 1) }
             // A statement goes on where a line ends in what needs more, and begins anew behind a brace.
             let goesOn = [",", "(", "+", "?", ":"].contains { code.hasSuffix($0) }
@@ -42,7 +42,7 @@ struct ErrorNumberTests {
             ("throw .failure(\"read \\(path)\", errno)", [1]), ("fail(\n    \"read \\(path)\",\n    errno)", [3]),
             ("\"\\(path): \\(reason(errno))\"", [1]),
             ("let code = errno\nfail(\"read \\(path)\", code)", []), ("// \\(x) errno", []),
-            ("say(\"\\(path)\")\nreturn errno", []),
+            ("say(\"\\(path)\")\nreturn errno", []), ("\"\\(errnoDescription(code))\"", []),
         ]
         for (source, lines) in samples { #expect(Self.lateReadings(in: source) == lines, "\(source)") }
     }
