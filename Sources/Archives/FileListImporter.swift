@@ -6,7 +6,7 @@ public enum FileListImporter {
     public enum Failure: Error, Equatable, Sendable {
         /// The list has no lines.
         case empty
-        /// This 1-based line is not in `sha256sum` format or has no terminating newline.
+        /// The line with this 1-based number is not in `sha256sum` format, is too long, or has no terminating newline.
         case badLine(Int)
         /// Reading the list failed; `code` is the `errno` value.
         case unreadable(code: Int32)
@@ -18,7 +18,7 @@ public enum FileListImporter {
     public struct MissingFiles: Equatable, Sendable {
         /// The number of missing files.
         public var count = 0
-        /// The paths as written in the list, one per line, as input for `tar -T`.
+        /// The raw bytes of the paths as written in the list, each followed by a newline, as input for `tar -T`.
         public var lines: [UInt8] = []
     }
 
@@ -66,6 +66,7 @@ public enum FileListImporter {
 
     private static let tooManyFilesError = Failure.importFailed(.tooManyFiles(directory: "the list"))
 
+    /// Records a listed file in `catalog`, in `skippedFiles`, or in `missing` if its content is not in the store.
     private static func addLine(
         _ file: FileListLine, into site: inout SiteAssembler, _ catalog: inout ArchiveCatalog,
         _ skippedFiles: inout SkipSummary,

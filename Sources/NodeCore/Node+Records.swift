@@ -3,7 +3,7 @@ internal import Membership
 internal import Publishing
 public import Wire
 
-/// Which members have confirmed that they have this node's shared records.
+/// The members that have not yet confirmed that they have this node's shared records.
 public struct ReplicationProgress: Hashable, Sendable {
     /// The names of the members that have not confirmed, including those that are off.
     public let unconfirmed: [String]

@@ -17,10 +17,11 @@ public struct RedirectRules: Sendable {
     /// The lines that are invalid and ignored.
     public let problems: [RuleProblem]
     private let rules: [RedirectRule]
-    /// Indices into `rules`: literal rules by path, pattern rules by their first segment, and rules whose first segment
-    /// is a pattern too.
+    /// The indices into `rules` of the rules with a literal source, keyed by that path.
     private var rulesByPath: [String: [Int]] = [:]
+    /// The indices of the pattern rules whose first path segment is literal, keyed by that segment.
     private var rulesByFirstSegment: [String: [Int]] = [:]
+    /// The indices of all other rules, which are tried for every request.
     private var unindexedRules: [Int] = []
     /// Whether any rule takes precedence over files.
     public let hasForcedRules: Bool
@@ -39,7 +40,8 @@ public struct RedirectRules: Sendable {
         hasProxyRules = rules.contains { $0.proxyOrigin != nil }
         hasForcedRules = rules.contains(where: \.isForced)
         dependsOnMoreThanPath = rules.contains { rule in
-            // Such a target may redirect to itself for one host or query but not for another.
+            // A redirect to the request's own URL is skipped. If a forced rule's target has an origin or a query, that
+            // check depends on the request's host or query.
             let mayLoop = rule.isForced && (rule.target.origin != nil || rule.target.query != nil)
             return mayLoop || rule.sourceOrigin != nil || !rule.parameters.isEmpty || !rule.languages.isEmpty
         }
@@ -54,7 +56,7 @@ public struct RedirectRules: Sendable {
         }
     }
 
-    /// Whether any rule serves content from another URL with status 200.
+    /// Whether any rule has status 200, and so rewrites or proxies a request instead of redirecting it.
     public var hasRewrites: Bool { rules.contains { $0.status == 200 } }
 
     /// Reports the redirects that never apply because a page exists at their source. `isShadowed` decides that from the
@@ -73,7 +75,8 @@ public struct RedirectRules: Sendable {
         }
     }
 
-    /// Reports the rules whose target doesn't exist on this site. `exists` tests a decoded path.
+    /// Reports the rules with a broken target on this site: a Netlify service, an unbound placeholder, or a rewrite to
+    /// a missing page. `exists` returns whether the site has a page at a percent-decoded path.
     public func brokenTargets(_ exists: (String) -> Bool) -> [RuleProblem] {
         rules.compactMap { rule in
             guard rule.target.origin == nil else { return nil }
@@ -95,7 +98,8 @@ public struct RedirectRules: Sendable {
         }
     }
 
-    /// Reports the redirects that loop forever. `exists` tests a decoded path.
+    /// Reports the redirects that lead into a loop, which is assumed after 20 hops. `exists` returns whether the site
+    /// has a page at a percent-decoded path.
     public func redirectLoops(_ exists: (String) -> Bool) -> [RuleProblem] {
         rules.compactMap { rule in
             guard RedirectRule.redirectStatuses.contains(rule.status), rule.sourceOrigin == nil,
@@ -153,7 +157,7 @@ public struct RedirectRules: Sendable {
         return (exact + patterns + unindexedRules).sorted()
     }
 
-    /// Returns the pattern's first path segment if it is entirely literal.
+    /// Returns the first path segment if the pattern starts with a literal `/segment/`: `blog` for `/blog/:slug`.
     private static func firstSegment(of source: PathPattern) -> String? {
         guard case .literal(let text) = source.parts.first else { return nil }
         let rest = text.dropFirst()

@@ -16,6 +16,7 @@ final class AccessLog: ThreadService {
         var isStopping = false
     }
 
+    /// The path of the log file, or "journal" for standard error, which systemd forwards to the journal.
     private let destination: String
     private let formatter: AccessLogFormatter
     private let daemonState: DaemonState
@@ -101,7 +102,9 @@ final class AccessLog: ThreadService {
         return nil
     }
 
-    /// The size in bytes at which the file is rotated. One old file is kept.
+    /// The rotation threshold in bytes. One old file is kept.
+    ///
+    /// The size is read before each write, so the file is rotated one batch after it exceeds the threshold.
     private static let maxFileSize = 32 << 20
 
     private func errorMessage(_ code: Int32) -> String {

@@ -3,7 +3,8 @@ internal import Settings
 internal import Wire
 
 extension MDNSReport {
-    /// Creates the report for an mDNS status. `hostName` reveals a conflict with this machine's own name.
+    /// Creates the report for the mDNS name `name`. On a conflict, `hostName` is compared with `name` to tell whether
+    /// this machine or another device uses the name.
     init(_ name: String, _ status: MDNSStatus, hostName: String = ConfigurationFile.hostName) {
         switch status {
         case .starting: self.init(name: name, state: .starting)

@@ -6,7 +6,7 @@ public enum WallClock {
     /// A lower bound for any valid time, in seconds since 1970: 30 November 2026, before which this program did not
     /// exist.
     static let minValidTime = 1_796_000_000
-    /// A time, in seconds since 1970, that is known to be in the past whatever the clock says.
+    /// A constant (`minValidTime`, not the real build time) for use as a past date when the clock can't be trusted.
     public static let buildDate = Int64(minValidTime)
     /// The directory where systemd-timesyncd records that it has set the clock: systemd-timesyncd.service(8).
     static let timesyncDirectory = "/run/systemd/timesync"
@@ -14,7 +14,9 @@ public enum WallClock {
     /// Loads the system time zone. A zone change takes effect on the next start, daylight saving time immediately.
     public static func loadTimeZone() { tzset() }
 
-    /// Whether the clock has been synchronized and can be trusted.
+    /// Whether the time is at least `minValidTime` and systemd-timesyncd or the kernel reports it as synchronized.
+    ///
+    /// If the kernel can't be queried and timesyncd is not in use, any such time is trusted.
     public static var isSynchronized: Bool {
         isSynchronized(time(nil), kernelStatus: bramble_clock_is_synchronized(), timesyncDirectory: timesyncDirectory)
     }

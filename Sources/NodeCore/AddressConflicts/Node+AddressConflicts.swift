@@ -22,7 +22,8 @@ extension Node {
 
     /// Reports that another host on the link claims a floating address that this node holds (RFC 5227 §2.4).
     ///
-    /// For IPv6 the claim is a neighbour advertisement; RFC 4862 §5.4.4 has no rule for one once the address is in use.
+    /// For IPv6 the claim is a neighbour advertisement. It is handled like an IPv4 claim, because RFC 4862 §5.4.4
+    /// leaves that case open for an address that is already in use.
     public mutating func addressClaimed(_ ip: IPAddress, by macAddress: String, at now: Instant) -> [Action] {
         guard !isStopped, let router = routers.first(where: { $0.contains(ip) }), router.vrrp.state == .active else {
             return []
@@ -76,7 +77,9 @@ extension Node {
         }
     }
 
-    /// Handles a member's conflict report. This node also gives up the address, and probes for the conflict itself.
+    /// Records the conflict that a member reports.
+    ///
+    /// While the conflict is recorded, this node may not hold the address (see `isEligible`) and the daemon probes it.
     mutating func receiveConflictReport(_ payload: [UInt8], at now: Instant, into actions: inout [Action]) {
         guard let report = try? AddressConflictReport(decoding: payload) else {
             return ignored.increment("malformed report of a stranger")

@@ -1,7 +1,7 @@
 internal import Membership
 internal import Wire
 
-/// Tracks this node's keys, selects the sealing key, and decides which members to send the ring.
+/// Tracks this node's key ring, selects the sealing keys, and decides which members need a copy of the ring.
 ///
 /// Every member gossips which keys it has stored. Each node seals group traffic with the newest key that all present
 /// members have, and unicast traffic with the newest key that the recipient has. There is no coordinated switchover, so
@@ -61,13 +61,15 @@ struct KeyRotation: Sendable {
 
     // MARK: - Key selection
 
-    /// The keys to seal a unicast datagram with: one that the recipient is known to have, or all of them for an unknown
-    /// recipient, which is contacted only rarely.
+    /// Returns the keys to seal a unicast datagram with, one copy per key.
+    ///
+    /// A known recipient gets the newest key it is known to have, or else `fallbackKey`. An unknown recipient, which is
+    /// contacted only rarely, gets `broadcastKeys`.
     func keys(for address: SocketAddress, lastSeen: SealedLink.ObservedKey?) -> [ClusterKey] {
         guard ring.entries.count + retiringKeys.count > 1 else { return [ring.newest.key] }
         let peer = peers[address]
         guard peer != nil || lastSeen != nil else { return broadcastKeys }
-        // The last datagram from this address came from a newer session, or another node, than membership knows there.
+        // If the sender at this address has restarted or is another node, the gossiped key hints are out of date.
         let isNewerSession = lastSeen.map { $0.session.isLater(than: peer?.session) } ?? false
         var hints: [UInt32] = []
         if let keys = peer?.keys, !isNewerSession { hints += [keys.newestHint, keys.oldestHint] }
@@ -76,8 +78,8 @@ struct KeyRotation: Sendable {
         return [fallbackKey]
     }
 
-    /// The keys to seal a discovery broadcast with: all of them, so that a returning node can read it. If keys are only
-    /// changed by hand in the configuration files, the newest is enough.
+    /// The keys to seal a discovery broadcast with. After a rotation these are all keys in the ring, so that a node
+    /// that missed the rotation can read it. Before the first rotation, only the newest configured key is used.
     var broadcastKeys: [ClusterKey] { ring.isRotated ? ring.entries.map(\.key) : [ring.newest.key] }
 
     /// Returns the key for the next multicast, alternating between the group key and the others for returning nodes.

@@ -38,7 +38,9 @@ public struct LeaseRecord: Hashable, Sendable {
         return other.sortKey.lexicographicallyPrecedes(sortKey)
     }
 
-    /// Whether both records have the same client, address and server, so that no write to disk is needed.
+    /// Whether both records have the same client identity, leased address and server (IP and MAC address).
+    ///
+    /// A change to any other field, as in a renewal, does not cause a write to disk.
     func hasSameContent(as other: LeaseRecord) -> Bool { sortKey == other.sortKey }
 
     private var sortKey: [UInt8] {
@@ -93,6 +95,7 @@ extension LeaseRecord {
         bytes.map(\.hexadecimal).joined()
     }
 
+    /// Decodes lowercase hexadecimal text; nil if it is malformed.
     private static func bytes(_ text: Substring) -> [UInt8]? {
         let digits = Array(text.utf8)
         guard digits.count.isMultiple(of: 2) else { return nil }
@@ -104,6 +107,7 @@ extension LeaseRecord {
         return bytes
     }
 
+    /// Returns the value of a lowercase hexadecimal ASCII digit; nil for any other byte.
     private static func digit(_ character: UInt8) -> UInt8? {
         switch character {
         case 48...57: character - 48

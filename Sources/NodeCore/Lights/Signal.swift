@@ -7,8 +7,8 @@ public enum Signal: Int, CaseIterable, Comparable, Sendable {
     case identify
     /// Another running machine has this node's ID. It is the first fault because it causes the others.
     case duplicateIdentity
-    /// A member is reachable over TCP but not UDP. Both nodes then lead, and each sees the other as an address
-    /// conflict.
+    /// UDP is blocked: a member is reachable over TCP only. Both nodes then become leader, and each reports an address
+    /// conflict with the other.
     case blocked
     /// A host outside the cluster uses the floating address.
     case addressConflict
@@ -22,13 +22,13 @@ public enum Signal: Int, CaseIterable, Comparable, Sendable {
     case oneWay
     /// The pairing window is open for nodes without a key.
     case pairing
-    /// Serving; pairing found no other node, so this node asks nearby clusters for admission.
+    /// This node serves alone and requests admission to a cluster, because pairing ended without finding another node.
     case asking
     /// Another node uses an unsupported protocol version.
     case otherVersion
     /// No peer is present, and datagrams arrive that this node's keys do not open.
     case otherKey
-    /// An MTU problem: small datagrams reach a member, but large ones do not.
+    /// The path MTU to a member is too small: small datagrams arrive, but large ones do not.
     case narrow
     /// Serving, but a local problem, such as the configuration file or the SD card, needs an operator.
     case attention
@@ -40,11 +40,11 @@ public enum Signal: Int, CaseIterable, Comparable, Sendable {
     case joining
     /// Serving; no other node has ever been seen, so this node is its own leader.
     case alone
-    /// Serving, and holds a floating address; a member is dead, or lacks the newest release.
+    /// Like `leader`, but the cluster is degraded: a peer is dead or lacks the release that this node serves.
     case leaderOfFewer
     /// Serving, and holds a floating address.
     case leader
-    /// Serving, a member, and ready to take over; another member is dead, or lacks the newest release.
+    /// Like `member`, but the cluster is degraded: a peer is dead or lacks the release that this node serves.
     case memberOfFewer
     /// Serving, a member, and ready to take over.
     case member
@@ -56,7 +56,7 @@ public enum Signal: Int, CaseIterable, Comparable, Sendable {
     public static func first(where applies: (Signal) -> Bool) -> Signal { allCases.first(where: applies) ?? .starting }
 }
 
-/// One value for each of the three lights in the default wiring.
+/// A value, such as a blink pattern, for each of the three status LEDs in the default wiring.
 public struct Lamps<Value: Hashable & Sendable>: Hashable, Sendable {
     /// The light for this node's state.
     public var green: Value

@@ -11,9 +11,10 @@ extension Pairing {
         public private(set) var name: String
         /// The group that the node claims to be in.
         public internal(set) var group: UInt64
-        /// Whether the node joins other groups automatically.
+        /// Whether the node's pairing window is open, so that its group can merge with another without `bramble admit`.
         public private(set) var isOpen: Bool
-        /// Whether the node's group is already a cluster.
+        /// Whether the node's group counts as an existing cluster: open groups join it, but it joins none
+        /// automatically.
         public private(set) var isEstablished: Bool
         /// Whether the node accepts an admission offer.
         public private(set) var requestsAdmission: Bool
@@ -54,7 +55,7 @@ public enum PairingEvent: Hashable, Sendable {
     case joinedGroup(UInt64)
     /// The pairing window has closed. `isAlone` is true if no other node was found.
     case closed(isAlone: Bool)
-    /// The pairing window has reopened.
+    /// The pairing window has been reopened, so nodes without a key can join again.
     case opened
     /// A node requests admission.
     case admissionRequested(Pairing.Candidate)

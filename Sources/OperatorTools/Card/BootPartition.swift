@@ -4,7 +4,7 @@ internal import Settings
 
 /// Access to the files on a card's boot partition (the first, FAT one), mounted or not.
 protocol BootPartition {
-    /// The path, as shown in messages.
+    /// The path of the image, device or mount point. Messages use it as the partition's name.
     var name: String { get }
     /// Whether this is an image, a device or a mount point.
     var kind: CardReport.Kind { get }
@@ -14,7 +14,7 @@ protocol BootPartition {
     ///
     /// If a file doesn't fit or can't be written, this throws and changes nothing. A later error lists the files that
     /// were already replaced.
-    /// - Returns: whether access was newly restricted to the owner, because one of the files is a secret.
+    /// - Returns: Whether this call removed an image file's group and world permissions to protect a secret in `files`.
     func write(_ files: [CardFile], removing names: [String]) throws(FileEditError) -> Bool
 }
 

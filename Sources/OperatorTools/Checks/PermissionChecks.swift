@@ -58,6 +58,9 @@ enum PermissionChecks {
                 + "more, so that the other nodes don't take a busy moment for a failure.")
     }
 
+    /// Returns the finding for a capability that this process lacks.
+    ///
+    /// The finding is only a warning if the daemon is running, because the daemon has its own capabilities.
     private static func missingCapability(
         _ subject: String, _ found: String, isDaemonRunning: Bool, unaffected: String, capability: String
     ) -> Finding {

@@ -6,10 +6,15 @@ internal import Wire
 struct PersistedSiteState: Hashable, Sendable {
     /// The fingerprint of the cluster's newest key.
     var keyFingerprint: UInt64 = 0
+    /// The cluster in which `records` originated.
     var lineage = Lineage.none
+    /// The edition that this node serves; nil until the first publish.
     var served: Edition?
+    /// The release to serve next. It remains the target after it is activated.
     var target: PublishedRelease?
+    /// The unreplicated site that this node serves as long as nothing has been published.
     var localSite: LocalSite?
+    /// The release that the site folder held when it was last read or published; the baseline for detecting edits.
     var folderRelease: ReleaseID?
     var records = SharedRecords()
 
@@ -33,8 +38,9 @@ struct PersistedSiteState: Hashable, Sendable {
 
     init() {}
 
-    /// Decodes the file; nil if it is corrupt. The state then comes from peers, and a lone node keeps serving its last
-    /// release.
+    /// Decodes the file contents; nil if they are corrupt.
+    ///
+    /// A node without this state gets it from its peers later; a lone node keeps serving its last release.
     init?(decoding file: [UInt8]) {
         guard file.count > Self.fileHeader.count + 8, file.starts(with: Self.fileHeader) else { return nil }
         var sum = ByteReader(file.suffix(8))

@@ -2,8 +2,9 @@ internal import ClusterState
 public import Releases
 public import Wire
 
-/// Hosted sites: a host name can have its own release list besides the main site's, and serves that list's highest
-/// number.
+/// Replication of hosted sites, which are served for one host name instead of the main site.
+///
+/// Each hosted site has its own release list. The release with the highest number is the current one.
 ///
 /// A new release is first listed without a number, so that all nodes fetch it. Once they have it, the publishing node
 /// assigns the next number, and that record makes every node activate it. After a partition the higher number wins, as
@@ -42,7 +43,8 @@ extension SiteReplication {
         }
     }
 
-    /// Returns the action that deletes the releases that were listed `before` and no longer are.
+    /// Removes the releases that were listed `before` and no longer are from `storedReleases`, and returns the action
+    /// that deletes them from disk.
     mutating func deleteUnlisted(_ before: Set<ReleaseID>) -> [Action] {
         let gone = before.subtracting(listedIDs)
         storedReleases.subtract(gone)
@@ -89,8 +91,8 @@ extension SiteReplication {
         let (before, list) = (listedIDs, releaseList(of: host))
         guard !list.releases.isEmpty else { return nil }
         rollouts[host] = nil
-        // Unnumbered releases get a tombstone each. Numbered ones share a range tombstone, as an offline node may have
-        // more.
+        // Each unnumbered release gets its own tombstone. One range tombstone covers all numbers up to the highest,
+        // including releases that only an offline node still lists.
         for release in list.releases where release.edition.number == 0 {
             replica.set(ReleaseList.recordName(of: release), to: nil)
         }
@@ -102,7 +104,9 @@ extension SiteReplication {
 
     // MARK: - Reconciliation
 
-    /// Makes each pending release current once every peer has it or has timed out.
+    /// Makes each pending release current once this node and its peers have it.
+    ///
+    /// Dead and incompatible peers are skipped, as are peers that time out or, except for the leader, lack disk space.
     mutating func completeRollouts(at now: Instant, into actions: inout [Action]) {
         refreshLists()
         for (host, rollout) in rollouts.sorted(by: { $0.key < $1.key }) {
@@ -133,13 +137,15 @@ extension SiteReplication {
         guard peer.member.isAlive else { return true }
         guard let status = peer.status else { return peer.firstSeen.advanced(by: Self.rolloutStatusTimeout) <= now }
         guard replica.isCompatible(with: status.records.lineage) else { return true }
-        // Always wait for the leader: clients connect to it, and would get nothing.
+        // The transfer timeout and a full disk don't end the wait for the leader, because clients connect to it.
         if status.holds(id) || node == leader { return status.holds(id) }
         let timeout = Self.baseRolloutTimeout + rollout.release.maxTransferDuration
         return status.lacksSpace(for: id) || rollout.startedAt.advanced(by: timeout) <= now
     }
 
-    /// Sends the daemon the set of hosted sites if it has changed.
+    /// Chooses the release to serve for each hosted site, and emits `serveHosts` if the result has changed.
+    ///
+    /// The choice is the highest-numbered release that is on this node's disk or already being served.
     mutating func updateHostedSites(into actions: inout [Action]) {
         refreshLists()
         let statuses = compatiblePeers.map(\.status)

@@ -9,7 +9,7 @@ public struct SiteReport: Hashable, Sendable {
         public let node: NodeID
         /// The edition that the node serves; nil until the first publish.
         public let served: Edition?
-        /// Whether the node has the complete target.
+        /// Whether the node serves the target release or could activate it at once; true if there is no target.
         public let isReady: Bool
         /// How many bytes the node still lacks, if known.
         public let missingBytes: UInt64?
@@ -19,10 +19,10 @@ public struct SiteReport: Hashable, Sendable {
         public var supportsHostedSites: Bool { status.supportsHostedSites }
         private let status: ReplicaStatus
 
-        /// Whether the node has all files of a listed release.
+        /// Whether the node has all files of a release from the release list of the main site or of a hosted site.
         public func holds(_ release: ReleaseID) -> Bool { status.holds(release) }
 
-        /// Whether the node has no disk space for a listed release besides the newer ones.
+        /// Whether the node reports that it could not fetch this release for lack of disk space.
         public func lacksSpace(for release: ReleaseID) -> Bool { status.lacksSpace(for: release) }
 
         init(_ node: NodeID, _ status: ReplicaStatus, target: PublishedRelease?) {
@@ -53,7 +53,7 @@ public struct SiteReport: Hashable, Sendable {
     /// The release lists of the hosted sites, sorted by host name.
     public let hosts: [ReleaseList]
 
-    /// The listed releases of all sites.
+    /// The releases in the release lists of the main site and of all hosted sites.
     public var allReleases: [PublishedRelease] { releases + hosts.flatMap(\.releases) }
 
     /// The releases of a host's site, the current one first; nil stands for the main site.
@@ -61,7 +61,7 @@ public struct SiteReport: Hashable, Sendable {
         host == nil ? releases : hosts.first { $0.site == host }?.releases ?? []
     }
 
-    /// The cluster's current edition as far as this node knows, even if this node is behind.
+    /// The edition that the cluster serves, as far as this node knows: `served`, or the target if this node is behind.
     public var current: Edition? { isBehind ? target?.edition ?? served : served }
     /// Whether another release is about to replace the served one.
     public var isChanging: Bool { !isBehind && target != nil && target?.edition != served }

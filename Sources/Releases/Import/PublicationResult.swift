@@ -14,7 +14,7 @@ public struct PublicationResult: Sendable, Equatable {
     public var warnings: [ImportWarning]
     /// The number of files that had to be read; the rest were unchanged since the last import.
     public var filesRead: Int
-    /// The amount of data removed with old releases.
+    /// The old releases and objects that garbage collection deleted. For files removed from the site, see `changes`.
     public var removed: GarbageCollectionStats
 
     /// Whether the active release changed.

@@ -12,8 +12,10 @@ struct SkipTracker {
 
     mutating func add(_ others: SkipSummary) { skippedFiles.add(others) }
 
-    /// Skips the file that caused `error`. Rethrows if the error is not specific to the file, or if the active release
-    /// serves the path, so that this release stays active.
+    /// Records the file that caused `error` as skipped, and returns the record.
+    ///
+    /// Rethrows if the error is not specific to the file. Also rethrows if the active release serves the path: the
+    /// import then fails, and the page stays online.
     mutating func skipOrRethrow(_ error: ImportError, at path: String) throws(ImportError) -> SkippedFile {
         let reason: SkippedFile.Reason
         switch error {

@@ -1,7 +1,7 @@
 /// Edits individual settings in the text of a `bramble.toml` and preserves everything else.
 ///
-/// Each edit adds or removes lines at the setting's likely position, then parses the result to verify it. Syntax that
-/// the editor can't handle causes an error and is never corrupted.
+/// An edit of an existing table builds candidate texts and keeps the first that parses to the expected settings. If
+/// none does, the edit throws and `text` is unchanged.
 public struct SettingEditor {
     /// The text with all edits so far.
     public private(set) var text: String
@@ -90,6 +90,7 @@ public struct SettingEditor {
         document.locator.line(of: "\(table).\(key)").map { ":\($0)" } ?? ""
     }
 
+    /// Returns the settings in the top-level table named `table`; nil if it is missing or is not a table.
     private static func values(_ table: String, in root: [String: TOMLNode]) -> [String: TOMLNode]? {
         if case .table(let values)? = root[table] { values } else { nil }
     }
@@ -98,7 +99,7 @@ public struct SettingEditor {
 /// Candidate edits. These work on bytes because Swift treats CR LF as a single `Character`.
 extension SettingEditor {
     private static let newline = UInt8(ascii: "\n")
-    /// The maximum number of lines that a multi-line value may span.
+    /// The maximum number of lines after a setting's first line that are tried as part of its multi-line value.
     private static let maxValueLines = 64
 
     private static func appending(_ table: String, _ setting: String, to text: String) -> String {

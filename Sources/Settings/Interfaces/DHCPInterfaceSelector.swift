@@ -13,7 +13,8 @@ public enum DHCPInterfaceSelector {
         return eligible.min { ($0.medium, $0.index) < ($1.medium, $1.index) }
     }
 
-    /// Returns the interface's IPv4 addresses that have a subnet, excluding self-assigned ones (169.254.0.0/16).
+    /// Returns the interface's own IPv4 addresses (`number`, with host bits) and their prefix lengths. Host addresses
+    /// (/32) and link-local addresses (169.254.0.0/16) are left out.
     public static func networks(of interface: Interface) -> [(number: UInt32, prefix: UInt8)] {
         interface.addresses.compactMap { address in
             guard case .v4(let number) = address.ip, !address.isHostAddress, number >> 16 != 0xA9FE else { return nil }

@@ -18,7 +18,8 @@ final class EventLoopCounters: Sendable {
     /// The responses to clients by status code.
     let statuses = StatusCounters()
 
-    /// Counts a response of `bytes` bytes. `isThisNode` marks the node's own requests.
+    /// Counts a response of `bytes` bytes. Responses to the node itself (`isThisNode`) are left out of `statuses`, but
+    /// count in the class and byte totals.
     func countResponse(_ status: UInt16, bytes: Int, over httpProtocol: HTTPProtocolLabel, isThisNode: Bool) {
         if !isThisNode { statuses.count(status, over: httpProtocol) }
         self.bytes.add(UInt64(bytes), ordering: .relaxed)
@@ -31,8 +32,11 @@ final class EventLoopCounters: Sendable {
         }
     }
 
+    /// Increments the number of open client connections.
     func countOpened() { open.add(1, ordering: .relaxed) }
+    /// Decrements the number of open client connections.
     func countClosed() { open.subtract(1, ordering: .relaxed) }
+    /// Sets the number of connections with a request or response in progress.
     func setInFlight(_ count: Int) { inFlight.store(count, ordering: .relaxed) }
     func countRefused() { refused.add(1, ordering: .relaxed) }
     func countTimeout() { timedOut.add(1, ordering: .relaxed) }
@@ -47,6 +51,7 @@ final class EventLoopCounters: Sendable {
     }
     var sentBytes: UInt64 { bytes.load(ordering: .relaxed) }
     var openConnections: Int { open.load(ordering: .relaxed) }
+    /// The number of connections with a request or response in progress. An HTTP/2 connection counts once.
     var requestsInFlight: Int { inFlight.load(ordering: .relaxed) }
     var refusedConnections: UInt64 { refused.load(ordering: .relaxed) }
     var timeouts: UInt64 { timedOut.load(ordering: .relaxed) }
@@ -58,6 +63,7 @@ struct ServerCounters: Sendable {
 
     var requests: UInt64 { loops.reduce(0) { $0 + $1.responsesByClass.reduce(0, +) } }
     var openConnections: Int { loops.reduce(0) { $0 + $1.openConnections } }
+    /// The number of connections with a request or response in progress. An HTTP/2 connection counts once.
     var requestsInFlight: Int { loops.reduce(0) { $0 + $1.requestsInFlight } }
     var refusedConnections: UInt64 { loops.reduce(0) { $0 + $1.refusedConnections } }
 

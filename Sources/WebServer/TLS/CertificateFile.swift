@@ -5,7 +5,7 @@ internal import NIOSSL
 struct CertificateFile {
     private(set) var certificates: [NIOSSLCertificate] = []
     private(set) var key: NIOSSLPrivateKey?
-    /// A user-facing description of any content that can't be used.
+    /// A user-facing reason why part of the file can't be used; the last one if there are several, and nil if none.
     private(set) var problem: String?
     /// Whether a certificate in the file can't be parsed, which would leave the chain incomplete.
     private(set) var hasDamagedCertificate = false

@@ -1,6 +1,6 @@
 /// Why a cluster key could not be parsed, or a key list is empty. Each description says how to fix the problem.
 public enum KeyError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The text neither begins with `bramble-key-` nor is 64 hexadecimal digits.
+    /// The text is in neither key format: it has no `bramble-key-` prefix, and it is not 64 hexadecimal digits.
     case missingPrefix
     /// The number of characters after the prefix is wrong: the key is truncated or has extra text attached.
     case wrongLength(found: Int, expected: Int)

@@ -1,7 +1,9 @@
 import ArgumentParser
 import Settings
 
-/// A hidden command for the hook of the git repository that users push to (`/usr/lib/bramble/publish-push`).
+/// The hidden `git-settings` command, which prints the git settings for the hook `/usr/lib/bramble/publish-push`.
+///
+/// The output is three lines: the branch, the folder, and the word `build` (empty if no build command is set).
 struct GitSettings: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "git-settings", abstract: "Print the settings for sites that are pushed with git.",

@@ -12,7 +12,7 @@ final class NetworkState {
     private let logger: Logger
     let selector: InterfaceSelector
     private(set) var interfaces: [Interface] = []
-    /// The interfaces with a virtual router's MAC address; nil unless they are configured.
+    /// The state of the macvlan interfaces that carry the virtual routers' MAC addresses; nil if virtual MACs are off.
     private(set) var virtualMACs: VirtualMACInterfaces.State?
     /// Whether the first listing has finished or failed. Until then, an empty list means nothing.
     private(set) var isInitialized = false
@@ -75,6 +75,7 @@ final class NetworkState {
         if isNew { driver.perform(driver.node.addressesChanged(at: now)) }
     }
 
+    /// Returns the error message for a floating address that is outside all of this node's subnets.
     func outsideNetworkMessage(_ ip: IPAddress) -> String {
         let networks = interfaces.filter { !$0.isLoopback }.flatMap { interface in
             interface.addresses.filter { !$0.isHostAddress }.map { "\(interface.name) \($0.ip)/\($0.prefix)" }

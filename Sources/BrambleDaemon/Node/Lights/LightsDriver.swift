@@ -21,7 +21,7 @@ struct LightsDriver {
     private var nextClockCheck: Instant?
     /// The quiet hours status last published to `DaemonState`.
     private var publishedQuietHours: (standing: QuietHours.Status, hours: QuietHours?) = (.lit, nil)
-    /// The wall clock is polled, because it may be set at any moment.
+    /// How often to read the wall clock for quiet hours. Polling is needed because the clock may be set at any moment.
     private static let clockCheckInterval = Duration.seconds(1)
 
     init(configuration: Configuration.Lights, triggerFile: String, daemonState: DaemonState, logger: Logger) {
@@ -50,7 +50,8 @@ struct LightsDriver {
     /// Whether there is a working light output.
     var isAvailable: Bool { writer?.isAvailable ?? false }
 
-    /// When the lights change next; nil without a working output.
+    /// When `update(at:)` is next due, to change the lights or read the wall clock; nil if neither is scheduled or no
+    /// output works.
     var nextDeadline: Instant? {
         isAvailable ? [controller.nextDeadline, nextClockCheck].compactMap { $0 }.min() : nil
     }

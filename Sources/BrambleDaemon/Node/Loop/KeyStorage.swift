@@ -35,7 +35,10 @@ final class KeyStorage {
         conflicts.updateNonces()
     }
 
-    /// Applies the keys from a reloaded configuration file.
+    /// Applies the keys from a reloaded configuration file to the node's key ring.
+    ///
+    /// If the ring has been rotated and knows none of these keys, the node has been moved to another cluster: the keys
+    /// replace the ring, the stored ring is set aside, and a warning is logged.
     func applyConfiguredKeys(_ sealingKeys: SealingKeys, at now: Instant) {
         let (ring, keyStatus) = driver.node.keyRing.applying(file: sealingKeys)
         daemonState.update { daemonState in

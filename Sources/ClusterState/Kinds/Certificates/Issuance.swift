@@ -29,7 +29,8 @@ public struct Issuance: Hashable, Sendable {
         public var tokens: [String]
         /// The account key's thumbprint, which follows the token and a dot in each key authorization.
         public var thumbprint: String
-        /// The ordered names: all of `spec`, or those that did not just fail.
+        /// The domain names in this order: all of `spec`, or on a retry only those that did not fail in the last
+        /// attempt.
         public var names: [String]
 
         /// Creates an order. `names` defaults to all names of `spec`.
@@ -96,7 +97,10 @@ public struct Issuance: Hashable, Sendable {
         history.flatMap { $0.spec == spec ? $0 : nil } ?? IssuanceHistory(spec: spec)
     }
 
-    /// Whether concurrent writes by two nodes left unused parts of a certificate or an order.
+    /// Whether the order or a certificate has leftover records that its current value doesn't use.
+    ///
+    /// These values are split across several records. Concurrent writes by two nodes can leave parts of the losing
+    /// value.
     public var hasOrphanedParts: Bool {
         [RecordKey.acmeOrder.name, RecordKey.acmeCertificate.name, RecordKey.acmePreviousCertificate.name]
             .contains(where: records.hasOrphanedParts)

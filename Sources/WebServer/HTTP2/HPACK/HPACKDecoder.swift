@@ -11,7 +11,9 @@ struct HPACKDecoder {
     private let maxListSize: Int
     /// The dynamic table, the newest entry last.
     private var table: [HPACKField] = []
+    /// The size of `table` in bytes: each entry's name and value, plus 32 per entry (§4.1).
     private var tableSize = 0
+    /// The limit on `tableSize` in bytes, as set by the peer's last dynamic table size update (§6.3).
     private var tableCapacity = maxTableSize
 
     init(maxListSize: Int) { self.maxListSize = maxListSize }
