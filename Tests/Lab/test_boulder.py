@@ -104,11 +104,22 @@ def test_a_name_that_fails_at_a_renewal_keeps_its_old_certificate(single):
     start(single, issuer, [GOOD, BAD], pebble.DIRECTORY)
     first = single.wait_until(lambda: issuer.certificate(FLOATING, GOOD), "there is one")
     issuer.lead(BAD, ADDRESS)
-    single.wait_until(lambda: report(node)["names"] == [GOOD], "it is renewed without the name", timeout=120)
-    single.wait_until(lambda: issuer.certificate(FLOATING, GOOD) not in (None, first), "the new one is shown")
+    with_both = {first}
+
+    def renewed() -> bool:
+        # Even with PEBBLE_AUTHZREUSE=0, Pebble reuses one authorization in a hundred. That renewal keeps both names.
+        time.sleep(1)
+        serial = issuer.certificate(FLOATING, BAD)
+        is_renewed = report(node)["names"] == [GOOD]
+        if serial and not is_renewed:
+            with_both.add(serial)
+        return is_renewed
+
+    single.wait_until(renewed, "it is renewed without the name", timeout=240)
+    single.wait_until(lambda: issuer.certificate(FLOATING, GOOD) not in {None, *with_both}, "the new one is shown")
     wait_told(single, node, f"The certificate for {BAD} ")
     shown = issuer.certificate(FLOATING, BAD)
-    assert shown == first or "has expired" in single.wait_until(lambda: warnings(node), "or it has expired by now")
+    assert shown in with_both or "has expired" in single.wait_until(lambda: warnings(node), "or it has expired by now")
 
 
 def test_an_issuer_that_needs_an_account_gets_it(single):
