@@ -15,7 +15,10 @@ public struct ExpiringStates<Key: Hashable & Sendable, Value: Sendable>: Sendabl
     public var all: [(value: Value, receivedAt: Instant)] { Array(reports.values) }
 
     /// When the oldest report expires; nil if there is none.
-    public var nextExpiry: Instant? { reports.values.lazy.map(\.receivedAt).min()?.advanced(by: lifetime) }
+    public var nextExpiry: Instant? {
+        // Called for every datagram. A key path on a generic tuple would be instantiated on each call.
+        reports.values.min { $0.receivedAt < $1.receivedAt }?.receivedAt.advanced(by: lifetime)
+    }
 
     /// Stores a report, or renews it.
     public mutating func update(_ value: Value, for key: Key, at now: Instant) { reports[key] = (value, now) }
@@ -27,7 +30,7 @@ public struct ExpiringStates<Key: Hashable & Sendable, Value: Sendable>: Sendabl
     /// Removes the expired reports, and returns their keys in no particular order.
     @discardableResult
     public mutating func removeExpired(at now: Instant) -> [Key] {
-        let expired = reports.filter { $0.value.receivedAt.advanced(by: lifetime) <= now }.map(\.key)
+        let expired = reports.filter { $0.value.receivedAt.advanced(by: lifetime) <= now }.map { $0.key }
         for key in expired { reports[key] = nil }
         return expired
     }
