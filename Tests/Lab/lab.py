@@ -59,6 +59,9 @@ _usual_key = functools.cache(new_key)
 class Lab:
     """A switch, nodes and a client. Use it in a `with` statement, or call `close`."""
 
+    # Seconds between two checks in `wait_until`.
+    poll_interval: float = 0.05
+
     node_type: type[Node] = Node
 
     def __init__(self, nodes: int = 3, configuration: dict | None = None, site: str | None = None):
@@ -208,7 +211,7 @@ class Lab:
                 last = error
             if time.monotonic() > end:
                 raise AssertionError(f"never came true in {timeout:g} s: {what}\n(last: {last})\n{self.describe()}")
-            time.sleep(0.05)
+            time.sleep(self.poll_interval)
 
     def stays_true(self, predicate: Callable[[], bool], what: str, seconds: float) -> None:
         """Fails if the answer is ever false in so many seconds."""

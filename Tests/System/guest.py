@@ -3,8 +3,10 @@
 Each has a copy of the image as its card.
 """
 
+import functools
 import json
 import os
+import platform
 import re
 import shutil
 import socket
@@ -14,7 +16,7 @@ import time
 import shell
 from lab import Lab
 from namespace import ip
-from node import NoAnswer, Status
+from node import PROJECT, NoAnswer, Status
 
 # What QEMU's machines want of a card: a power of two.
 CARD_SIZE = 2 << 30
@@ -29,6 +31,18 @@ LEVELS = 0x0903_03FC
 INTERVAL = 'interval = "500ms"'
 # And on a busy machine it takes minutes to start what a Pi starts in a second: seconds until its systemd gives a service up.
 PATIENCE = "systemd.default_timeout_start_sec=900"
+# Address randomization and page table isolation defeat QEMU's caches. No test depends on them.
+FAST_EMULATION = "mitigations=off kpti=0 nokaslr norandmaps"
+
+
+@functools.cache
+def emulator() -> str:
+    """The QEMU to run. Debian 12's is slower and can't boot a Pi's card, so a PC gets Debian 13's (Tests/System/emulator)."""
+    if platform.machine() != "x86_64":
+        return "qemu-system-aarch64"
+    folder = os.path.join(PROJECT, ".build", "system", "emulator")
+    subprocess.run([os.path.join(os.path.dirname(__file__), "emulator"), folder], check=True)
+    return f"{folder}/qemu"
 
 
 class Image:
@@ -95,9 +109,10 @@ class Guest:
 
     def command(self, memory: int) -> list[str]:
         """What plays this computer."""
-        return ["qemu-system-aarch64", "-M", "virt", "-cpu", "cortex-a72", "-smp", self.lab.processors, "-m", str(memory),
+        return [emulator(), "-M", "virt", "-cpu", "cortex-a72", "-smp", self.lab.processors, "-m", str(memory),
                 "-dtb", self.lab.tree, "-kernel", self.image.kernel, "-initrd", self.image.initramfs,
-                "-append", f"{self.image.command_line} {PATIENCE} console=ttyAMA0 {shell.command_line('/dev/virtio-ports/' + SHELL)}",
+                "-append", f"{self.image.command_line} {PATIENCE} {FAST_EMULATION} console=ttyAMA0 "
+                + shell.command_line("/dev/virtio-ports/" + SHELL),
                 "-drive", f"if=none,id=card,{self.drive}", "-device", "virtio-blk-pci,drive=card",
                 *self.wire(), "-device", f"virtio-net-pci,netdev=wire,mac={self.mac},romfile=",
                 "-device", "virtio-serial-pci", *self.socket(), "-device", f"virtserialport,chardev=shell,name={SHELL}",
@@ -138,7 +153,8 @@ class Guest:
     def boot(self, timeout: float = 600) -> None:
         """Waits until it has booted, as far as systemd has anything to do."""
         self.lab.wait_until(self.shell.is_there, f"{self.port} has a shell", timeout)
-        self.lab.wait_until(lambda: self.run("systemctl is-system-running") in ("running", "degraded"), f"{self.port} has booted", timeout)
+        self.lab.wait_until(lambda: self.run("systemctl is-system-running --wait", timeout) in ("running", "degraded"),
+                            f"{self.port} has booted", timeout)
 
     def kill(self) -> None:
         """Takes its power away."""
@@ -208,6 +224,8 @@ class Bench(Lab):
 
     guest_type = Guest
     image_type = Image
+    # Each check starts a process in the guest. Under emulation, a tight loop takes most of its CPU time.
+    poll_interval = 2
 
     def __init__(self, guests: int, path: str):
         super().__init__(0)
@@ -220,7 +238,7 @@ class Bench(Lab):
     def _tree(self) -> str:
         """The device tree of QEMU's `virt`, in which three lines of its chip have the names that the overlay gives to a Pi's."""
         path = os.path.join(self.directory, "tree.dtb")
-        subprocess.run(["qemu-system-aarch64", "-M", f"virt,dumpdtb={path}", "-cpu", "cortex-a72", "-smp", self.processors,
+        subprocess.run([emulator(), "-M", f"virt,dumpdtb={path}", "-cpu", "cortex-a72", "-smp", self.processors,
                         "-nodefaults", "-display", "none"], check=True,
                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         names = [f"bramble-{name}" for name in LINES]

@@ -8,11 +8,8 @@ import os
 import subprocess
 
 import shell
-from guest import Bench, Guest, PATIENCE
-from node import PROJECT
+from guest import FAST_EMULATION, PATIENCE, Bench, Guest, emulator
 
-# A newer QEMU than this system's: Tests/System/emulator.
-EMULATOR = os.path.join(PROJECT, ".build", "system", "emulator")
 SERIAL_NUMBER = "00000000a1b2c3d4"
 
 
@@ -25,9 +22,9 @@ class Pi(Guest):
 
     def command(self, memory: int) -> list[str]:
         # The watchdog that QEMU plays resets as soon as it is opened.
-        words = f"{self.image.command_line} console=ttyS1,115200 systemd.watchdog_sec=0 loglevel=1 {PATIENCE} " \
+        words = f"{self.image.command_line} console=ttyS1,115200 systemd.watchdog_sec=0 loglevel=1 {PATIENCE} {FAST_EMULATION} " \
             + shell.command_line("/dev/ttyS1", "stty -F /dev/ttyS1 raw -echo;") + " systemd.mask=serial-getty@ttyS1.service"
-        return [f"{EMULATOR}/qemu", "-M", "raspi3b", "-m", "1G", "-dtb", self.tree(), "-kernel", self.image.kernel,
+        return [emulator(), "-M", "raspi3b", "-m", "1G", "-dtb", self.tree(), "-kernel", self.image.kernel,
                 "-initrd", self.image.initramfs, "-append", words, "-drive", f"if=sd,file={self.card},format=raw",
                 *self.wire(), "-device", f"usb-net,netdev=wire,mac={self.mac}",
                 *self.socket(), "-serial", "null", "-serial", "chardev:shell"]
@@ -46,7 +43,3 @@ class Desk(Bench):
     """A lab whose nodes are Pis."""
 
     guest_type = Pi
-
-    def __init__(self, guests: int, path: str):
-        subprocess.run([os.path.join(os.path.dirname(__file__), "emulator"), EMULATOR], check=True)
-        super().__init__(guests, path)
