@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import errno
 import socket
 import subprocess
 import sys
@@ -131,17 +132,36 @@ def test_connections_stay_open_when_the_address_moves(lab):
                 assert wire.recv(100) == b"again"
 
 
-def test_who_is_connected_to_a_dead_node_hears_that_the_service_has_moved(lab):
+def assert_reset(lab, wire: socket.socket, place: str) -> None:
+    """Sends something, and waits for the reset.
+
+    A connection that was opened on the leader has the floating address as its source. If that node stops leading, which
+    a stall of a third of a second is enough for, its kernel can't send, so no reset comes (docs/databases.md).
+    """
+    def has_lost_its_source() -> bool:
+        return wire.getsockname()[0] == FLOATING and place not in [node.namespace for node in lab.holders()]
+
+    wire.sendall(b"anybody there?")
+    lab.wait_until(
+        lambda: wire.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == errno.ECONNRESET or has_lost_its_source(),
+        f"the connection from {place} is reset",
+    )
+
+
+@pytest.mark.parametrize("leader_stalls", [False, True])
+def test_who_is_connected_to_a_dead_node_hears_that_the_service_has_moved(lab, leader_stalls):
     leader = started(lab)
     home, heir = lab.backups(leader)
     places = [lab.client, leader.namespace, heir.namespace]
     with program(home, home.address), connected(lab, places, home) as wires:
         lab.blackhole(home)
+        if leader_stalls:
+            leader.hang()
+            lab.wait_until(lambda: heir in lab.holders(), "the heir takes the address")
+            leader.resume()
         with program(heir, heir.address):
-            for wire in wires:
-                wire.sendall(b"anybody there?")
-                with pytest.raises(ConnectionResetError):
-                    wire.recv(100)
+            for wire, place in zip(wires, places):
+                assert_reset(lab, wire, place)
 
 
 def test_a_container_on_the_leader_gets_to_the_service(lab):
