@@ -27,6 +27,10 @@ PLAIN = {"X-Forwarded-Prefix": "/outer", "CF-Connecting-IP": "203.0.113.7", "X-F
 PLAIN |= {"True-Client-IP": "203.0.113.7"}
 IDENTITY = {"X-Forwarded-User": "ann", "X-Forwarded-Email": "ann@example.org", "Remote-User": "ann"}
 IDENTITY |= {"X-Auth-Request-Groups": "admins", "X-Forwarded-Preferred-Username": "ann", "X-WEBAUTH-USER": "ann"}
+IDENTITY |= {"Tailscale-User": "ann", "Tailscale-Login": "ann", "X-Pomerium-Authenticated-User-Email": "ann"}
+GENERIC = {"X-User": "ann", "X-Email": "ann@example.org", "X-Groups": "admins"}
+UNDERSCORED = {"X_User": "root"}
+API_CREDENTIALS = {"X-User-Id": "7", "X-User-Email": "ann@example.org", "X-Auth-Token": "abc"}
 
 
 @contextlib.contextmanager
@@ -71,6 +75,22 @@ def test_headers_pass_only_from_proxies_that_may_set_them(setting, passing):
         )
         assert {name: got[name.lower()] for name in PLAIN | IDENTITY if name.lower() in got} == passing
         assert "root" not in json.dumps(got)
+
+
+@pytest.mark.parametrize(
+    ("http", "passing"),
+    [
+        ({"trusted_proxies": []}, GENERIC | UNDERSCORED),
+        ({"sign_in_proxies": ["10.77.0.201"]}, {}),
+        ({"sign_in_proxies": ["10.77.0.201"], "trusted_proxies": [CLIENT]}, {}),
+        ({"sign_in_proxies": [CLIENT]}, GENERIC),
+    ],
+)
+def test_generic_identity_headers_are_reserved_once_there_is_a_sign_in_proxy(http, passing):
+    with Lab(1, {"http": http}) as lab, running(lab):
+        sent = GENERIC | UNDERSCORED | API_CREDENTIALS
+        got = seen(lab, sent)
+        assert {name: got[name.lower()] for name in sent if name.lower() in got} == passing | API_CREDENTIALS
 
 
 def test_django_accepts_the_health_check(single):

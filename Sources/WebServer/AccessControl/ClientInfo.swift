@@ -25,6 +25,8 @@ public struct ClientInfo: Hashable, Sendable {
     var forwardedHost: String?
     /// How far the connection's remote end is trusted as a proxy.
     var proxyTrust = ProxyTrust.none
+    /// Whether any sign-in proxy is configured, whether or not this request came through one.
+    var hasSignInProxies = false
     /// The `Host` of a status request over plain HTTP, without its port; nil if DNS rebinding is ruled out.
     public var unverifiedHost: String?
 

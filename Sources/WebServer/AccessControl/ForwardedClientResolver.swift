@@ -14,6 +14,7 @@ struct ForwardedClientResolver {
     /// The client of one request, given the remote end of its connection.
     func resolve(_ head: RequestHead, in bytes: Span<UInt8>, over connection: ClientInfo) -> ClientInfo {
         var client = connection
+        client.hasSignInProxies = !signIn.isEmpty
         if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
         guard let proxy = connection.address, isTrusted(proxy) else { return client }
         client.proxyTrust = signIn.contains { $0.contains(proxy) } ? .signIn : .trusted

@@ -6,6 +6,9 @@ enum ProxyHeader {
     case rewritten
     /// Forwarded only from a peer with at least this trust level.
     case allowed(from: ProxyTrust)
+    /// Names a user behind a sign-in proxy, but is also sent by API clients. Treated as an identity header only if a
+    /// sign-in proxy is configured.
+    case genericIdentity(isUnderscoreVariant: Bool)
     /// Repeats the client's address. Tunnel services pass it on unchecked, so it is forwarded only if it is correct.
     case clientAddress
     /// A proxy header spelled with `_` for `-`. Dropped: CGI-style servers treat both alike, and proxies don't filter
@@ -21,7 +24,13 @@ enum ProxyHeader {
     private static let identityPrefixes: [String] = [
         "remote-user", "remote-email", "remote-name", "remote-group", "x-remote-user", "x-remote-email",
         "x-remote-name", "x-remote-group", "x-auth-request-", "x-authentik-", "x-webauth-", "x-pomerium-claim-",
-        "x-vouch-user", "x-vouch-idp-", "cf-access-authenticated-user-", "tailscale-user-",
+        "x-vouch-user", "x-vouch-idp-", "cf-access-authenticated-user-", "x-pomerium-authenticated-user-",
+        "tailscale-user", "tailscale-login", "tailscale-name", "tailscale-profile-", "tailscale-tailnet",
+        "tailscale-app-capabilities", "x-tailscale-user", "x-tailscale-tailnet",
+    ]
+    /// Matched exactly: `X-User-Id`, `X-User-Email` and `X-Auth-Email` are part of many APIs' own credentials.
+    private static let genericIdentityNames: Set<String> = [
+        "x-user", "x-username", "x-email", "x-groups", "x-preferred-username", "x-authenticated-user",
     ]
     /// An `X-Forwarded-` header whose name contains one of these carries a user's identity.
     private static let identityWords: [String] = [
@@ -45,6 +54,9 @@ enum ProxyHeader {
             self = .allowed(from: .trusted)
         } else if Self.identityPrefixes.contains(where: name.hasPrefix) {
             self = .allowed(from: .signIn)
+        } else if Self.genericIdentityNames.contains(name) {
+            self = .genericIdentity(isUnderscoreVariant: name != written)
+            return
         } else {
             return nil
         }
@@ -53,7 +65,7 @@ enum ProxyHeader {
 
     /// A fast path that rules out common browser headers without allocating a string.
     private static func isCandidate(_ name: Range<Int>, in bytes: Span<UInt8>) -> Bool {
-        guard name.count >= 9 else { return false }
+        guard name.count >= 9 else { return name.count >= 6 && bytes[name.lowerBound].lowercased == UInt8(ascii: "x") }
         return switch bytes[name.lowerBound].lowercased {
         case UInt8(ascii: "x"), UInt8(ascii: "f"), UInt8(ascii: "t"): true
         case UInt8(ascii: "c"): bytes[name.lowerBound + 1].lowercased == UInt8(ascii: "f")
@@ -62,11 +74,13 @@ enum ProxyHeader {
         }
     }
 
-    /// Whether the header is forwarded upstream. `origin` is the client's address as reported by a trusted proxy.
-    func shouldForward(value: String, from trust: ProxyTrust, origin: IPAddress?) -> Bool {
+    /// Whether the header is forwarded upstream. `trust` may be lower than the client's own.
+    func shouldForward(value: String, from trust: ProxyTrust, client: ClientInfo) -> Bool {
         switch self {
         case .allowed(let needed): needed <= trust
-        case .clientAddress: origin != nil && IPAddress(value) == origin
+        case .genericIdentity(let isUnderscoreVariant):
+            !client.hasSignInProxies || (trust == .signIn && !isUnderscoreVariant)
+        case .clientAddress: client.forwardedAddress != nil && IPAddress(value) == client.forwardedAddress
         case .rewritten, .underscoreVariant: false
         }
     }

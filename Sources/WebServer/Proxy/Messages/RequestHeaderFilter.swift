@@ -76,7 +76,7 @@ struct RequestHeaderFilter {
 
     /// Whether a header is forwarded unchanged: it is not hop-by-hop, rewritten by the proxy, or untrusted.
     func shouldForward(
-        _ field: HeaderLineIterator.Field, in bytes: Span<UInt8>, from trust: ProxyTrust, origin: IPAddress?
+        _ field: HeaderLineIterator.Field, in bytes: Span<UInt8>, from trust: ProxyTrust, client: ClientInfo
     ) -> Bool {
         let name = field.name
         let isHandledByProxy =
@@ -93,7 +93,7 @@ struct RequestHeaderFilter {
             default: false
             }
         if isHandledByProxy
-            || ProxyHeader(name, in: bytes)?.shouldForward(value: bytes.text(field.value), from: trust, origin: origin)
+            || ProxyHeader(name, in: bytes)?.shouldForward(value: bytes.text(field.value), from: trust, client: client)
                 == false
         {
             return false

@@ -76,7 +76,7 @@ struct UpstreamRequest {
         // Identity headers are not forwarded to external servers.
         let trust = app.isExternal ? min(client.proxyTrust, .trusted) : client.proxyTrust
         hopCount = Self.writeFields(
-            head, in: bytes, filter, from: trust, origin: client.forwardedAddress,
+            head, in: bytes, filter, from: trust, client: client,
             excluding: basicCredentials == nil ? nil : "authorization",
             to: &text)
         text.writeImmutableBuffer(forwardedHeaders)
@@ -122,7 +122,7 @@ struct UpstreamRequest {
     /// Copies the client's forwardable headers, except `excludedName`. Returns the hop count from `CDN-Loop`.
     private static func writeFields(
         _ head: RequestHead, in bytes: Span<UInt8>, _ filter: RequestHeaderFilter, from trust: ProxyTrust,
-        origin: IPAddress?,
+        client: ClientInfo,
         excluding excludedName: StaticString?, to text: inout ByteBuffer
     ) -> Int {
         var (hops, lines, pendingLines) = (0, HeaderLineIterator(head, in: bytes), 0..<0)
@@ -134,7 +134,7 @@ struct UpstreamRequest {
                 }
             }
             let isExcluded = excludedName.map { bytes.matchesIgnoringCase(field.name, $0) } ?? false
-            guard !isExcluded, filter.shouldForward(field, in: bytes, from: trust, origin: origin) else { continue }
+            guard !isExcluded, filter.shouldForward(field, in: bytes, from: trust, client: client) else { continue }
             if field.name.count == 6, bytes.matchesIgnoringCase(field.name, "cookie"),
                 let otherCookies = DraftCookie.removed(from: field.value, of: bytes)
             {
