@@ -51,6 +51,22 @@ struct ForwardedTests {
         #expect(try !visitor([]).usesHTTPS)
     }
 
+    @Test(
+        "beside X-Forwarded-For, Forwarded tells the visitor's scheme if nothing else does, but never the host",
+        arguments: [
+            (["Forwarded: proto=https"], "https"), (["Forwarded: proto=http"], "http"),
+            (["Forwarded: for=203.0.113.7;proto=https;host=b, for=10.0.0.9;proto=http"], "https"),
+            (["Forwarded: for=203.0.113.7;proto=https, for=203.0.113.7;proto=http"], "http"),
+            (["Forwarded: proto=https;host=b", "X-Forwarded-Proto: http"], "http"),
+            (["Forwarded: for=6.6.6.6;proto=https"], nil), (["Forwarded: for=10.0.0.9;proto=http"], nil),
+        ] as [([String], String?)])
+    func schemeFromForwarded(fields: [String], expected: String?) throws {
+        let fields = ["X-Forwarded-For: 203.0.113.7"] + fields
+        let client = try visitor(fields)
+        #expect(client.forwardedScheme == expected && client.forwardedHost == nil)
+        #expect(try visitor(fields, from: "203.0.113.1").forwardedScheme == nil)
+    }
+
     @Test("each request is told to the log, with what was asked and answered")
     func log() async throws {
         let entries = Mutex<[AccessLogEntry]>([])

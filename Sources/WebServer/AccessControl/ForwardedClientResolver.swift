@@ -41,6 +41,15 @@ struct ForwardedClientResolver {
         }
         if let scheme = Self.clientEntry(of: headers.joined("x-forwarded-proto", in: bytes), hops: hops) {
             client.forwardedScheme = Self.normalizedScheme(scheme)
+        } else if client.forwardedScheme == nil,
+            let element = headers.joined("forwarded", in: bytes).flatMap(clientElement)
+        {
+            // An element for another address describes another hop, or is forged. `host` is ignored, because the
+            // proxy may have passed the header through from the client.
+            let address = Self.parseAddress(element["for"])
+            if address == nil || address == client.forwardedAddress {
+                client.forwardedScheme = element["proto"].map(Self.normalizedScheme)
+            }
         }
         if let host = Self.clientEntry(of: headers.joined("x-forwarded-host", in: bytes), hops: hops) {
             client.forwardedHost = host
