@@ -59,6 +59,10 @@ def test_every_forwarded_element_has_the_visitors_scheme_and_host():
         for chain, scheme in ((f"203.0.113.7, {CLIENT}", "https"), ("203.0.113.7", "http")):
             got = seen(lab, {"X-Forwarded-For": chain, "X-Forwarded-Proto": "https, http"})
             assert got["x-forwarded-proto"] == scheme
+        appended = {"X-Forwarded-Host": "forged.example, shop.example.org", "X-Forwarded-Port": "1, 8443"}
+        got = seen(lab, TLS_PROXY | appended)
+        assert (got["x-forwarded-host"], got["x-forwarded-port"]) == ("shop.example.org", "8443")
+        assert "forged" not in json.dumps(got)
         mixed = seen(lab, {"X-Forwarded-For": "203.0.113.7", "Forwarded": "proto=https"})
         assert mixed["x-forwarded-proto"] == "https" and mixed["forwarded"].count("proto=https") == 2
         standard = seen(lab, {"Forwarded": 'for=203.0.113.7;proto=https;host="shop.example.org:8443"'})

@@ -23,6 +23,8 @@ public struct ClientInfo: Hashable, Sendable {
     var forwardedScheme: String?
     /// The host that the client requested, if a trusted proxy has forwarded it.
     var forwardedHost: String?
+    /// The port that the client connected to, if a trusted proxy has forwarded it.
+    var forwardedPort: String?
     /// How far the connection's remote end is trusted as a proxy.
     var proxyTrust = ProxyTrust.none
     /// Whether any sign-in proxy is configured, whether or not this request came through one.

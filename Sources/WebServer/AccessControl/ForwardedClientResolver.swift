@@ -54,6 +54,7 @@ struct ForwardedClientResolver {
         if let host = Self.clientEntry(of: headers.joined("x-forwarded-host", in: bytes), hops: hops) {
             client.forwardedHost = host
         }
+        client.forwardedPort = Self.clientEntry(of: headers.joined("x-forwarded-port", in: bytes), hops: hops)
         return client
     }
 
@@ -73,7 +74,7 @@ struct ForwardedClientResolver {
         }
     }
 
-    /// Picks the client's entry from `X-Forwarded-Proto` or `X-Forwarded-Host`, to which some proxies append.
+    /// Picks the client's entry from `X-Forwarded-Proto`, `-Host` or `-Port`, to which some proxies append.
     ///
     /// The entry precedes those of the `hops` later proxies. Earlier entries may be forged.
     private static func clientEntry(of list: String?, hops: Int) -> String? {

@@ -46,13 +46,12 @@ struct ForwardedHeaderCache {
         let earlier = (chain == nil ? trustedValue("forwarded") : nil) ?? origin.map { "for=" + quoted($0) }
         let elements: String = (earlier.map { $0 + ", " } ?? "") + "for=" + quoted(address)
         let forwarded = addingHostAndScheme(elements, host: publicHost, scheme: scheme)
-        let forwardedPort =
-            trustedValue("x-forwarded-port") ?? (isTrusted ? Self.port(of: publicHost) ?? defaultPort : nil)
+        let forwardedPort = isTrusted ? client.forwardedPort ?? Self.port(of: publicHost) ?? defaultPort : nil
         var text = ByteBuffer()
         let fields: [(String, String)] = [
             ("X-Forwarded-For", ((chain ?? origin).map { $0 + ", " } ?? "") + address),
             ("X-Real-IP", client.forwardedAddress?.description ?? address), ("X-Forwarded-Proto", scheme),
-            ("X-Forwarded-Host", trustedValue("x-forwarded-host") ?? publicHost),
+            ("X-Forwarded-Host", publicHost),
             ("X-Forwarded-Port", forwardedPort ?? port.map(String.init) ?? defaultPort),
             ("Forwarded", forwarded),
         ]
