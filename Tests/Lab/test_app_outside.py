@@ -10,6 +10,7 @@ from lab import FLOATING, TEST_SITE, Lab
 from namespace import ip
 from node import toml
 from programs import SETTINGS, Program, ask, running
+from test_upload import shell
 
 CLOUD = "10.77.0.200:8000"
 
@@ -82,6 +83,14 @@ RULES = f"""
 /plain http://{CLOUD}/page 200
 /inside http://ip6-localhost:8000/guestbook/ 200
 /near http://127.0.0.1:8000/guestbook/ 200
+/down http://10.77.0.200:1/ 200
+"""
+HEADERS = """
+/api/private/*
+  Basic-Auth: ann:one
+/down
+  Access-Control-Allow-Origin: *
+  Cache-Control: max-age=600
 """
 
 
@@ -91,7 +100,7 @@ def ruled(tmp_path_factory):
     site = tmp_path_factory.mktemp("site") / "site"
     shutil.copytree(TEST_SITE, site)
     (site / "_redirects").write_text(RULES, encoding="ascii")
-    (site / "_headers").write_text("/api/private/*\n  Basic-Auth: ann:one\n", encoding="ascii")
+    (site / "_headers").write_text(HEADERS, encoding="ascii")
     with Lab(1, site=str(site)) as made, running(made):
         program = Program.outside(made.client, "cloud")
         made.wait_until(lambda: made.http("/api/a").status == 200, "it is there")
@@ -114,6 +123,14 @@ def test_a_site_leads_to_nothing_that_only_the_node_may_ask(ruled):
     assert ruled.http("/near").status == 404
     answer = ruled.http("/inside")
     assert answer.status == 502 and b"localhost" not in answer.body
+
+
+@pytest.mark.parametrize("version", ["1.1", "2"])
+def test_the_error_for_a_rule_has_the_sites_headers(ruled, version):
+    lines = shell(ruled, f"curl -sk --http{version} -D - -o /dev/null https://{FLOATING}/down").stdout.lower().splitlines()
+    assert lines[0].startswith(f"http/{version} 502")
+    assert "access-control-allow-origin: *" in lines
+    assert [line for line in lines if line.startswith("cache-control")] == ["cache-control: no-store"]
 
 
 def test_a_password_for_the_site_stays_here(ruled):

@@ -89,8 +89,10 @@ struct Responder: Sendable {
         var response = serveSite(head, in: bytes, at: path, for: client)
         // File responses already carry the site's headers.
         switch response.head.status {
-        case .ok, .partialContent, .notModified: break
-        default: addSiteHeaders(to: &response.head, head, in: bytes, at: path)
+        case .ok, .partialContent, .notModified:
+            // The right-hand side is evaluated only for a proxy rule.
+            response.proxyTarget?.errorHeaders = siteHeaders(for: head, in: bytes, at: path)
+        default: response.head.addMissing(siteHeaders(for: head, in: bytes, at: path))
         }
         return response
     }
@@ -104,21 +106,18 @@ struct Responder: Sendable {
         return site.virtualHostSite(serving: RuleRequest.host(of: bytes.text(host)))
     }
 
-    /// Applies `_headers` to a response that the server generated: a preflight response, a redirect or an error.
-    private func addSiteHeaders(
-        to response: inout ResponseHead, _ head: RequestHead, in bytes: Span<UInt8>, at path: String?
-    ) {
+    /// The fields from `_headers` for a response that the server generates: a preflight response, a redirect or an error.
+    private func siteHeaders(for head: RequestHead, in bytes: Span<UInt8>, at path: String?) -> [HeaderChanges.Field] {
         guard case .active(let published) = (virtualHostSite(for: head, in: bytes) ?? site).effectiveState else {
-            return
+            return []
         }
         let rules = (draft(for: head, in: bytes)?.content ?? published).headers
-        guard !rules.isEmpty else { return }
+        guard !rules.isEmpty else { return [] }
         let request = RuleRequest(head, in: bytes, isSecure: false)
         // A path that can't name a file may still be in a private area, so treat it as private.
         let isPrivate =
             path.map { privatePages.area(of: $0) != nil || rules.credentials(for: $0, path: nil) != nil } ?? true
-        response.addMissing(
-            rules.changes(for: request.path, host: request.host).fieldsForNonFileResponse(isPrivate: isPrivate))
+        return rules.changes(for: request.path, host: request.host).fieldsForNonFileResponse(isPrivate: isPrivate)
     }
 
     private func serveSite(

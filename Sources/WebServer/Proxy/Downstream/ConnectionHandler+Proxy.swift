@@ -225,7 +225,7 @@ extension ConnectionHandler: Downstream {
         guard let context, let ended = proxiedRequest else { return }
         proxiedRequest = nil
         ended.keepsAlive = shouldKeepAlive(after: ended)
-        var response = loop.responder.respond(to: failure, of: exchange.app.route)
+        var response = loop.responder.respond(to: failure, of: exchange)
         if exchange.request.isHeadRequest { response = response.withoutBody }
         loop.log(ended.log.entry, response)
         if !client.isThisNode { loop.counters.latencies.record(.now() - ended.log.arrival) }

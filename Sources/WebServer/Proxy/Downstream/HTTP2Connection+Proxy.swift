@@ -130,7 +130,7 @@ extension HTTP2Connection: Downstream {
 
     func sendErrorResponse(_ exchange: ProxyExchange, _ failure: ProxyFailure) {
         guard let ended = proxiedStreams.removeValue(forKey: exchange.streamID) else { return }
-        var response = loop.responder.respond(to: failure, of: exchange.app.route)
+        var response = loop.responder.respond(to: failure, of: exchange)
         if exchange.request.isHeadRequest { response = response.withoutBody }
         loop.log(ended.log.entry, response)
         send(response, on: exchange.streamID)

@@ -1,5 +1,6 @@
 internal import Balancing
 internal import NIOCore
+internal import SiteRules
 internal import Wire
 
 /// A client's request, rewritten for the upstream.
@@ -25,6 +26,8 @@ struct UpstreamRequest {
     let hopCount: Int
     /// Whether this node required a password for the request.
     let isPasswordProtected: Bool
+    /// The fields from `_headers` for this node's own error page, in case the exchange fails.
+    let errorHeaders: [HeaderChanges.Field]
 
     /// At this hop count, the request is assumed to be in a forwarding loop.
     static let maxHopCount = 3
@@ -35,7 +38,7 @@ struct UpstreamRequest {
         for proxyTarget: ProxyTarget
     ) {
         let app = proxyTarget.app.route
-        isPasswordProtected = proxyTarget.isPasswordProtected
+        (isPasswordProtected, errorHeaders) = (proxyTarget.isPasswordProtected, proxyTarget.errorHeaders)
         let filter = RequestHeaderFilter(head, in: bytes)
         let start = HeaderLineIterator.requestLineOffset(of: bytes)
         let method = start..<(bytes.firstIndex(of: UInt8(ascii: " "), in: start..<head.length) ?? start)
@@ -101,7 +104,7 @@ struct UpstreamRequest {
     init(serialized head: ByteBuffer) {
         (self.head, targetRange, hostRange, authorizationRange) = (head, 0..<0, 0..<0, 0..<0)
         (body, isHeadRequest, isIdempotent, upgrade, affinityKey, hopCount) = (.none, false, true, nil, 0, 0)
-        isPasswordProtected = false
+        (isPasswordProtected, errorHeaders) = (false, [])
     }
 
     /// The head for an external server: with that server's path and `Host`, and without a password meant for this node.

@@ -14,6 +14,8 @@ struct ProxyTarget {
     var isPasswordProtected = false
     /// Whether the request may carry a password for this node, which must not reach external servers.
     var hidesPassword = false
+    /// The fields from `_headers` for this node's own error page, in case the exchange fails. Empty for apps.
+    var errorHeaders: [HeaderChanges.Field] = []
 }
 
 /// Routing of requests to apps and external servers.
@@ -156,7 +158,8 @@ extension Responder {
     }
 
     /// The error page for a failed proxied request.
-    func respond(to failure: ProxyFailure, of app: AppRoute) -> Response {
+    func respond(to failure: ProxyFailure, of exchange: ProxyExchange) -> Response {
+        let app = exchange.app.route
         // Don't reveal to clients which server a rule proxies to.
         let name = app.isExternal ? "The server that answers here" : "The app \(app.name)"
         let (status, text): (ResponseStatus, String) =
@@ -174,6 +177,7 @@ extension Responder {
         return BuiltInPages.response(status, text, node: nodeName) {
             $0.add("Cache-Control", "no-store")
             if status == .serviceUnavailable { $0.add("Retry-After", "5") }
+            $0.addMissing(exchange.request.errorHeaders)
         }
     }
 }
