@@ -54,6 +54,13 @@ def test_the_most_specific_route_wins_and_its_path_is_stripped(single):
             assert single.http(path, headers={"Host": host}).status == 404
 
 
+def test_on_its_own_host_an_apps_path_beats_a_shorter_route(single):
+    with running(single, ROUTES.replace('path = "/shop"', 'path = "/api/v2"')):
+        for path, prefix in [("/api/v2/x", "/api/v2"), ("/api/v1/x", "/api")]:
+            asked = ask(single, path, headers={"Host": "shop.example.org"})
+            assert dict(asked["headers"])["x-forwarded-prefix"] == prefix
+
+
 def test_strip_changes_nothing_after_the_prefix(single):
     with running(single, ROUTES):
         for path, wanted in [
