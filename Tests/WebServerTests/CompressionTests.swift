@@ -67,6 +67,18 @@ struct CompressionTests {
         }
     }
 
+    @Test("compression on demand reads all Accept-Encoding lines")
+    func repeatedHeader() async throws {
+        try await TestServer.with(files: ["index.html": Self.page]) {
+            $0.compressesOnDemand = true
+        } _: { server async throws in
+            let accepted = try await server.get("/", ["Accept-Encoding: br", "Accept-Encoding: gzip"])
+            #expect(accepted["Content-Encoding"] == "gzip")
+            let refused = try await server.get("/", ["Accept-Encoding: *", "Accept-Encoding: gzip;q=0"])
+            #expect(refused["Content-Encoding"] == nil && refused.body == Self.page)
+        }
+    }
+
     @Test("a part is one of the file as it is")
     func ranges() async throws {
         try await Self.with { server async throws in

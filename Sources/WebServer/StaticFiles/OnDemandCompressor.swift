@@ -17,7 +17,9 @@ final class OnDemandCompressor: Sendable {
     func variant(of file: PreparedFile, for head: RequestHead, in bytes: Span<UInt8>) -> FileVariant? {
         guard head.range == nil, let compressed = gzipped(file) else { return nil }
         let headers = headers(of: file)
-        guard let field = head.acceptEncoding, AcceptEncoding(field, in: bytes).weight(of: .gzip) > 0 else {
+        guard let field = head.acceptEncoding,
+            AcceptEncoding(field, and: head.extraAcceptEncodings, in: bytes).weight(of: .gzip) > 0
+        else {
             return FileVariant(
                 file.identity.source, nil, etag: String(decoding: file.identity.etag, as: UTF8.self), headers: headers)
         }
