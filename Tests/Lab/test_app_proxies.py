@@ -6,10 +6,12 @@ import subprocess
 import sys
 
 import pytest
+from dhcp import Dnsmasq
 from issuer import ADDRESS as CLIENT
 from lab import Lab
 from node import toml
 from programs import ask, running, well
+from test_auto_address import unconfigured, wait_leased
 
 DJANGO = """
 import sys
@@ -114,3 +116,17 @@ def test_django_accepts_the_health_check(single):
         for path, (_, _, host) in zip(("/x", "/blog/x", "/w/x"), apps, strict=True):
             single.wait_until(lambda p=path, h=host: single.http(p, headers={"Host": h}).body == h.encode(), host)
         assert node.run_command("check", "--config", node.config_path).stdout.count("it answers at port") == 3
+
+
+BLOG = '[[app]]\nname = "blog"\npath = "/blog"\nport = 8000\ncheck = "/up"\n'
+
+
+def test_django_that_allows_only_the_leased_address_is_healthy():
+    with unconfigured(1) as lab, Dnsmasq(lab):
+        node = lab.nodes[0]
+        node.write_configuration(toml(node.configuration) + BLOG)
+        node.start(write=False)
+        address = wait_leased(lab)
+        with process(node, sys.executable, "-c", DJANGO, "8000", address):
+            lab.wait_until(lambda: lab.http("/blog/x", address=address).body == address.encode(), "it gets requests")
+            assert "it answers at port" in node.run_command("check", "--config", node.config_path).stdout

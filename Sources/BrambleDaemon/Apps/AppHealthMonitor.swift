@@ -13,7 +13,9 @@ internal import Wire
 /// Runs periodic health checks on this node's app instances, and reports the results to the proxy and the other nodes.
 final class AppHealthMonitor: Service {
     struct State {
-        var apps: [Configuration.App] = []
+        var configuration: Configuration?
+        /// The most recent leased floating address. It outlasts the lease, so that a DHCP outage fails no check.
+        var leasedAddress: IPAddress?
         var checks: [String: UpstreamHealthCheck] = [:]
         var reports: [String: UpstreamReport] = [:]
         /// The apps that have passed a health check at least once since the daemon started.
@@ -27,6 +29,20 @@ final class AppHealthMonitor: Service {
         var updating: Set<String> = []
         /// The programs that each node runs.
         var programs: [NodeID: [ProgramReport]] = [:]
+
+        var apps: [Configuration.App] { configuration?.apps ?? [] }
+
+        /// Recreates the health checks, after their candidate hosts may have changed.
+        mutating func rebuildChecks() {
+            guard let configuration else { return }
+            checks = [:]
+            for app in configuration.apps {
+                checks[app.name] = UpstreamHealthCheck(
+                    port: app.port, path: app.healthCheckPath,
+                    hosts: configuration.healthCheckHosts(of: app, leasedAddress: leasedAddress),
+                    isSecure: configuration.https.redirectsHTTP)
+            }
+        }
     }
 
     /// An update from the node thread, queued so that the node thread never waits for a lock.
@@ -87,13 +103,8 @@ final class AppHealthMonitor: Service {
         let desired = configuration.apps
         apps.setRoutes(desired.map { AppRoute($0) })
         state.withLock { state in
-            state.apps = desired
-            state.checks = [:]
-            for app in desired {
-                state.checks[app.name] = UpstreamHealthCheck(
-                    port: app.port, path: app.healthCheckPath, hosts: configuration.healthCheckHosts(of: app),
-                    isSecure: configuration.https.redirectsHTTP)
-            }
+            state.configuration = configuration
+            state.rebuildChecks()
             state.reports = state.reports.filter { name, _ in desired.contains { $0.name == name } }
         }
         changeContinuation.yield()
@@ -193,7 +204,14 @@ final class AppHealthMonitor: Service {
 
     @discardableResult
     private func checkHealth(of name: String) async -> Bool {
-        let (app, storedCheck) = state.withLock { ($0.apps.first { $0.name == name }, $0.checks[name]) }
+        let leasedAddress = daemonState.snapshot.leasedAddress
+        let (app, storedCheck) = state.withLock { state in
+            if let leasedAddress, leasedAddress != state.leasedAddress {
+                state.leasedAddress = leasedAddress
+                state.rebuildChecks()
+            }
+            return (state.apps.first { $0.name == name }, state.checks[name])
+        }
         guard let app, var check = storedCheck else { return true }
         let startedAt = MonotonicClock.now()
         let problem = await check.run()

@@ -1,4 +1,5 @@
 internal import ControlAPI
+internal import DHCP
 internal import NodeCore
 internal import Releases
 internal import Settings
@@ -94,6 +95,12 @@ final class DaemonState: Sendable {
         var keyWarnings: [String] = []
         /// Other warnings, such as missing privileges.
         var warnings: [String] = []
+
+        /// The floating address that the cluster has leased by DHCP; nil while it has none.
+        var leasedAddress: IPAddress? {
+            guard case .leased(let lease)? = node?.lease?.phase else { return nil }
+            return .v4(lease.address)
+        }
     }
 
     /// The last day's visit statistics, which have their own lock.

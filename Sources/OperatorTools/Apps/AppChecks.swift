@@ -5,17 +5,20 @@ internal import Wire
 
 /// Checks for `bramble check`: whether each app responds on this node, and what its backup origins resolve to.
 enum AppChecks {
-    static func findings(_ configuration: Configuration) -> [Finding] {
+    static func findings(_ configuration: Configuration, leasedAddress: IPAddress?) -> [Finding] {
         configuration.apps.flatMap { app in
-            [checkApp(app, in: configuration)]
+            [checkApp(app, in: configuration, leasedAddress: leasedAddress)]
                 + app.backups.compactMap { checkBackup($0, of: app, configuration.floating.addresses) }
         }
     }
 
-    private static func checkApp(_ app: Configuration.App, in configuration: Configuration) -> Finding {
+    private static func checkApp(_ app: Configuration.App, in configuration: Configuration, leasedAddress: IPAddress?)
+        -> Finding
+    {
         let subject = "app \(app.name)"
         let check = UpstreamHealthCheck(
-            port: app.port, path: app.healthCheckPath, hosts: configuration.healthCheckHosts(of: app),
+            port: app.port, path: app.healthCheckPath,
+            hosts: configuration.healthCheckHosts(of: app, leasedAddress: leasedAddress),
             isSecure: configuration.https.redirectsHTTP)
         guard let problem = check.runBlocking() else {
             return .good(subject, "it answers at port \(app.port)")

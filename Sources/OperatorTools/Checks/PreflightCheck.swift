@@ -43,7 +43,10 @@ public enum PreflightCheck {
         }
         findings += checkPeerReleasePorts(daemon.report, configuration)
         findings += service.withFilePermissions { HookChecks.findings(configuration.hooks) }
-        findings += AppChecks.findings(configuration)
+        let leasedAddress =
+            daemon.report?.lease?.address.flatMap { IPAddress($0) }
+            ?? service.withFilePermissions { NodeFiles(directory: configuration.node.dataDirectory).leasedAddress() }
+        findings += AppChecks.findings(configuration, leasedAddress: leasedAddress)
         findings += ServiceChecks.findings(configuration)
         findings += checkPermissions(isDaemonRunning: daemon.isRunning)
         findings += checkNetwork(
