@@ -33,6 +33,11 @@ public enum UpstreamProblem: Error, Hashable, Sendable {
         }
     }
 
+    /// Like ``text(at:)``, for an `[[app]]`. Adds advice for 400, the usual response to an unknown `Host`.
+    public func appText(at port: UInt16) -> String {
+        text(at: port) + (self == .badStatus(400) ? " (if it allows only certain hosts, set check_host)" : "")
+    }
+
     /// The wire encoding: a problem code, and the HTTP status or 0.
     var wireCode: (UInt8, UInt16) {
         switch self {

@@ -130,3 +130,15 @@ def test_django_that_allows_only_the_leased_address_is_healthy():
         with process(node, sys.executable, "-c", DJANGO, "8000", address):
             lab.wait_until(lambda: lab.http("/blog/x", address=address).body == address.encode(), "it gets requests")
             assert "it answers at port" in node.run_command("check", "--config", node.config_path).stdout
+
+
+def test_status_points_to_check_host_for_a_name_that_only_the_app_knows(single):
+    node = single.nodes[0]
+    with process(node, sys.executable, "-c", DJANGO, "8000", "public.example.org"):
+        node.write_configuration(toml(node.configuration) + BLOG)
+        node.start(write=False)
+        single.wait_until(lambda: "set check_host" in " ".join(node.status().report["warnings"]), "it says what to do")
+        assert node.stop() == 0
+        node.write_configuration(toml(node.configuration) + BLOG + 'check_host = "public.example.org"\n')
+        node.start(write=False)
+        single.wait_until(lambda: well(node) == 1, "it is healthy")

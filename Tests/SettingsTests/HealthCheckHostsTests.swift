@@ -36,4 +36,25 @@ struct HealthCheckHostsTests {
     func namesOnly() throws {
         #expect(try hosts(ofApp: "names = ['shop.example.org']") == ["shop.example.org", "localhost"])
     }
+
+    @Test("check_host replaces all other hosts, and shows in listings")
+    func explicit() throws {
+        let app = "path = '/a'\ncheck = '/up'\ncheck_host = 'Public.example.org'"
+        #expect(try hosts(ofApp: app) == ["public.example.org"])
+        #expect(parse(app: app).configuration?.apps.first?.description.contains("public.example.org/up") == true)
+    }
+
+    @Test("check_host must be a host name", arguments: ["", "https://a.example", "a.example:80", "a b", "a\\r\\nb"])
+    func invalid(host: String) {
+        let result = parse(app: "path = '/a'\ncheck = '/up'\ncheck_host = \"\(host)\"")
+        #expect(result.configuration == nil)
+        #expect(result.problems.contains { $0.description.contains("must be the name of a host") })
+    }
+
+    @Test("check_host without check is a warning")
+    func unused() {
+        let result = parse(app: "path = '/a'\ncheck_host = 'a.example'")
+        #expect(result.configuration != nil)
+        #expect(result.problems.contains { $0.description.contains("does nothing without check") })
+    }
 }

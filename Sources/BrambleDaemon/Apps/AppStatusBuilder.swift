@@ -29,7 +29,7 @@ enum AppStatusBuilder {
                 var status = AppStatus.Instance(
                     node: "\(copy.node)", name: names[copy.node] ?? copy.node.short,
                     state: copy.problem != nil ? .down : copy.isDraining ? .draining : .up,
-                    sinceSeconds: copy.since.elapsedSeconds(to: now), problem: copy.problem?.text(at: route.port))
+                    sinceSeconds: copy.since.elapsedSeconds(to: now), problem: copy.problem?.appText(at: route.port))
                 (status.requests, status.failures) = (upstream.metrics[.requests], upstream.metrics[.failures])
                 if copy.problem == .nodeUnreachable { status.absent = true }
                 let program = apps.programs[copy.node]?.first { $0.app == route.name }

@@ -16,6 +16,8 @@ extension Configuration {
         public var port: UInt16 = 0
         /// The path of the HTTP health check; empty to check only that the port accepts connections.
         public var healthCheckPath = ""
+        /// The `Host` header of the HTTP health check; nil to try the hosts that clients use.
+        public var healthCheckHost: HostName?
         /// Whether the matched path prefix is removed before a request is forwarded.
         public var stripsPrefix = false
         /// The policy for distributing requests over the nodes.
@@ -45,7 +47,8 @@ extension Configuration {
     }
 
     private static let appKeys = [
-        "name", "path", "names", "routes", "port", "check", "strip", "balance", "limit", "backup", "memory",
+        "name", "path", "names", "routes", "port", "check", "check_host", "strip", "balance", "limit", "backup",
+        "memory",
         "start_timeout", "connect_timeout", "queue_timeout", "answer_timeout", "idle_timeout",
     ]
 
@@ -60,6 +63,9 @@ extension Configuration {
             reader.readList(section, "routes", into: &app.routes, App.parseRoute)
             reader.read(section, "port", into: &app.port, SettingParser.port)
             reader.read(section, "check", into: &app.healthCheckPath, App.parseHealthCheckPath)
+            reader.read(section, "check_host", into: &app.healthCheckHost) { node throws(SettingProblem) in
+                try SettingParser.hostName(node)
+            }
             reader.read(section, "strip", into: &app.stripsPrefix, SettingParser.boolean)
             reader.read(section, "balance", into: &app.balancingPolicy) { node throws(SettingProblem) in
                 try SettingParser.enumCase(node, LoadBalancingPolicy.self)
@@ -109,6 +115,10 @@ extension Configuration {
                 advice: "Use the port at which your program listens.")
             reader.report("\(section).port", .integer(Int64(app.port)), problem)
         }
+        if let host = app.healthCheckHost, app.healthCheckPath.isEmpty, !reader.hasErrors(in: "\(section).check") {
+            let problem = SettingProblem("does nothing without check", advice: "Add it, such as check = \"/up\".")
+            reader.report("\(section).check_host", .string(host.description), problem, severity: .warning)
+        }
         if app.stripsPrefix, app.path.isEmpty, app.routes.isEmpty {
             let problem = SettingProblem("does nothing without path")
             reader.report("\(section).strip", .boolean(true), problem, severity: .warning)
@@ -144,8 +154,9 @@ extension Configuration.App: CustomStringConvertible {
     public var description: String {
         let timeouts = [connectTimeout, responseTimeout, idleTimeout].map(DurationFormat.format).joined(separator: "/")
         let locations = [path].filter { !$0.isEmpty } + hosts.map(\.description) + routes.map(\.description)
+        let check = "\(healthCheckHost?.description ?? "")\(healthCheckPath)"
         return "\(name): \(locations.joined(separator: ", ")) at port \(port), \(balancingPolicy.rawValue), \(timeouts)"
-            + (healthCheckPath.isEmpty ? "" : ", check \(healthCheckPath)") + (stripsPrefix ? ", strip" : "")
+            + (check.isEmpty ? "" : ", check \(check)") + (stripsPrefix ? ", strip" : "")
             + (maxConcurrentRequests.map { ", limit \($0), queue \(DurationFormat.format(queueTimeout))" } ?? "")
             + (memoryLimit.map { ", memory \(SizeFormat.format($0))" } ?? "")
             + (startTimeout == .seconds(60) ? "" : ", start \(DurationFormat.format(startTimeout))")

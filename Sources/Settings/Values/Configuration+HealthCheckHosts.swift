@@ -4,8 +4,9 @@ extension Configuration {
     /// Returns the Host header values to try in an app's health check, most likely first.
     ///
     /// These are the hosts that clients use, because frameworks such as Django reject any other. `localhost` is last,
-    /// for health endpoints that respond only there.
+    /// for health endpoints that respond only there. An explicit `check_host` replaces them all.
     public func healthCheckHosts(of app: App, leasedAddress: IPAddress?) -> [String] {
+        if let host = app.healthCheckHost { return [host.description] }
         let routeHosts = app.allRoutes.map(\.host.description)
         let otherHosts = app.path.isEmpty ? ["localhost"] : healthCheckHosts(leasedAddress: leasedAddress)
         return Self.removingDuplicates(routeHosts + otherHosts)
