@@ -142,3 +142,14 @@ def test_status_points_to_check_host_for_a_name_that_only_the_app_knows(single):
         node.write_configuration(toml(node.configuration) + BLOG + 'check_host = "public.example.org"\n')
         node.start(write=False)
         single.wait_until(lambda: well(node) == 1, "it is healthy")
+
+
+@pytest.mark.parametrize("host", ["bramble.local", "localhost"])
+def test_django_accepts_the_check_of_a_service(host):
+    with Lab(1, {"floating": {"share": None}}) as lab:
+        node = lab.nodes[0]
+        with process(node, sys.executable, "-c", DJANGO, "0.0.0.0:8000", host):
+            node.write_configuration(toml(node.configuration) + '[[service]]\nport = 8000\ncheck = "http://:8000/up"\n')
+            node.start(write=False)
+            lab.wait_until(lambda: any(s["nodes"] for s in node.status().report.get("services") or []), "it passes")
+            assert "port 8000: on this node" in node.run_command("check", "--config", node.config_path).stdout

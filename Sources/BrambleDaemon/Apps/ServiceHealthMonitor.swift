@@ -10,7 +10,7 @@ internal import Wire
 /// Periodically checks which configured TCP services are available on this node, and reports them to the node thread.
 final class ServiceHealthMonitor: Service {
     private struct State {
-        var services: [Configuration.Service] = []
+        var configuration: Configuration?
         /// Whether each service is available here, keyed by its port on the floating addresses. Unchecked services have
         /// no entry.
         var availability: [UInt16: Bool] = [:]
@@ -19,6 +19,8 @@ final class ServiceHealthMonitor: Service {
         var failedOnce: Set<UInt16> = []
         /// When a change of each service was last logged.
         var lastLoggedAt: [UInt16: Instant] = [:]
+
+        var services: [Configuration.Service] { configuration?.services ?? [] }
     }
 
     private let daemonState: DaemonState
@@ -35,15 +37,16 @@ final class ServiceHealthMonitor: Service {
         (configurationChanges, changeContinuation) = AsyncStream.makeStream(
             of: Void.self, bufferingPolicy: .bufferingNewest(1))
         (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
-        apply(configuration.services)
+        apply(configuration)
     }
 
-    /// Replaces the monitored services.
-    func apply(_ services: [Configuration.Service]) {
+    /// Replaces the monitored services with those of `configuration`.
+    func apply(_ configuration: Configuration) {
         state.withLock { state in
             // Keep the check results of unchanged services.
-            let unchanged = Set(state.services.filter(services.contains).map(\.port))
-            state = State(services: services, availability: state.availability.filter { unchanged.contains($0.key) })
+            let unchanged = Set(state.services.filter(configuration.services.contains).map(\.port))
+            state = State(
+                configuration: configuration, availability: state.availability.filter { unchanged.contains($0.key) })
         }
         reportStatus()
         changeContinuation.yield()
@@ -67,8 +70,9 @@ final class ServiceHealthMonitor: Service {
         await withDiscardingTaskGroup { group in
             for service in services {
                 group.addTask {
+                    var selector = ServiceHostSelector()
                     while !Task.isCancelled {
-                        await self.checkHealth(of: service)
+                        await self.checkHealth(of: service, using: &selector)
                         try? await Task.sleep(for: Self.checkInterval)
                     }
                 }
@@ -76,8 +80,8 @@ final class ServiceHealthMonitor: Service {
         }
     }
 
-    private func checkHealth(of service: Configuration.Service) async {
-        let problem = await runCheck(of: service, at: daemonState.snapshot.shareAddress)
+    private func checkHealth(of service: Configuration.Service, using selector: inout ServiceHostSelector) async {
+        let problem = await runCheck(of: service, at: daemonState.snapshot.shareAddress, using: &selector)
         guard !Task.isCancelled else { return }
         let isAvailable = problem == nil
         let wasAvailable = state.withLock { state -> Bool? in
@@ -98,11 +102,17 @@ final class ServiceHealthMonitor: Service {
     }
 
     /// Runs the service's HTTP check, or a TCP connect check if it has no check port. Returns nil on success.
-    private func runCheck(of service: Configuration.Service, at address: IPAddress?) async -> UpstreamProblem? {
+    private func runCheck(
+        of service: Configuration.Service, at address: IPAddress?, using selector: inout ServiceHostSelector
+    ) async -> UpstreamProblem? {
         guard service.checkPort == 0 else {
-            var check = UpstreamHealthCheck(port: service.checkPort, path: service.checkPath)
-            (check.address, check.maxStatus) = (address, 200)
-            return await check.run()
+            let leasedAddress = daemonState.snapshot.leasedAddress
+            let hosts = state.withLock(\.configuration)?.healthCheckHosts(leasedAddress: leasedAddress)
+            return await selector.run(hosts: hosts ?? ["localhost"]) { host in
+                var check = UpstreamHealthCheck(port: service.checkPort, path: service.checkPath, hosts: [host])
+                (check.address, check.maxStatus) = (address, 200)
+                return await check.run()
+            }
         }
         let probe = { await PortProbe.run(SocketAddress(ip: $0, port: service.targetPort)) }
         let result = await probe(address ?? .v4(0x7F00_0001))
@@ -136,6 +146,6 @@ final class ServiceHealthMonitor: Service {
 
 extension ServiceHealthMonitor: SettingsSubscriber {
     var subscriptions: [SettingsSubscription] {
-        [SettingsSubscription(to: \.services) { self.apply($0) }]
+        [SettingsSubscription(to: \.self) { self.apply($0) }]
     }
 }

@@ -6,11 +6,12 @@ internal import Wire
 
 /// Checks which of the TCP services behind the floating address run on this node. A missing one is not a problem.
 enum ServiceChecks {
-    static func findings(_ configuration: Configuration) -> [Finding] {
+    static func findings(_ configuration: Configuration, leasedAddress: IPAddress?) -> [Finding] {
         guard !configuration.services.isEmpty else { return [] }
         let interfaces = InterfaceSelector(configuration).gossipInterfaces((try? InterfaceList.current()) ?? [])
         let floating = Set(configuration.floating.addresses)
         let address = interfaces.lazy.compactMap { $0.sourceAddress(ipv4: true, except: floating)?.ip }.first
+        let hosts = configuration.healthCheckHosts(leasedAddress: leasedAddress)
         return configuration.services.map { service in
             let subject = "service at port \(service.port)"
             let isOpen = { PortProbe.runBlocking(SocketAddress(ip: $0, port: service.targetPort)) == .open }
@@ -22,7 +23,7 @@ enum ServiceChecks {
             }
             let hasCheck = service.checkPort != 0
             let port = hasCheck ? service.checkPort : service.targetPort
-            var check = UpstreamHealthCheck(port: port, path: service.checkPath)
+            var check = UpstreamHealthCheck(port: port, path: service.checkPath, hosts: hosts)
             (check.address, check.maxStatus) = (address, 200)
             let problem =
                 hasCheck ? check.runBlocking() : isOpen(address ?? .v4(0x7F00_0001)) ? nil : .connectionRefused

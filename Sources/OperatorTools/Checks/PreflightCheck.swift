@@ -47,7 +47,7 @@ public enum PreflightCheck {
             daemon.report?.lease?.address.flatMap { IPAddress($0) }
             ?? service.withFilePermissions { NodeFiles(directory: configuration.node.dataDirectory).leasedAddress() }
         findings += AppChecks.findings(configuration, leasedAddress: leasedAddress)
-        findings += ServiceChecks.findings(configuration)
+        findings += ServiceChecks.findings(configuration, leasedAddress: leasedAddress)
         findings += checkPermissions(isDaemonRunning: daemon.isRunning)
         findings += checkNetwork(
             configuration,
