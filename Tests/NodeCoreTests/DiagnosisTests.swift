@@ -299,7 +299,7 @@ extension Bench.Peer {
 
 extension Bench {
     /// A datagram of another cluster comes from 10.9.9.x, or beyond.
-    fileprivate mutating func hearStranger(from number: UInt32, as node: NodeID? = nil) throws {
+    mutating func hearStranger(from number: UInt32, as node: NodeID? = nil) throws {
         var random = SeededGenerator(seed: 99)
         var link = SealedLink(
             session: Session(node: node ?? NodeID(high: 5, low: UInt64(number)), bootCounter: 1, salt: 1),

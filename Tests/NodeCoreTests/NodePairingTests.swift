@@ -6,7 +6,7 @@ import Wire
 @Suite("A node and those without its key")
 struct NodePairingTests {
     /// A node that gathers or whose key is in its file, and a member.
-    private static func bench(isOpen: Bool = false, known: [KnownPeer] = []) throws -> Bench {
+    private static func bench(isOpen: Bool = false, peers: [UInt64] = [1], known: [KnownPeer] = []) throws -> Bench {
         var configuration = Node.Configuration(
             name: "node", httpPort: 80, sealingKeys: SealingKeys(Bench.key), floatingAddresses: [Bench.floating],
             interval: 2)
@@ -17,7 +17,27 @@ struct NodePairingTests {
             isOpen
             ? PairingSetup(identity: identity, record: record, makeNonce: nonces)
             : PairingSetup(identity: identity, key: Bench.key, makeNonce: nonces)
-        return Bench(peers: [1], configuration: configuration, known: known)
+        return Bench(peers: peers, configuration: configuration, known: known)
+    }
+
+    @Test(
+        "a newcomer that asks to be admitted is not also reported as another cluster, at any of its addresses",
+        arguments: [(false, [1]), (false, []), (true, [])] as [(Bool, [UInt64])])
+    func oneWarning(isKeyless: Bool, peers: [UInt64]) throws {
+        var bench = try Self.bench(isOpen: isKeyless, peers: peers)
+        bench.run(for: .seconds(isKeyless ? 200 : 10))
+        var newcomer = try Stranger(seed: 1)
+        let announcement = newcomer.announcement(.init(group: 99, isOpen: true, requestsAdmission: true, name: "new"))
+        for number: UInt32 in [1, 2] {
+            bench.deliver(announcement, from: SocketAddress(ip: .v4(0x0A09_0900 + number), port: 7373))
+            try bench.hearStranger(from: number)
+        }
+        bench.run(for: .seconds(2))
+        #expect(bench.snapshot.pairing?.awaitingAdmission.count == 1)
+        #expect(bench.snapshot.problems.isEmpty)
+        try bench.hearStranger(from: 3)
+        bench.run(for: .seconds(2))
+        #expect(bench.snapshot.problems.map(\.problem) == [.unreadable(.otherKey)], "a host that doesn't ask")
     }
 
     @Test("a member that still gathers is told that its cluster is complete, and a stranger is told nothing")

@@ -126,7 +126,8 @@ extension Node {
 
     /// Whether a node at this address awaits admission. Its different key is expected, and the pairing status lists it.
     private func isAwaitingAdmission(_ ip: IPAddress) -> Bool {
-        membershipView.hasPresentPeers && pairing?.awaitingAdmission.contains { $0.address.ip == ip } == true
+        guard let pairing, !pairing.isAskingToJoin else { return false }
+        return pairing.isAwaitingAdmission(at: ip)
     }
 
     /// Whether the node ID belongs to a current or former member, as opposed to a neighbouring cluster.

@@ -114,6 +114,15 @@ public struct Pairing: Sendable {
     /// The candidates that request admission and will not join automatically.
     public var awaitingAdmission: [Candidate] { candidates.distinct(where: needsAdmission) }
 
+    /// Whether a candidate awaits admission at this address, which may be any of its addresses.
+    func isAwaitingAdmission(at ip: IPAddress) -> Bool {
+        candidates.all.contains { $0.address.ip == ip && needsAdmission($0) }
+    }
+
+    /// Whether this node is the one that asks to join: it is new, or an operator made the request. A node whose window
+    /// has closed with no peers also accepts admission, but is a cluster of one.
+    var isAskingToJoin: Bool { acceptsAdmission && (isOpen || requestExpiresAt != nil) }
+
     /// When to call `deadlineReached`.
     public var nextDeadline: Instant {
         // Read on every node event, so avoid allocating arrays.
