@@ -68,6 +68,25 @@ struct IssuanceScheduleTests {
         #expect(schedule.nextTry(at: Self.start) == Self.start + 81 * Self.day)
     }
 
+    @Test("an advised renewal is exempt from the weekly limit, but endless advice gets one certificate a day")
+    mutating func advisedRenewals() {
+        for day: Int64 in 0..<10 {
+            issue(Self.wish.names, on: day)
+            let now = Self.start + day * Self.day + 60
+            advise(-2..<(-1), at: now)
+            let expected = day < 4 ? now : Self.start + (day + 1) * Self.day
+            #expect(schedule.nextTry(at: now) == expected, "day \(day)")
+        }
+    }
+
+    @Test("advice for later doesn't lift the weekly limit for other orders")
+    mutating func laterAdvice() {
+        for day: Int64 in 0..<3 { issue(["a.example"], on: day) }
+        let now = Self.start + 2 * Self.day
+        advise(60..<61, at: now)
+        #expect(schedule.nextTry(at: now) == Self.start + 7 * Self.day)
+    }
+
     @Test("a revoked certificate is due at once, and a failure still backs off")
     mutating func revoked() {
         let now = Self.start + 5 * Self.day

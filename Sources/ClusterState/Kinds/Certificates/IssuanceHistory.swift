@@ -69,6 +69,10 @@ extension IssuanceHistory {
     private static let week: Int64 = 7 * 86400
     /// The weekly limit of certificates for the same names. Let's Encrypt allows five.
     private static let maxIssuancesPerWeek = 3
+    /// The weekly number of certificates after which even renewals that the CA advises are throttled to one per
+    /// `advisedInterval`. This bounds the loop with a CA that always advises renewing at once.
+    private static let maxAdvisedBurst = 5
+    private static let advisedInterval: Int64 = 86400
     /// The backoff after each consecutive failure, in seconds: short for transient errors, long for lasting ones.
     private static let backoffs: [Int64] = [300, 900, 3600, 4 * 3600, 12 * 3600, 86400]
     /// The cap on a delay that the ACME server asks for, in seconds.
@@ -79,12 +83,14 @@ extension IssuanceHistory {
     /// Returns the earliest time for the next order, in seconds since 1970.
     ///
     /// `lifetime` is that of the last certificate; if it is under a week, the rate limit's window shrinks to it. A
-    /// renewal that became `due` after the last failure doesn't wait for that failure's backoff.
-    public func nextTry(at time: Int64, lifetime: Int64? = nil, due: Int64? = nil) -> Int64 {
+    /// renewal that became `due` after the last failure doesn't wait for that failure's backoff. One that
+    /// `isAdvised` by the CA (ARI) is exempt from the weekly limit.
+    public func nextTry(at time: Int64, lifetime: Int64? = nil, due: Int64? = nil, isAdvised: Bool = false) -> Int64 {
         let week = min(Self.week, lifetime ?? Self.week)
         let recent = successes.filter { $0 > time - week && $0 <= time + Self.maxClockSkew }.sorted()
-        let rateLimitEnd =
-            recent.count < Self.maxIssuancesPerWeek ? 0 : recent[recent.count - Self.maxIssuancesPerWeek] + week
+        let limit = isAdvised ? Self.maxAdvisedBurst : Self.maxIssuancesPerWeek
+        var rateLimitEnd = recent.count < limit ? 0 : recent[recent.count - limit] + week
+        if isAdvised, let last = recent.last { rateLimitEnd = min(rateLimitEnd, last + Self.advisedInterval) }
         guard let failure, failure.time <= time + Self.maxClockSkew else { return rateLimitEnd }
         guard let due, due > failure.time else { return max(rateLimitEnd, failure.retryAt) }
         return max(rateLimitEnd, min(failure.retryAt, due))
@@ -108,7 +114,7 @@ extension IssuanceHistory {
     /// Returns the history after an issuance. Names that the certificate lacks are retried with backoff, as after a
     /// failure.
     public func recordingSuccess(at time: Int64, names: [String]? = nil) -> IssuanceHistory {
-        var next = IssuanceHistory(spec: spec, successes: successes.suffix(Self.maxIssuancesPerWeek - 1) + [time])
+        var next = IssuanceHistory(spec: spec, successes: successes.suffix(Self.maxAdvisedBurst - 1) + [time])
         guard let names, names != spec.names else { return next }
         (next.failure, next.failedNames) = (failure, failedNames.filter { !names.contains($0.name) })
         return next.recordingFailedNames(retryAfter: nil, at: time)

@@ -33,7 +33,12 @@ public struct IssuanceSchedule: Sendable {
     public func nextTry(at time: Int64) -> Int64 {
         guard history.nextOrder == .whenDue else { return 0 }
         let lifetime = issued.map { $0.validity.upperBound - $0.validity.lowerBound }
-        let allowed = history.nextTry(at: time, lifetime: lifetime, due: renewalTime)
+        var allowed = history.nextTry(at: time, lifetime: lifetime, due: renewalTime)
+        // The exemption from the weekly limit starts at the advised time.
+        if let advised = renewalInfo?.renewAt {
+            let exempt = history.nextTry(at: time, lifetime: lifetime, due: renewalTime, isAdvised: true)
+            allowed = min(allowed, max(exempt, advised))
+        }
         // A renewal that a user requested is retried like any other.
         guard let issued, let renewalTime, issued.spec == spec, issued.covers(spec.names), history.failure == nil else {
             return allowed
