@@ -86,6 +86,10 @@ def test_an_archive_with_a_token_is_the_site_of_all_nodes(formed):
     pack(lab, "by tar")
     status, text = curl(lab, other, token, "--data-binary", "@site.tar.gz", "-H", "Accept: application/json")
     assert status == 200 and json.loads(text)["outcome"]["number"] == 2, text
+    assert shell(lab, "mkdir half; echo x >half/other.html; tar cf half.tar -C half .").returncode == 0
+    status, text = curl(lab, other, token, "-T", "half.tar", "-H", "Accept: application/json")
+    refused = json.loads(text)
+    assert status == 409 and refused["ok"] is False and refused["error"] == refused["outcome"]["refusal"], text
     assert all(page(lab, node) == b"by tar" for node in lab.nodes)
     piped = shell(
         lab, f'tar c -C public . | curl -sST - -H "Authorization: Bearer $TOKEN" http://{FLOATING}{API}', TOKEN=token)

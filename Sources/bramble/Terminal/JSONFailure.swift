@@ -21,18 +21,3 @@ struct JSONFailure: Encodable {
         if let text = try? JSONCoding.string(failure) { Output.writeLine(text) }
     }
 }
-
-/// Encodes a publish report. A rejection also gets the `ok` and `error` fields that all other commands use.
-struct PublishReportJSON: Encodable {
-    let report: PublishReport
-
-    private enum Key: String, CodingKey { case ok, error }
-
-    func encode(to encoder: any Encoder) throws {
-        try report.encode(to: encoder)
-        guard let refusal = report.outcome.refusal else { return }
-        var container = encoder.container(keyedBy: Key.self)
-        try container.encode(false, forKey: .ok)
-        try container.encode(refusal, forKey: .error)
-    }
-}

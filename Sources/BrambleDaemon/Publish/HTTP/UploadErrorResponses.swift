@@ -61,7 +61,7 @@ enum UploadErrorResponses {
     static func response(_ rejection: UploadResponse, to request: UploadRequest) -> UploadResponse {
         let text = String(decoding: rejection.body, as: UTF8.self).split(separator: "\n").joined(separator: " ")
         guard request.wantsJSON, !rejection.isJSON,
-            let report = try? JSONCoding.string(PublishReport(outcome: .rejected(text)))
+            let report = try? JSONCoding.string(PublishReportJSON(report: PublishReport(outcome: .rejected(text))))
         else { return rejection }
         return UploadResponse(
             rejection.outcome, Array((report + "\n").utf8), isJSON: true, retryAfter: rejection.retryAfter)

@@ -181,7 +181,7 @@ struct UploadSession {
     private func makeResponse(_ outcome: UploadResponse.Outcome, _ report: PublishReport, _ lines: [String])
         -> UploadResponse
     {
-        guard request.wantsJSON, let text = try? JSONCoding.string(report) else {
+        guard request.wantsJSON, let text = try? JSONCoding.string(PublishReportJSON(report: report)) else {
             return UploadResponse(outcome, lines.joined(separator: "\n"))
         }
         return UploadResponse(outcome, Array((text + "\n").utf8), isJSON: true)
