@@ -24,6 +24,11 @@ public struct SiteGenerator: Hashable, Sendable {
         "Jekyll", "jekyll build", "_site", configFiles: ["_config.yml", "_config.yaml", "_config.toml"],
         markers: ["_layouts/", "_includes/", "_posts/", "_sass/", "Gemfile", "index.md", "index.markdown"])
 
+    private static let hugo = SiteGenerator(
+        "Hugo", "hugo", "public",
+        configFiles: ["hugo.toml", "hugo.yaml", "hugo.yml", "hugo.json", "config.toml", "config/_default/"],
+        markers: ["content/", "themes/"])
+
     /// The more specific ones first: several use `_config.yml`, `config.toml` or Vite.
     private static let all: [SiteGenerator] = [
         .init(
@@ -35,10 +40,7 @@ public struct SiteGenerator: Hashable, Sendable {
                 ["toml", "yaml", "yml"].map { "\(name).\($0)" }
             } + ["hugo.json"], markers: ["archetypes/", "layouts/", "go.mod"]),
         .init("Zola", "zola build", "public", configFiles: ["config.toml", "zola.toml"], markers: ["templates/"]),
-        .init(
-            "Hugo", "hugo", "public",
-            configFiles: ["hugo.toml", "hugo.yaml", "hugo.json", "config.toml", "config/_default/"],
-            markers: ["content/", "themes/"]),
+        hugo,
         .init("MkDocs", "mkdocs build", "site", configFiles: ["mkdocs.yml", "mkdocs.yaml"], markers: ["docs/"]),
         .init("Pelican", "pelican content", "output", configFiles: ["pelicanconf.py"], markers: ["content/"]),
         .init("mdBook", "mdbook build", "book", configFiles: ["book.toml"], markers: ["src/SUMMARY.md"]),
@@ -62,12 +64,27 @@ public struct SiteGenerator: Hashable, Sendable {
         if let found = all.first(where: { $0.configFiles.contains(where: has) && $0.markers.contains(where: has) }) {
             return found
         }
+        // Built sites have these names too, also next to `content/` and `themes/`, so they need more evidence.
+        if ["config.yaml", "config.yml", "config.json"].contains(where: has), has("content/"), hasHugoSources(site) {
+            return hugo
+        }
         // Jekyll needs neither a configuration file nor its own layouts. Front matter in the index page then identifies
         // it.
         guard (jekyll.configFiles + jekyll.markers).contains(where: has), let page = site.files["index.html"],
             let prefix = try? store.readPrefix(of: page.object, count: 6)
         else { return nil }
         return prefix.drop { $0 >= 0x80 }.starts(with: "---".utf8) ? jekyll : nil
+    }
+
+    /// Whether the site has a theme with Hugo's layout, or Markdown content and no index page that could render it.
+    private static func hasHugoSources(_ site: Manifest) -> Bool {
+        let hasIndexPage = site.files["index.html"] != nil || site.files["index.htm"] != nil
+        return site.files.contains { file in
+            let parts = file.path.split(separator: "/")
+            if parts.first == "content" { return !hasIndexPage && file.path.hasSuffix(".md") }
+            return parts.count > 2 && parts[0] == "themes"
+                && (parts[2] == "theme.toml" || parts[2] == "layouts" && file.path.hasSuffix(".html"))
+        }
     }
 
     /// A user-facing message that explains why the sources were not published and how to build them.
