@@ -47,6 +47,18 @@ struct AgreementTests {
         #expect(network.nodes.values.allSatisfy { $0.served?.release == release(2) && !$0.isBehind })
     }
 
+    @Test(
+        "a node that is behind retries a full disk within four seconds, and others back off", arguments: [true, false])
+    func fullDisk(isBehind: Bool) {
+        var agreement = SiteReplication(Self.session, keyFingerprints: [7], persisted: nil, active: nil)
+        _ = agreement.rollBack(to: published(1), at: .zero)
+        for seconds in isBehind ? [2, 4, 4, 4, 4] : [2, 4, 8, 16, 16] {
+            agreement.isBehind = isBehind
+            _ = agreement.releaseFailed(release(1), .noSpace, at: .zero)
+            #expect(agreement.targetState == .stuck(.noSpace, until: Instant.zero.advanced(by: .seconds(seconds))))
+        }
+    }
+
     @Test("a release that comes while a node changes over to the one before waits for that")
     func hurry() throws {
         var agreement = SiteReplication(Self.session, keyFingerprints: [7], persisted: nil, active: nil)

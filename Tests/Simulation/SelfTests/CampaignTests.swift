@@ -12,6 +12,12 @@ struct CampaignTests {
         #expect(!run.isIdle)
     }
 
+    @Test("every promise is kept in seeds that once failed", arguments: [918_274_664, 203_708, 207_652] as [UInt64])
+    func regressions(seed: UInt64) {
+        let run = Campaign().run(seed: seed)
+        #expect(run.failure == nil, "\(run.failure ?? "")")
+    }
+
     @Test("each kind of trouble really happens, alone too", arguments: FaultKind.allCases)
     func happens(_ kind: FaultKind) {
         let campaign = Campaign(nodes: 3...3, kinds: [kind])
