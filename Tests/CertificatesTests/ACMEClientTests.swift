@@ -113,6 +113,26 @@ struct ACMEClientTests {
             ])
     }
 
+    @Test(
+        "polling goes on if the challenge was already answered, but not after another error",
+        arguments: [
+            ("malformed", "Unable to update challenge :: authorization must be pending", 400, true),
+            ("conflict", "Challenge is already being validated", 409, true),
+            ("malformed", "Request payload did not parse as JSON", 400, false),
+        ])
+    func alreadyAnswered(type: String, detail: String, status: Int, isIssued: Bool) async throws {
+        let order = Self.order()
+        let script = Script([
+            "/order/1": [.order("pending"), .order("pending"), .order("valid", #","certificate":"https://ca/chain""#)],
+            "/auth": [.authorization("pending")], "/page": [.problem(type, detail, status: status)],
+            "/chain": [.json(try Self.certificate(for: order.key, ["a.example"]))],
+        ])
+        var visit = try await script.visit()
+        let issued = try? await visit.completeOrder(order)
+        #expect((issued != nil) == isIssued)
+        #expect(script.requests.withLock { $0.filter { $0 == "/page" } } == ["/page"])
+    }
+
     @Test("a certificate for another key or other names is refused")
     func strangeCertificates() async throws {
         let order = Self.order()
