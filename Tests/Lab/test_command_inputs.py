@@ -37,7 +37,7 @@ def test_a_program_comes_from_a_relative_folder_an_archive_or_a_pipe(single):
             mkdir outside evil; ln -s "$PWD/outside" evil/door; echo x >x
             tar cf link.tar -C evil door; tar rf link.tar --transform s,x,door/x, x
             tar cPf dots.tar --transform s,x,../../../outside/x, x
-            for archive in link.tar dots.tar x; do ! bramble app publish guestbook $archive; done
+            for archive in link.tar dots.tar x; do if bramble app publish guestbook $archive; then exit 1; fi; done
         """
         done = on_node(single, script)
         assert done.returncode == 0 and "leads out" in done.stderr and "isn't an archive" in done.stderr, done
