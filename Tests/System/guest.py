@@ -3,6 +3,7 @@
 Each has a copy of the image as its card.
 """
 
+import base64
 import functools
 import json
 import os
@@ -31,6 +32,9 @@ LEVELS = 0x0903_03FC
 INTERVAL = 'interval = "500ms"'
 # And on a busy machine it takes minutes to start what a Pi starts in a second: seconds until its systemd gives a service up.
 PATIENCE = "systemd.default_timeout_start_sec=900"
+# Several guests that boot at once can keep a daemon from the CPU for longer than the unit's 10 s.
+SLOW_WATCHDOG = "systemd.set_credential_binary=systemd.unit-dropin.bramble.service:" \
+    + base64.b64encode(b"[Service]\nWatchdogSec=45s\n").decode()
 # Address randomization and page table isolation defeat QEMU's caches. No test depends on them.
 FAST_EMULATION = "mitigations=off kpti=0 nokaslr norandmaps"
 
@@ -112,6 +116,7 @@ class Guest:
         return [emulator(), "-M", "virt", "-cpu", "cortex-a72", "-smp", self.lab.processors, "-m", str(memory),
                 "-dtb", self.lab.tree, "-kernel", self.image.kernel, "-initrd", self.image.initramfs,
                 "-append", f"{self.image.command_line} {PATIENCE} {FAST_EMULATION} console=ttyAMA0 "
+                + (f"{SLOW_WATCHDOG} " if len(self.lab.guests) > 1 else "")
                 + shell.command_line("/dev/virtio-ports/" + SHELL),
                 "-drive", f"if=none,id=card,{self.drive}", "-device", "virtio-blk-pci,drive=card",
                 *self.wire(), "-device", f"virtio-net-pci,netdev=wire,mac={self.mac},romfile=",
