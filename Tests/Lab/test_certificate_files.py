@@ -22,6 +22,10 @@ cat root.pem middle.pem leaf.pem leaf.pem >reversed
 cat key.pem chain.pem >both
 for part in leaf middle; do openssl x509 -in $part.pem -outform der; done >chain.der
 openssl pkey -in key.pem -outform der -out key.der
+for part in leaf middle; do openssl x509 -in $part.pem -outform der -out $part.der; done
+cat leaf.pem middle.der >pem-der
+cat leaf.der middle.pem >der-pem
+cat key.der leaf.pem middle.der >mixed
 openssl crl2pkcs7 -nocrl -certfile reversed -out chain.p7b
 openssl pkcs12 -export -in chain.pem -nokeys -passout pass: -out keyless.pfx
 openssl pkcs12 -export -in chain.pem -inkey key.pem -passout pass:secret -out locked.pfx
@@ -39,6 +43,9 @@ GOOD = [
     ("both", "both"),
     ("key.pem", "chain.pem"),
     ("chain.der", "key.der"),
+    ("pem-der", "key.pem"),
+    ("der-pem", "key.pem"),
+    ("mixed", "mixed"),
     ("chain.p7b", "key.pem"),
     ("bags.pem", "bags.pem"),
 ]

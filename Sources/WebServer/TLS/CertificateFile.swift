@@ -10,7 +10,43 @@ struct CertificateFile {
     /// Whether a certificate in the file can't be parsed, which would leave the chain incomplete.
     private(set) var hasDamagedCertificate = false
 
+    /// Splits the file at its DER objects, so that a mix of DER and PEM is read completely and in order.
     init(_ bytes: [UInt8]) {
+        var sectionStart = 0
+        var index = Self.isPKCS12(bytes) ? bytes.count : 0
+        while index < bytes.count {
+            guard let der = Self.certificateOrKey(at: index, in: bytes) else {
+                index += 1
+                continue
+            }
+            parseSection(Array(bytes[sectionStart..<index]))
+            parse(der: der)
+            index += der.count
+            sectionStart = index
+        }
+        parseSection(Array(bytes[sectionStart...]))
+    }
+
+    /// The DER certificate or private key that starts at `start`; nil if there is none.
+    private static func certificateOrKey(at start: Int, in bytes: [UInt8]) -> [UInt8]? {
+        guard start + 5 <= bytes.count, bytes[start] == 0x30 else { return nil }
+        var (header, length) = (2, Int(bytes[start + 1]))
+        switch bytes[start + 1] {
+        case 0x82: (header, length) = (4, Int(bytes[start + 2]) << 8 | Int(bytes[start + 3]))
+        case 0x81: (header, length) = (3, Int(bytes[start + 2]))
+        // Only a key is this short. It starts with an INTEGER, whose tag doesn't occur in text.
+        case 0..<0x80 where bytes[start + 2] == 0x02: break
+        default: return nil
+        }
+        let end = start + header + length
+        guard end <= bytes.count else { return nil }
+        let der = Array(bytes[start..<end])
+        if (try? NIOSSLCertificate(bytes: der, format: .der)) != nil { return der }
+        return (try? NIOSSLPrivateKey(bytes: der, format: .der)) != nil ? der : nil
+    }
+
+    /// Parses what lies between DER objects: PEM blocks, bare Base64, or a PKCS #12 file.
+    private mutating func parseSection(_ bytes: [UInt8]) {
         // Dropping NUL and non-ASCII bytes handles UTF-16 and byte order marks.
         let text = String(decoding: bytes.filter { $0 != 0 && $0 < 0x80 }, as: UTF8.self).replacing("\\n", with: "\n")
             .replacing("\\r", with: "\n")
