@@ -53,6 +53,7 @@ BAD = [
     ("chain.pem", "root.key", "don't belong together"),
     ("chain.pem", "key.locked", "has a password"),
     ("locked.pfx", "locked.pfx", "PKCS #12"),
+    ("locked.pfx", "key.pem", "add -legacy"),
     ("keyless.pfx", "key.pem", "PKCS #12"),
     ("request.csr", "key.pem", "certificate request"),
     ("cut", "key.pem", "cut off"),

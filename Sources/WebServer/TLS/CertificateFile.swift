@@ -91,7 +91,7 @@ struct CertificateFile {
             // Nearly all have a password, and NIOSSL traps on one that lacks the key or the certificate.
             problem =
                 "it's a PKCS #12 file (.pfx, .p12). Convert it, and use the result as both certificate and key: "
-                + "openssl pkcs12 -in FILE -out both.pem -nodes"
+                + "openssl pkcs12 -in FILE -out both.pem -nodes (for an old file, add -legacy)"
         } else if let found = try? NIOSSLPrivateKey(bytes: der, format: .der) {
             key = key ?? found
         } else {
