@@ -64,6 +64,7 @@ public struct SiteGenerator: Hashable, Sendable {
         if let found = all.first(where: { $0.configFiles.contains(where: has) && $0.markers.contains(where: has) }) {
             return found
         }
+        if let found = detectBundler(site, in: store) { return found }
         // Built sites have these names too, also next to `content/` and `themes/`, so they need more evidence.
         if ["config.yaml", "config.yml", "config.json"].contains(where: has), has("content/"), hasHugoSources(site) {
             return hugo
@@ -74,6 +75,49 @@ public struct SiteGenerator: Hashable, Sendable {
             let prefix = try? store.readPrefix(of: page.object, count: 6)
         else { return nil }
         return prefix.drop { $0 >= 0x80 }.starts(with: "---".utf8) ? jekyll : nil
+    }
+
+    /// Recognizes the bundlers that need no configuration file, by an index page with nothing that a browser can run.
+    ///
+    /// Any other script may be a built bundle, or a compiler that runs in the browser, so it rules out a match.
+    private static func detectBundler(_ site: Manifest, in store: ObjectStore) -> SiteGenerator? {
+        func has(_ path: String) -> Bool { ServedPaths.contains(path, in: site.files) }
+        func text(of path: String) -> String {
+            guard let file = site.files[path], file.size <= 256 << 10, let bytes = try? store.read(file.object) else {
+                return ""
+            }
+            return String(decoding: bytes, as: UTF8.self)
+        }
+        let isRust = has("Trunk.toml") || has("Cargo.toml")
+        guard isRust || has("package.json") else { return nil }
+        let tags = HTMLTag.all(in: text(of: "index.html"))
+        let scripts = tags.filter { (tag: HTMLTag) -> Bool in
+            let type = tag.attributes["type"] ?? ""
+            return tag.name == "script" && type != "importmap" && !type.hasSuffix("json")
+        }
+        if isRust, tags.contains(where: isTrunkAsset), scripts.allSatisfy(isTrunkAsset) {
+            return SiteGenerator("Trunk", "trunk build --release", "dist", configFiles: [], markers: [])
+        }
+        // A rule can give a source file a JavaScript type, or serve another file in its place.
+        guard has("package.json"), !has("_headers"), !has("_redirects"), !scripts.isEmpty,
+            scripts.allSatisfy({ loadsUncompiledSource($0, of: site) })
+        else { return nil }
+        let manifest = text(of: "package.json").lowercased()
+        let name = ["Vite", "Parcel"].first(where: { manifest.contains("\"\($0.lowercased())\"") })
+        return SiteGenerator(name ?? "a bundler", "npm run build", "dist", configFiles: [], markers: [])
+    }
+
+    private static func isTrunkAsset(_ tag: HTMLTag) -> Bool { tag.attributes["data-trunk"] != nil }
+
+    /// Whether a script tag asks the browser to run one of the site's TypeScript or JSX files.
+    private static func loadsUncompiledSource(_ script: HTMLTag, of site: Manifest) -> Bool {
+        let types: [String] = ["", "module", "text/javascript"]
+        guard types.contains(script.attributes["type"] ?? ""), let source = script.attributes["src"] else {
+            return false
+        }
+        let path = String(source.drop(while: { $0 == "." || $0 == "/" }))
+        let extensions: [String] = [".ts", ".mts", ".tsx", ".jsx"]
+        return extensions.contains(where: { path.hasSuffix($0) }) && site.files[path] != nil
     }
 
     /// Whether the site has a theme with Hugo's layout, or Markdown content and no index page that could render it.
