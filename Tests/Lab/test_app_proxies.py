@@ -30,7 +30,10 @@ PLAIN |= {"True-Client-IP": "203.0.113.7"}
 IDENTITY = {"X-Forwarded-User": "ann", "X-Forwarded-Email": "ann@example.org", "Remote-User": "ann"}
 IDENTITY |= {"X-Auth-Request-Groups": "admins", "X-Forwarded-Preferred-Username": "ann", "X-WEBAUTH-USER": "ann"}
 IDENTITY |= {"Tailscale-User": "ann", "Tailscale-Login": "ann", "X-Pomerium-Authenticated-User-Email": "ann"}
+IDENTITY |= {"X-Token-User-Name": "ann", "X-Token-Subject": "ann", "X-Goog-Authenticated-User-Email": "ann"}
+IDENTITY |= {"X-Amzn-Oidc-Identity": "ann", "X-MS-CLIENT-PRINCIPAL": "ann", "X-MS-CLIENT-PRINCIPAL-NAME": "ann"}
 GENERIC = {"X-User": "ann", "X-Email": "ann@example.org", "X-Groups": "admins"}
+GENERIC |= {"X-Auth-User": "ann", "X-Auth-Username": "ann"}
 UNDERSCORED = {"X_User": "root"}
 API_CREDENTIALS = {"X-User-Id": "7", "X-User-Email": "ann@example.org", "X-Auth-Token": "abc"}
 

@@ -19,18 +19,21 @@ enum ProxyHeader {
         "forwarded", "x-real-ip", "x-forwarded-for", "x-forwarded-proto", "x-forwarded-host", "x-forwarded-port",
         "x-forwarded-prefix",
     ]
-    /// The identity headers of oauth2-proxy, Authelia, authentik, Grafana, Pomerium, Vouch, Cloudflare Access and Tailscale.
+    /// The identity headers of oauth2-proxy, Authelia, authentik, Grafana, Pomerium, Vouch, Cloudflare Access,
+    /// Tailscale, caddy-security, Google's IAP, AWS load balancers and Azure App Service.
     /// Signed assertions aren't among them: the app verifies those.
     private static let identityPrefixes: [String] = [
         "remote-user", "remote-email", "remote-name", "remote-group", "x-remote-user", "x-remote-email",
         "x-remote-name", "x-remote-group", "x-auth-request-", "x-authentik-", "x-webauth-", "x-pomerium-claim-",
         "x-vouch-user", "x-vouch-idp-", "cf-access-authenticated-user-", "x-pomerium-authenticated-user-",
         "tailscale-user", "tailscale-login", "tailscale-name", "tailscale-profile-", "tailscale-tailnet",
-        "tailscale-app-capabilities", "x-tailscale-user", "x-tailscale-tailnet",
+        "tailscale-app-capabilities", "x-tailscale-user", "x-tailscale-tailnet", "x-token-user-", "x-token-subject",
+        "x-goog-authenticated-user-", "x-amzn-oidc-identity", "x-ms-client-principal",
     ]
     /// Matched exactly: `X-User-Id`, `X-User-Email` and `X-Auth-Email` are part of many APIs' own credentials.
     private static let genericIdentityNames: Set<String> = [
-        "x-user", "x-username", "x-email", "x-groups", "x-preferred-username", "x-authenticated-user",
+        "x-user", "x-username", "x-email", "x-groups", "x-preferred-username", "x-authenticated-user", "x-auth-user",
+        "x-auth-username",
     ]
     /// An `X-Forwarded-` header whose name contains one of these carries a user's identity.
     private static let identityWords: [String] = [
