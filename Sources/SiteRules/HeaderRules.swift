@@ -96,7 +96,10 @@ public struct HeaderRules: Sendable {
     private static func match(_ block: HeaderParser.Block, _ path: [UInt8], _ host: String?) -> PathPattern.Captures? {
         var captures: PathPattern.Captures = [:]
         if let pattern = block.host {
-            guard let found = pattern.match(Array((host ?? "").utf8), separator: UInt8(ascii: ".")) else { return nil }
+            let (name, dot) = (Array((host ?? "").utf8), UInt8(ascii: "."))
+            var result: PathPattern.Captures? = pattern.match(name, separator: dot)
+            if result == nil, name.last == dot { result = pattern.match(Array(name.dropLast()), separator: dot) }
+            guard let found = result else { return nil }
             captures = found
         }
         if let plain = block.path.literalText {

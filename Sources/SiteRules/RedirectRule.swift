@@ -43,8 +43,10 @@ struct RedirectRule: Hashable, Sendable {
 
     /// Returns the captured values if the rule matches the request. `path` is the request's path as bytes.
     func match(_ request: RuleRequest, path: [UInt8]) -> PathPattern.Captures? {
-        if let sourceOrigin, sourceOrigin.host != request.host || sourceOrigin.isSecure != request.isSecure {
-            return nil
+        if let sourceOrigin {
+            guard let host = request.host, sourceOrigin.isSecure == request.isSecure,
+                sourceOrigin.host == host || sourceOrigin.host == RuleRequest.withoutTrailingDot(host)
+            else { return nil }
         }
         if !languages.isEmpty {
             guard let wanted = request.preferredLanguage,

@@ -22,6 +22,11 @@ public struct RuleRequest: Hashable, Sendable {
     /// Returns the lowercased host of `host:port`.
     public static func host(of authority: some StringProtocol) -> String { AbsoluteURL.host(of: authority) }
 
+    /// Removes the trailing dot of a fully qualified name: `example.org.` is the same host as `example.org`.
+    public static func withoutTrailingDot(_ host: String) -> String {
+        host.utf8.last == UInt8(ascii: ".") ? String(host.dropLast()) : host
+    }
+
     /// The client's most preferred language, lowercased: `de-at` for `de-AT, en;q=0.8`.
     var preferredLanguage: String? {
         guard let acceptLanguage else { return nil }

@@ -42,6 +42,8 @@ def test_the_most_specific_route_wins_and_its_path_is_stripped(single):
         for host, path, wanted in [
             ("shop.example.org", "/api/items?a=1", ("/api", "/items?a=1")),
             ("SHOP.example.org:80", "/api", ("/api", "/")),
+            ("shop.example.org.", "/cart", (None, "/cart")),
+            ("docs.example.org.:80", "/api/v2/x", ("/api/v2", "/x")),
             ("shop.example.org", "/apiary/of/bees", (None, "/apiary/of/bees")),
             ("shop.example.org", "/web/x", (None, "/web/x")),
             ("shop.example.org", "/shop/x", ("/shop", "/x")),

@@ -6,6 +6,7 @@ from issuer import ADDRESS, DIRECTORY, Issuer
 from lab import FLOATING, Lab
 from node import Node
 from test_lights import WITH_THE_TIME
+from test_upload import shell
 
 NAME = "www.example.org"
 
@@ -61,6 +62,8 @@ def test_every_node_gets_the_certificate_and_answers_for_it(lab):
     assert len(serials) == 1 and orders(issuer) == 1
     for node in lab.nodes:
         assert "certificate" not in warnings(node)
+        hello = f"openssl s_client -connect {node.address}:443 -servername n1.example.org. </dev/null"
+        assert "DNS:n1.example.org" in shell(lab, hello + " | openssl x509 -noout -text").stdout
         # For all other names, the cluster vouches itself.
         assert issuer.certificate(node.address, "bramble.local") is None
         assert issuer.fetch("-k", f"https://{node.address}/.bramble/health") is not None

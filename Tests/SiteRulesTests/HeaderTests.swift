@@ -29,6 +29,7 @@ struct HeaderTests {
         let rules = "https://:project.example.dev/*\n  X-Project: :project"
         #expect(value("x-project", rules, "/a", host: "blog.example.dev") == "blog")
         #expect(value("x-project", rules, "/a", host: "a.b.example.dev") == nil)
+        #expect(value("x-project", rules, "/a", host: "blog.example.dev.") == "blog")
         #expect(value("x-project", rules, "/a") == nil)
     }
 

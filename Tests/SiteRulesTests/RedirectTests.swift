@@ -22,6 +22,14 @@ struct RedirectTests {
                 == .redirect(to: "https://a.example/.well-known/webfinger", status: 301))
     }
 
+    @Test("A rule for a host also matches it with a trailing dot")
+    func trailingDot() {
+        #expect(answer("http://example.org/a /b", "/a", host: "example.org.") == .redirect(to: "/b", status: 301))
+        let removal = "http://example.org./* http://example.org/:splat 301!"
+        #expect(answer(removal, "/a", host: "example.org.") == .redirect(to: "http://example.org/a", status: 301))
+        #expect(answer(removal, "/a") == nil)
+    }
+
     @Test("A parameter without a placeholder must have its value")
     func parameter() {
         let rules = "/client/* go-get=1 /golang/client.html 200"

@@ -1,4 +1,5 @@
 internal import NIOSSL
+internal import SiteRules
 internal import Synchronization
 public import Wire
 
@@ -66,6 +67,8 @@ final class SNICertificates: Sendable {
     /// The TLS configuration override for a host name; no changes for an unknown name or without SNI.
     func configurationOverride(for name: String?) -> NIOSSLContextConfigurationOverride {
         guard let name = name?.lowercased() else { return .noChanges }
-        return overrides.withLock { $0[name] ?? .noChanges }
+        // RFC 6066 forbids a trailing dot, but some clients send it.
+        let host = RuleRequest.withoutTrailingDot(name)
+        return overrides.withLock { $0[host] ?? .noChanges }
     }
 }

@@ -25,7 +25,10 @@ extension Responder {
         let table = apps.table
         guard !table.isEmpty, head.targetForm == .path else { return nil }
         let isPlain = Self.isPlainPath(head.path, in: bytes)
-        let host = table.hasHostRoutes ? head.host.map { RuleRequest.host(of: bytes.text($0)) } : nil
+        var host: String?
+        if table.hasHostRoutes, let range = head.host {
+            host = RuleRequest.withoutTrailingDot(RuleRequest.host(of: bytes.text(range)))
+        }
         let mount: AppRoutingTable.Mount?
         if isPlain {
             mount = table.mount(host: host, path: head.path, of: bytes)
