@@ -39,6 +39,17 @@ public enum RulePath {
     /// Percent-decodes a canonical path for file lookup. Returns nil if no file can have that path.
     public static func decoded(_ canonical: String) -> String? {
         guard canonical.utf8.contains(percent) else { return canonical }
+        guard let bytes = decodedBytes(canonical) else { return nil }
+        return String(validating: bytes, as: UTF8.self)
+    }
+
+    /// Like ``decoded(_:)``, but bytes that aren't UTF-8 become U+FFFD.
+    public static func decodedLossily(_ canonical: String) -> String? {
+        guard let bytes = decodedBytes(canonical) else { return nil }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
+    private static func decodedBytes(_ canonical: String) -> [UInt8]? {
         var bytes: [UInt8] = []
         var rest = canonical.utf8[...]
         while let byte = rest.popFirst() {
@@ -50,7 +61,7 @@ public enum RulePath {
             bytes.append(value)
             rest = rest.dropFirst(2)
         }
-        return String(validating: bytes, as: UTF8.self)
+        return bytes
     }
 
     /// Removes a trailing slash, unless the path is just `/`.

@@ -112,6 +112,7 @@ def test_a_rule_leads_to_another_server(ruled):
     asked = ask(ruled, "/api/a%2Fb?c=d")
     assert (asked["app"], asked["path"]) == ("cloud", "/v1/a%2Fb?c=d")
     assert ask(ruled, "/plain?x=1")["path"] == "/page?x=1"
+    assert ruled.http("/api/priv%FFate/a").status == 400, "the site has a password"
     sent = json.loads(ruled.http("/api/form", method="POST", body=b"hello").body)
     assert (sent["method"], sent["size"]) == ("POST", 5)
     assert ruled.http("/about/", method="POST", body=b"hello").status == 405

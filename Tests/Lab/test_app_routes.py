@@ -73,6 +73,7 @@ def test_strip_changes_nothing_after_the_prefix(single):
             ("/web/.well-known/%7Eann?x=//y", "/.well-known/%7Eann?x=//y"),
             ("/%77eb/a%20b", "/a%20b"),
             ("/web/web/x;y", "/web/x;y"),
+            ("/web/caf%E9", "/caf%E9"),
             ("/web?x=1", "/?x=1"),
             ("/web/?", "/?"),
         ]:
@@ -86,6 +87,10 @@ def test_no_spelling_of_a_path_opens_a_private_part_of_an_app(single):
         for path in ("/web//admin", "/web/\\x/admin", "/web/x\\..\\admin", "/web/x%5C..%5Cadmin", "/web/%61dmin"):
             assert single.http(path).status in (400, 401), path
         assert ask(single, "/web//x/admin")["path"] == "/x/admin"
+        # Only an app without private pages gets paths that aren't UTF-8.
+        for path in ("/web/ad%FFmin", "/web/x/%C0%AE%C0%AE/admin", "/web/admin/caf%E9"):
+            assert single.http(path).status == 400, path
+        assert ask(single, "/api/v2/caf%E9", headers={"Host": "docs.example.org"})["path"] == "/caf%E9"
 
 
 @pytest.mark.xdist_group("busy")

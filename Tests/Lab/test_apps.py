@@ -189,7 +189,7 @@ def apps():
         yield made
 
 
-@pytest.mark.parametrize("path", ["a/..", "a/%2e%2E/b", "a/..%2fb", "%FF", "./a", "a/..;/b"])
+@pytest.mark.parametrize("path", ["a/..", "a/%2e%2E/b", "a/..%2fb", "%FF/..", "./a", "a/..;/b"])
 def test_what_leads_nobody_knows_where_is_refused(apps, path):
     """An app may read it otherwise than whoever says who may go there."""
     request = f"GET /guestbook/{path} HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n"

@@ -27,6 +27,9 @@ public struct PrivateArea: Hashable, Sendable {
         return name == last || path.count == components.count && Self.aliases(of: name).contains(last)
     }
 
+    /// Whether the area covers `path` or lies below it.
+    func overlaps(_ path: [String]) -> Bool { covers(path) || components.starts(with: path) }
+
     /// Splits a path into lowercased components, so that a case mismatch can't leave a page unprotected. String
     /// comparison also covers Unicode normalization.
     static func components(of path: String) -> [String] {

@@ -1,4 +1,5 @@
 internal import Synchronization
+internal import Wire
 
 /// The password-protected areas from the node's settings, independent of the site's own rules. They can change at any
 /// time.
@@ -26,6 +27,15 @@ public final class PrivatePages: Sendable {
 
     /// The password hash of the user `name`, from any area that lists that user.
     func hash(for name: String) -> PasswordHash? { areas.withLock { $0.lazy.compactMap { $0.users[name] }.first } }
+
+    /// Whether any path that leads to the app is private.
+    func protectsPart(of route: AppRoute) -> Bool {
+        guard hasAreas else { return false }
+        guard route.hosts.isEmpty else { return true }
+        var prefixes: [[String]] = route.routes.map { PrivateArea.components(of: $0.path) }
+        if let path = route.path { prefixes.append(PrivateArea.components(of: path)) }
+        return all.contains { area in prefixes.contains { area.overlaps($0) } }
+    }
 
     /// The most specific area that covers a decoded URL or file path; nil if the path is public.
     func area(of path: String) -> PrivateArea? {

@@ -62,9 +62,10 @@ extension Responder {
             proxyTarget.strippedPrefix = mount.prefix
         }
         guard !isPlain || privatePages.hasAreas else { return .proxy(proxyTarget) }
-        guard let path = isPlain ? bytes.text(head.path) : Self.accessControlPath(head.path, of: bytes) else {
-            return .response(respond(to: .badRequest(.ambiguousPath)))
-        }
+        let requiresUTF8 = !isPlain && privatePages.protectsPart(of: app.route)
+        let checkedPath: String? =
+            isPlain ? bytes.text(head.path) : Self.accessControlPath(head.path, of: bytes, requiresUTF8: requiresUTF8)
+        guard let path = checkedPath else { return .response(respond(to: .badRequest(.ambiguousPath))) }
         var interpretations = isPlain ? [path] : [Self.routingPath(head.path, of: bytes) ?? path, path]
         let target = proxyTarget.strippedPrefix?.remainder(of: head.path, in: bytes) ?? head.path
         if target.count > 1, "/\\".utf8.contains(bytes[target.lowerBound + 1]) {
@@ -90,15 +91,15 @@ extension Responder {
         _ target: String, from origin: WebOrigin, _ head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo,
         of content: SiteContent
     ) -> Response {
+        let hasPasswords = privatePages.hasAreas || content.headers.hasPasswords
         guard let path = Self.routingPath(head.path, of: bytes),
-            let checkedPath = Self.accessControlPath(head.path, of: bytes)
+            let checkedPath = Self.accessControlPath(head.path, of: bytes, requiresUTF8: hasPasswords)
         else {
             return respond(to: .badRequest(.ambiguousPath))
         }
         // Browsers also send one page's password with requests for sibling paths.
         var proxyTarget = ProxyTarget(
-            app: apps.externalApp(origin), rewrittenTarget: target,
-            hidesPassword: privatePages.hasAreas || content.headers.hasPasswords)
+            app: apps.externalApp(origin), rewrittenTarget: target, hidesPassword: hasPasswords)
         for path in Set([path, checkedPath]) {
             if let area = privatePages.area(of: path) {
                 if let refusal = accessDeniedResponse(area, head, in: bytes, for: client) { return refusal }
@@ -136,19 +137,20 @@ extension Responder {
         case .path(let path): return path
         case .unrepresentable:
             let path = RulePath.canonical(decodingSlashes(range, of: bytes).utf8)
-            return RulePath.decoded(path) ?? path
+            return RulePath.decodedLossily(path) ?? path
         }
     }
 
     /// The path for access checks, as the most lenient app would read it: encoded slashes and backslashes separate
     /// segments, and a semicolon ends one.
     ///
-    /// Nil if the path has dot segments or isn't UTF-8: apps resolve such paths differently, so access can't be
-    /// checked.
-    private static func accessControlPath(_ range: Range<Int>, of bytes: Span<UInt8>) -> String? {
+    /// Nil if the path has dot segments: apps resolve them differently, so access can't be checked. With
+    /// `requiresUTF8`, also nil for other encodings, in which an app might read the name of a private page.
+    private static func accessControlPath(_ range: Range<Int>, of bytes: Span<UInt8>, requiresUTF8: Bool) -> String? {
+        let decode: (String) -> String? = { requiresUTF8 ? RulePath.decoded($0) : RulePath.decodedLossily($0) }
         let text = decodingSlashes(range, of: bytes).replacing("%5C", with: "/").replacing("%5c", with: "/")
         let segments = text.replacing("\\", with: "/").split(separator: "/").map { name in
-            RulePath.decoded("/" + name).map {
+            decode("/" + name).map {
                 String(decoding: $0.utf8.prefix { $0 != UInt8(ascii: ";") }, as: UTF8.self)
             }
         }
