@@ -151,7 +151,7 @@ struct RedirectParser {
         var target = RedirectRule.Target(path: Template("", placeholderNames: []))
         target.origin = url.map { Template($0.origin, placeholderNames: names) }
         if let hash = rest.firstIndex(of: "#") {
-            target.fragment = headerSafe(rest[hash...])
+            target.fragment = Template(headerSafe(rest[hash...]), placeholderNames: names)
             rest = rest[..<hash]
         }
         if let questionMark = rest.firstIndex(of: "?") {

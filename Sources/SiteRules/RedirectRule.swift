@@ -21,7 +21,7 @@ struct RedirectRule: Hashable, Sendable {
         var path: Template
         var query: Template?
         /// The fragment, including its `#`.
-        var fragment = ""
+        var fragment: Template?
     }
 
     let line: Int

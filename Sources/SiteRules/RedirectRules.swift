@@ -184,7 +184,8 @@ public struct RedirectRules: Sendable {
         guard RedirectRule.redirectStatuses.contains(rule.status) else {
             return .rewrite(path: RulePath.canonical(path.utf8), status: rule.status)
         }
-        var location = path + (query.map { "?" + $0 } ?? "") + target.fragment
+        let fragment: String = target.fragment?.render(captures) ?? ""
+        var location = path + (query.map { "?" + $0 } ?? "") + fragment
         var isSameOrigin = true
         if let originTemplate = target.origin {
             let origin = originTemplate.render(captures)

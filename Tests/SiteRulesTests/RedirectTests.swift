@@ -30,6 +30,13 @@ struct RedirectTests {
         #expect(answer(removal, "/a") == nil)
     }
 
+    @Test("Placeholders are filled in after a #, too")
+    func fragment() {
+        #expect(answer("/a/* /docs/#:splat 302", "/a/b/c") == .redirect(to: "/docs/#b/c", status: 302))
+        #expect(answer("/a/:id /b#n-:id", "/a/7", query: "x=1") == .redirect(to: "/b?x=1#n-7", status: 301))
+        #expect(answer("/a/* /b#:~:text=c", "/a/x") == .redirect(to: "/b#:~:text=c", status: 301))
+    }
+
     @Test("A parameter without a placeholder must have its value")
     func parameter() {
         let rules = "/client/* go-get=1 /golang/client.html 200"
