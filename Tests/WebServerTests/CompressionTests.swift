@@ -79,6 +79,19 @@ struct CompressionTests {
         }
     }
 
+    @Test("an .svgz file is an SVG image, with Content-Encoding if it really is compressed")
+    func svgz() async throws {
+        let gzipped: [UInt8] = [0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 0, 3, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0]
+        try await TestServer.with(files: ["logo.svgz": gzipped, "plain.svgz": Array("<svg/>".utf8)]) {
+            server async throws in
+            let logo = try await server.get("/logo.svgz", ["Accept-Encoding: gzip, br"])
+            #expect(logo["Content-Type"] == "image/svg+xml" && logo["Content-Encoding"] == "gzip")
+            #expect(logo.body == gzipped)
+            let plain = try await server.get("/plain.svgz")
+            #expect(plain["Content-Type"] == "image/svg+xml" && plain["Content-Encoding"] == nil)
+        }
+    }
+
     @Test("a part is one of the file as it is")
     func ranges() async throws {
         try await Self.with { server async throws in

@@ -2,6 +2,8 @@
 public enum MediaTypes {
     /// The type of a file whose extension is not in the table.
     public static let unknown = "application/octet-stream"
+    /// The type of `.svgz` files, and of no others. It has no charset, because that can't be detected in gzip data.
+    public static let gzippedSVG = "image/svg+xml"
 
     /// Returns the `Content-Type` value for the file at `path`. Text types are declared as UTF-8.
     public static func type(of path: String) -> String {
@@ -90,6 +92,7 @@ public enum MediaTypes {
         "kmz": "application/vnd.google-earth.kmz",
         // Images.
         "svg": "image/svg+xml; charset=utf-8",
+        "svgz": gzippedSVG,
         "png": "image/png",
         "apng": "image/apng",
         "jpg": "image/jpeg",

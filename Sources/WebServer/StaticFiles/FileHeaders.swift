@@ -8,7 +8,7 @@ struct FileHeaders: Sendable {
     var release: String
     /// Whether compressed variants exist, so that responses need `Vary: Accept-Encoding`.
     var variesByEncoding = false
-    /// The `Content-Encoding` that `_headers` declares for a precompressed file.
+    /// The `Content-Encoding` of a precompressed file: declared in `_headers`, or implied by `.svgz`.
     var declaredEncoding: String?
     var changes = HeaderChanges()
 

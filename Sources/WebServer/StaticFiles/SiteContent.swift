@@ -112,11 +112,14 @@ final class SiteContent: Sendable {
         _ file: SiteFile, at path: String, host: String?, as status: ResponseStatus = .ok
     ) throws(StoreError) -> PreparedFile {
         let base = try prepareBase(of: file)
-        guard !headers.isEmpty || path.dropFirst() != file.path || status != .ok else { return base }
+        let impliedEncoding: String? = file.mediaType == MediaTypes.gzippedSVG ? "gzip" : nil
+        guard !headers.isEmpty || path.dropFirst() != file.path || status != .ok || impliedEncoding != nil else {
+            return base
+        }
         var fileHeaders = base.headers
         fileHeaders.cacheControl = cacheControl(file, at: path)
         fileHeaders.changes = headers.changes(for: RulePath.canonical(decoded: path), host: host)
-        if let token = fileHeaders.changes.takeContentEncoding() {
+        if let token = fileHeaders.changes.takeContentEncoding() ?? impliedEncoding {
             try applyDeclared(encoding: token, of: file, in: &fileHeaders)
         }
         let credentials = headers.credentials(for: path, path: "/" + file.path)
