@@ -3,8 +3,9 @@
 import os
 
 import pytest
-
+from dhcp import Dnsmasq
 from lab import FLOATING, Lab
+from test_auto_address import unconfigured, wait_leased
 
 KEYLESS = {"cluster": {"key": None}}
 
@@ -101,6 +102,41 @@ def test_a_cluster_whose_key_is_in_its_files_lets_one_in_too(formed):
     assert ask(leader, "admit", shown).returncode == 0
     lab.wait_until(lambda: one_cluster(lab, *lab.nodes), "it is a member", timeout=30)
     assert lab.holders() == [leader]
+
+
+@pytest.mark.parametrize("has_key", [True, False], ids=["key in its file", "no key"])
+def test_a_lone_node_and_a_new_one_each_have_one_warning_that_says_what_to_do(has_key):
+    with unconfigured(1) as lab, Dnsmasq(lab):
+        (first,) = lab.nodes
+        if not has_key:
+            del first.configuration["cluster"]["key"]
+        first.start()
+        wait_leased(lab, first)
+        if not has_key:
+            close(lab, first)
+        # As with the shipped file: no key, and an address from DHCP.
+        new = lab.add_node({**KEYLESS, "floating": {"addresses": None}})
+        new.start()
+        wait_leased(lab, new)
+        shown = pairing(new)["fingerprint"]
+
+        def one_each() -> bool:
+            for node, words in ((first, "wants to join"), (new, "waits to be admitted")):
+                warnings = node.status().report["warnings"]
+                if len(warnings) != 1 or words not in warnings[0] or f"sudo bramble admit {shown}" not in warnings[0]:
+                    return False
+            return True
+
+        lab.wait_until(one_each, "each has one warning", timeout=90)
+        lab.stays_true(one_each, "no second one comes", seconds=5)
+        if has_key:
+            # As after three minutes.
+            close(lab, new)
+            assert pairing(new)["standing"] == "alone"
+            lab.stays_true(one_each, "nor after the new node's window has closed", seconds=6)
+        assert ask(first, "admit", shown).returncode == 0
+        lab.wait_until(lambda: one_cluster(lab, first, new), "it is a member", timeout=30)
+        lab.wait_until(lambda: not any(node.status().report["troubles"] for node in lab.nodes), "that ends it", 90)
 
 
 def test_nodes_whose_files_of_it_were_removed_pair_anew(keyless):

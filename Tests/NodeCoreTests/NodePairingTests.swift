@@ -40,6 +40,21 @@ struct NodePairingTests {
         #expect(bench.snapshot.problems.map(\.problem) == [.unreadable(.otherKey)], "a host that doesn't ask")
     }
 
+    @Test("a newcomer that hears a cluster says how it is admitted, also after its window", arguments: [10, 200])
+    func newcomerWaits(seconds: Int) throws {
+        var bench = try Self.bench(isOpen: true, peers: [])
+        bench.run(for: .seconds(seconds))
+        #expect(bench.snapshot.pairing?.isWaitingForAdmission == false)
+        try bench.hearStranger(from: 1)
+        bench.run(for: .seconds(2))
+        let pairing = try #require(bench.snapshot.pairing)
+        let text = try #require(bench.snapshot.problems.first).text
+        #expect(pairing.isWaitingForAdmission)
+        #expect(bench.snapshot.problems.count == 1)
+        #expect(text.hasPrefix("this node waits to be admitted to the cluster at 10.9.9.1."))
+        #expect(text.hasSuffix("`sudo bramble admit \(pairing.fingerprint)` on one of its nodes"))
+    }
+
     @Test("a member that still gathers is told that its cluster is complete, and a stranger is told nothing")
     func complete() throws {
         var bench = try Self.bench()

@@ -134,6 +134,12 @@ extension ClusterProblem {
         return summary(naming: name, by: evidence) + (advice.isEmpty ? "" : ". " + advice)
     }
 
+    /// The message for `unreadable(.otherKey)` on a node that requests admission, where a different key is expected.
+    static func admissionText(fingerprint: String, by evidence: Evidence) -> String {
+        "this node waits to be admitted to the cluster\(evidence.locationPhrase). If that cluster is yours, run "
+            + "`sudo bramble admit \(fingerprint)` on one of its nodes"
+    }
+
     /// What happened, without advice. `name` is the affected member's name.
     func summary(naming name: String = "", by evidence: Evidence = Evidence()) -> String {
         switch self {

@@ -173,7 +173,10 @@ extension Node {
             start = end
         }
         return named.map { finding, name in
-            let text = finding.problem.text(naming: name, by: finding.evidence)
+            var text = finding.problem.text(naming: name, by: finding.evidence)
+            if finding.problem == .unreadable(.otherKey), let pairing, pairing.acceptsAdmission {
+                text = ClusterProblem.admissionText(fingerprint: pairing.publicKey.fingerprint, by: finding.evidence)
+            }
             return .init(problem: finding.problem, text: text, since: finding.since)
         }
     }

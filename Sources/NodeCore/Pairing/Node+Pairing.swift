@@ -214,10 +214,12 @@ extension Node {
     public var pairingRecord: PairingRecord? { pairing?.record }
 
     var pairingStatus: PairingStatus? {
-        pairing.map {
+        let hearsOtherCluster = diagnosis.hasProblem { $0 == .unreadable(.otherKey) }
+        return pairing.map {
             PairingStatus(
                 state: $0.record.state, closesAt: $0.closesAt, groupSize: $0.groupSize,
-                publicKey: $0.publicKey, awaitingAdmission: $0.awaitingAdmission)
+                publicKey: $0.publicKey, awaitingAdmission: $0.awaitingAdmission,
+                isWaitingForAdmission: $0.acceptsAdmission && hearsOtherCluster)
         }
     }
 }

@@ -120,8 +120,8 @@ public struct Pairing: Sendable {
     }
 
     /// Whether this node is the one that asks to join: it is new, or an operator made the request. A node whose window
-    /// has closed with no peers also accepts admission, but is a cluster of one.
-    var isAskingToJoin: Bool { acceptsAdmission && (isOpen || requestExpiresAt != nil) }
+    /// has closed with no peers also accepts admission, but is a cluster of one, even if an operator reopens it.
+    var isAskingToJoin: Bool { acceptsAdmission && ((isOpen && !isReopened) || requestExpiresAt != nil) }
 
     /// When to call `deadlineReached`.
     public var nextDeadline: Instant {

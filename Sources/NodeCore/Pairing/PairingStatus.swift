@@ -12,6 +12,8 @@ public struct PairingStatus: Hashable, Sendable {
     public let publicKey: PairingPublicKey
     /// The nodes that request admission.
     public let awaitingAdmission: [Pairing.Candidate]
+    /// Whether this node requests admission and has received datagrams from another cluster.
+    public let isWaitingForAdmission: Bool
 
     /// The fingerprint that operators compare. Derived on demand, because snapshots are taken many times per second.
     public var fingerprint: String { publicKey.fingerprint }

@@ -21,7 +21,11 @@ enum StatusBuilder {
         let pairing = node.pairing.map { PairingReport($0, at: now) }
         let lease = LeaseReporting.report(node, names, at: now)
         let keys = KeyReporting.report(node, file: snapshot.configuredKeys)
-        var warnings: [String] = snapshot.warnings + (pairing?.warnings ?? []) + snapshot.keyWarnings
+        let isWaitingForAdmission = node.pairing?.isWaitingForAdmission ?? false
+        // A keyless cluster of one requests admission too, but the new node is the one that should join.
+        let isNewcomer = isWaitingForAdmission && node.pairing?.closesAt != nil
+        let joinRequests: [String] = isNewcomer ? [] : (pairing?.warnings ?? [])
+        var warnings: [String] = snapshot.warnings + joinRequests + snapshot.keyWarnings
         warnings += KeyReporting.warnings(keys)
         warnings +=
             snapshot.networkWarnings + snapshot.configurationProblems + snapshot.systemNotices + addressWarnings(node)
@@ -49,7 +53,10 @@ enum StatusBuilder {
         if let warning = site.leftOut?.warning { warnings.append(warning) }
         if let problem = lease?.problem { warnings.append(problem) }
         let mdns = snapshot.mdnsName.map { MDNSReport($0.name, $0.standing) }
-        if let mdns, mdns.state == .taken, let problem = mdns.problem { warnings.append(sentence(problem)) }
+        // The cluster that this node waits for has the same name by default. The mDNS row still shows the conflict.
+        if let mdns, mdns.state == .taken, !isWaitingForAdmission, let problem = mdns.problem {
+            warnings.append(sentence(problem))
+        }
         var report = StatusReport(
             node: NodeStatus(
                 id: "\(node.session.node)", short: node.session.node.short, name: configuration.node.name,
