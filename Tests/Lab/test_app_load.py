@@ -98,6 +98,16 @@ def test_an_app_is_updated_on_one_node_after_the_other(lab):
         assert not seen.failures
 
 
+def test_nobody_is_told_to_stop_the_last_copy(lab):
+    with running(lab) as (leader, _):
+        for node in lab.nodes:
+            done = leader.run_command("drain", "--app", "guestbook", node.name, "--socket", leader.socket_path)
+            assert done.returncode == 0, done.stderr
+            assert ("You can stop" in done.stdout) == (node is not lab.nodes[-1]), done.stdout
+        assert "Don't stop the program" in done.stdout and "again on n1 and n2" in done.stdout, done.stdout
+        assert ask(lab)["app"] in {node.name for node in lab.nodes}
+
+
 def test_a_drained_app_stays_so(single):
     with running(single) as (node, _):
         arguments = ("--app", "guestbook", "--json", "--socket", node.socket_path)

@@ -48,7 +48,7 @@ struct AppCommands {
         if draining {
             text =
                 "\(app) on \(TerminalText.escape(displayName)) is going out of service, until you run `bramble resume --app \(app)\(argument)`"
-            if isLast { text += ". No other copy can answer, so it still gets requests" }
+            if isLast { text += ". No other copy is in service, so drained copies still get requests" }
         }
         var reply = ControlReply.success(text)
         reply.node = "\(target)"

@@ -22,7 +22,8 @@ struct Drain: ParsableCommand {
             it is out of service when it comes back, and the command doesn't wait.
 
             With --app, only one of your apps goes out of service on that node: other nodes answer for it, and everything \
-            else stays as it is. Use this to update the app on one node after the other.
+            else stays as it is. Use this to update the app on one node after the other. If no other copy is in \
+            service, all drained copies still get requests, and the command says so.
 
             Exit status: 0 when the node is out of service, 1 if it refuses, isn't known, or you say no, 2 if the \
             daemon on this machine can't be reached, 3 if it takes longer than --timeout (the node carries on).
@@ -56,8 +57,8 @@ struct Drain: ParsableCommand {
             // The nodes exchange their in-flight counts only once a second, so wait for fresh ones.
             let earliestEnd = ContinuousClock.now + .seconds(3)
             return try ChangeMonitor(waiting, options).apply(
-                app: app, .drainApp(app, node: node), successMessage: "no request is left. You can stop the program now"
-            ) { $0.state != .up && $0.underWay == 0 && ContinuousClock.now > earliestEnd }
+                app: app, .drainApp(app, node: node), successMessage: { status, id in status.drainAdvice(for: id) },
+                until: { $0.state != .up && $0.underWay == 0 && ContinuousClock.now > earliestEnd })
         }
         // If the status can't be fetched, skip the prompt: the drain request will report the error.
         if !yes, ConfirmationPrompt.isInteractive, let report = try? options.client.status(),
@@ -102,10 +103,8 @@ struct Resume: ParsableCommand {
     func run() throws {
         if let app {
             return try ChangeMonitor(waiting, options).apply(
-                app: app, .resumeApp(app, node: node), successMessage: "it answers again"
-            ) {
-                $0.state != .draining
-            }
+                app: app, .resumeApp(app, node: node), successMessage: { _, _ in "it answers again" },
+                until: { $0.state != .draining })
         }
         try ChangeMonitor(waiting, options).apply(.resume(node: node)) { $0.isHeard && !$0.isDraining }
     }
@@ -177,20 +176,22 @@ struct ChangeMonitor {
         if !result.isDone { throw reportTimeout(nodeContinues: result.value?.isHeard != false) }
     }
 
-    /// Sends a drain or resume request for one app on a node, and waits until `isDone`.
+    /// Sends a drain or resume request for one app on a node, and waits until `isDone`. `successMessage` gets the
+    /// app's final status and the node's ID.
     func apply(
-        app name: String, _ request: ControlRequest, successMessage: String, until isDone: (AppStatus.Instance) -> Bool
-    )
-        throws
-    {
+        app name: String, _ request: ControlRequest, successMessage: (AppStatus, String) -> String,
+        until isDone: (AppStatus.Instance) -> Bool
+    ) throws {
         let reply = try send(request)
         if !waiting.json, let message = reply.message { Output.writeMessage(message) }
         var finalUpstream: AppStatus.Instance?
+        var appStatus: AppStatus?
         var lastInFlight = 0
         if let id = reply.node, !waiting.noWait {
             let result = try poll { report -> (Bool, AppStatus.Instance?) in
+                appStatus = report.apps?.first { $0.name == name }
                 // A node without the app has nothing to wait for.
-                let upstream = report.apps?.first { $0.name == name }?.copies.first { $0.node == id }
+                let upstream = appStatus?.copies.first { $0.node == id }
                 if let upstream, upstream.state == .draining, upstream.underWay != lastInFlight, !waiting.json {
                     lastInFlight = upstream.underWay
                     if lastInFlight > 0 {
@@ -207,8 +208,9 @@ struct ChangeMonitor {
         if waiting.json {
             return Output.writeLine(try finalUpstream.map { try JSONCoding.string($0) } ?? JSONCoding.string(reply))
         }
-        if let finalUpstream {
-            Output.writeMessage("\(name) on \(finalUpstream.name): \(finalUpstream.problem ?? successMessage)")
+        if let finalUpstream, let appStatus {
+            let message = successMessage(appStatus, finalUpstream.node)
+            Output.writeMessage("\(name) on \(finalUpstream.name): \(finalUpstream.problem ?? message)")
         }
     }
 
