@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import pytest
 from lab import Lab
 from node import Node, toml
-from programs import ask, well
+from programs import Program, ask, well
 from test_app_load import TURNS, crowd
 
 SETTINGS = TURNS + 'start_timeout = "10s"\nqueue_timeout = "25s"\n'
@@ -153,6 +153,20 @@ def test_one_node_changes_its_program_without_a_failed_request(single, program):
         assert ask(single)["app"] == "two"
         assert node.run_command("app", "remove", "guestbook", "--socket", node.socket_path).returncode == 0
         single.wait_until(lambda: single.http("/guestbook/").status == 503, "it's gone")
+
+
+def test_a_program_that_was_started_by_hand_is_named_as_the_cause(single, program):
+    with cluster(single) as node:
+        folder = program("one")
+        by_hand = Program(node)
+        try:
+            single.wait_until(lambda: well(node) == 1, "it answers")
+            done = publish(node, folder)
+            assert done.returncode == 1 and "another program listens on port 8000 on n1" in done.stderr, done
+        finally:
+            by_hand.kill()
+        done = publish(node, folder)
+        assert done.returncode == 0 and ask(single)["app"] == "one", done
 
 
 def test_what_is_no_program_is_refused(single, program, tmp_path):

@@ -27,6 +27,10 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
     public let waiting: [String]
     /// The nodes on which the release doesn't respond.
     public let refusing: [String]
+    /// The refusing nodes on which a program that wasn't published answers on the app's port.
+    public let portInUse: [String]
+    /// The app's port; 0 if the report lacks the app.
+    private let port: UInt16
     /// The nodes whose configuration lacks the app.
     public let missing: [String]
     /// Whether the app had no release before this one.
@@ -42,6 +46,9 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
         done = upstreams.filter(isDone).map(\.name)
         waiting = upstreams.filter { !isDone($0) && $0.refusedRelease != release }.map(\.name)
         refusing = upstreams.filter { $0.refusedRelease == release }.map(\.name)
+        let unmanaged = upstreams.filter { $0.release == nil && $0.state != .down }
+        portInUse = unmanaged.filter { $0.refusedRelease == release }.map(\.name)
+        port = status?.port ?? 0
         missing = status?.missing ?? []
         if status?.release == release {
             state = waiting.isEmpty ? done.isEmpty ? .refused : .live : .changing
@@ -55,16 +62,21 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
         let name = TerminalText.escape(app)
         let onNodes = refusing.isEmpty ? "" : " on \(Self.list(refusing))"
         let log = "`journalctl -u bramble -u bramble-app@\(name)`\(onNodes) shows why"
+        let conflict = "another program listens on port \(port) on \(Self.list(portInUse))"
         switch state {
         case .changing:
             return "\(name): \(done.count) of \(HumanFormat.count(done.count + waiting.count, "node")) run it"
         case .refused:
             let consequence = isFirst ? "no node runs \(name)" : "\(name) stays as it was"
+            if !portInUse.isEmpty {
+                return "\(conflict), so release \(release) can't start. Stop it, and publish again"
+            }
             return "release \(release) doesn't answer\(onNodes), so \(consequence). \(log)"
         case .overtaken: return "\(name) has a newer release than \(release) by now, so the nodes run that one"
         case .live:
             var text = "\(name) is release \(release) on \(HumanFormat.count(done.count, "node"))"
-            if !refusing.isEmpty { text += ". It doesn't answer\(onNodes): \(log)" }
+            if refusing != portInUse { text += ". It doesn't answer\(onNodes): \(log)" }
+            if !portInUse.isEmpty { text += ". But \(conflict). Stop it, and restart bramble there" }
             if !missing.isEmpty { text += ". The settings of \(Self.list(missing)) have no app called \(name)" }
             return text
         }
@@ -73,7 +85,8 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
     private static func list(_ nodes: [String]) -> String { HumanFormat.list(nodes.map { TerminalText.escape($0) }) }
 
     enum CodingKeys: String, CodingKey {
-        case app, release, state, done, waiting, refusing, missing
+        case app, release, state, done, waiting, refusing, missing, port
+        case portInUse = "port_in_use"
         case isFirst = "first"
     }
 }

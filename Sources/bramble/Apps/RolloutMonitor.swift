@@ -29,8 +29,9 @@ struct RolloutMonitor {
         let progressLine = ProgressLine()
         let deadline = ContinuousClock.now + .seconds(timeout)
         var last: RolloutProgress?
-        // The name of the node that rejected a release may arrive shortly after the rollback itself.
-        var pollsLeftForNodeName = 16
+        // The name of the node that rejected a release may arrive shortly after the rollback itself. And until
+        // the rollback, a rejection may be stale: left over from an earlier attempt with the same release.
+        var pollsLeftToConfirm = 16
         while ContinuousClock.now < deadline {
             let report: StatusReport
             do throws(ControlClient.Failure) { report = try client.status() } catch {
@@ -40,8 +41,10 @@ struct RolloutMonitor {
             let progress = RolloutProgress(of: name, release, after: previousRelease, in: report)
             last = progress
             progressLine.show(progress.text)
-            if progress.state == .refused, progress.refusing.isEmpty, pollsLeftForNodeName > 0 {
-                pollsLeftForNodeName -= 1
+            let currentRelease = report.apps?.first { $0.name == name }?.release
+            let isUnconfirmed = progress.refusing.isEmpty || currentRelease == release
+            if progress.state == .refused, isUnconfirmed, pollsLeftToConfirm > 0 {
+                pollsLeftToConfirm -= 1
             } else if progress.state != .changing {
                 progressLine.clear()
                 if json { Output.writeLine(try JSONCoding.string(progress)) }

@@ -1,0 +1,31 @@
+import Testing
+
+@testable import ControlAPI
+@testable import OperatorTools
+@testable import TestSupport
+
+@Suite("Why a program wasn't rolled out")
+struct RolloutProgressTests {
+    /// The message after a node has rejected the release, and runs `running` in this state.
+    private func text(_ state: AppStatus.Instance.State, running: String?) -> String {
+        var instance = AppStatus.Instance(node: SampleReports.oak, name: "pi-oak", state: state, sinceSeconds: 1)
+        instance.release = running
+        instance.refusedRelease = "bbbbbbbb"
+        var app = AppStatus(name: "guestbook", places: ["/guestbook"], port: 8000, copies: [instance])
+        app.release = running
+        var report = SampleReports.healthy
+        report.apps = [app]
+        return RolloutProgress(of: "guestbook", "bbbbbbbb", after: running, in: report).text
+    }
+
+    @Test("a program that was started by hand is named as the cause")
+    func portInUse() {
+        #expect(text(.up, running: nil).hasPrefix("another program listens on port 8000 on pi-oak"))
+    }
+
+    @Test("a release that fails by itself is not blamed on another program")
+    func ownFault() {
+        #expect(text(.down, running: nil).hasPrefix("release bbbbbbbb doesn't answer on pi-oak"))
+        #expect(text(.up, running: "aaaaaaaa").hasPrefix("release bbbbbbbb doesn't answer on pi-oak"))
+    }
+}
