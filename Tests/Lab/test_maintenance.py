@@ -124,6 +124,8 @@ def test_a_drain_waits_for_a_slow_download(lab):
     slow = Slow(lab, leader.address, "/large")
     late = command(leader, "drain", "--timeout", "1")
     assert late.returncode == 3 and "is still answering 1 request" in late.stdout
+    answer = json.loads(command(leader, "drain", "--json", "--timeout", "1").stdout)
+    assert answer["ok"] is False and "not done" in answer["error"] and answer["requests_in_flight"] == 1
     assert leader.status().report["http"]["requests_in_flight"] == 1
     results = []
     waiting = threading.Thread(target=lambda: results.append(command(leader, "drain", "--json")))

@@ -1,6 +1,7 @@
 """Programs that were published for apps: the same version on every node, and back if it's no good."""
 
 import contextlib
+import json
 import os
 import signal
 import subprocess
@@ -163,6 +164,12 @@ def test_a_program_that_was_started_by_hand_is_named_as_the_cause(single, progra
             single.wait_until(lambda: well(node) == 1, "it answers")
             done = publish(node, folder)
             assert done.returncode == 1 and "another program listens on port 8000 on n1" in done.stderr, done
+            done = node.run_command(
+                "app", "publish", "--json", "guestbook", folder, "--socket", node.socket_path, timeout=200
+            )
+            answer = json.loads(done.stdout)
+            assert done.returncode == 1 and answer["state"] == "refused", done
+            assert answer["ok"] is False and "port 8000" in answer["error"], done
         finally:
             by_hand.kill()
         done = publish(node, folder)

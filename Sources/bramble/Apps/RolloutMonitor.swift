@@ -47,7 +47,7 @@ struct RolloutMonitor {
                 pollsLeftToConfirm -= 1
             } else if progress.state != .changing {
                 progressLine.clear()
-                if json { Output.writeLine(try JSONCoding.string(progress)) }
+                if json { try Output.writeJSON(progress, failure: progress.state == .live ? nil : progress.text) }
                 guard progress.state == .live else {
                     if !json { Output.writeDiagnostic("bramble: \(progress.text)") }
                     throw ExitCode(1)
@@ -57,9 +57,9 @@ struct RolloutMonitor {
             usleep(250_000)
         }
         progressLine.clear()
-        if json, let last { Output.writeLine(try JSONCoding.string(last)) }
-        Output.writeDiagnostic(
-            "bramble: not done after \(timeout) s. The nodes carry on; `bramble status` shows the progress.")
+        let failure = "not done after \(timeout) s. The nodes carry on; `bramble status` shows the progress."
+        if json, let last { try Output.writeJSON(last, failure: failure) }
+        Output.writeDiagnostic("bramble: \(failure)")
         throw ExitCode(3)
     }
 }

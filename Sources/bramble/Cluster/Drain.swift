@@ -167,7 +167,9 @@ struct ChangeMonitor {
             }
             return (isDone(progress), progress)
         }
-        if waiting.json { Output.writeLine(try JSONCoding.string(result.value)) }
+        if waiting.json, let progress = result.value {
+            try Output.writeJSON(progress, failure: result.isDone ? nil : "not done after \(waiting.timeout) s.")
+        }
         if let unheld = result.value?.unheld, !unheld.isEmpty, result.isDone {
             Output.writeDiagnostic(
                 "bramble: no node has \(unheld.joined(separator: ", ")) now, because no other node in service could take over."

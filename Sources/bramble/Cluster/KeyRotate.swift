@@ -99,21 +99,24 @@ private struct KeyChangeMonitor {
             }
             return (progress.hasFailed || (isDrop ? progress.isDropComplete : progress.isRotationComplete), progress)
         }
-        if waiting.json { Output.writeLine(try JSONCoding.string(result.value)) }
+        func fail(_ failure: String, code: Int32) throws -> ExitCode {
+            if waiting.json, let progress = result.value { try Output.writeJSON(progress, failure: failure) }
+            Output.writeDiagnostic("bramble: \(failure)")
+            return ExitCode(code)
+        }
         guard let progress = result.value, !progress.hasFailed else {
-            Output.writeDiagnostic(
-                "bramble: this node couldn't save the change to its disk; the log says why. The cluster keeps using its current "
-                    + "key.")
-            throw ExitCode(1)
+            throw try fail(
+                "this node couldn't save the change to its disk; the log says why. The cluster keeps using its current "
+                    + "key.", code: 1)
         }
         guard result.isDone else {
             let names = progress.awaited.isEmpty ? "the nodes" : progress.awaited.joined(separator: ", ")
-            Output.writeDiagnostic(
-                "bramble: not done after \(waiting.timeout) s: still waiting for \(names). The cluster works as before, and the "
+            throw try fail(
+                "not done after \(waiting.timeout) s: still waiting for \(names). The cluster works as before, and the "
                     + "nodes carry on. Run `bramble status` there to see what's wrong, or stop that node: the others "
-                    + "don't wait for nodes that are away.")
-            throw ExitCode(3)
+                    + "don't wait for nodes that are away.", code: 3)
         }
+        if waiting.json { Output.writeLine(try JSONCoding.string(progress)) }
         return progress
     }
 }

@@ -78,16 +78,18 @@ struct Certificate: ParsableCommand {
                 usleep(500_000)
                 report = try Certificate.fetchReport(.certificate, options)
             }
-            try Certificate.print(report, json: json)
-            if report.isRenewing {
-                Output.writeDiagnostic(
-                    "bramble: not done after \(timeout) s. The nodes carry on; `bramble certificate` shows the result.")
-                throw ExitCode(3)
+            guard report.isRenewing || report.lastError != nil else { return try Certificate.print(report, json: json) }
+            let failure =
+                report.isRenewing
+                ? "not done after \(timeout) s. The nodes carry on; `bramble certificate` shows the result."
+                : "not all names have a new certificate. `bramble status` says what you can do."
+            if json {
+                try Output.writeJSON(report, failure: failure)
+            } else {
+                try Certificate.print(report, json: false)
             }
-            guard report.lastError != nil else { return }
-            Output.writeDiagnostic(
-                "bramble: not all names have a new certificate. `bramble status` says what you can do.")
-            throw ExitCode(1)
+            Output.writeDiagnostic("bramble: \(failure)")
+            throw ExitCode(report.isRenewing ? 3 : 1)
         }
     }
 }
