@@ -81,6 +81,11 @@ def test_other_commands_take_relative_paths(single):
     """
     done = on_node(single, script)
     assert done.returncode == 0 and done.stdout.endswith("new\n"), done
+    done = on_node(single, "cd elsewhere; bramble checkout ../missing/deep; cat ../missing/deep/index.html")
+    assert done.returncode == 0 and done.stdout.endswith("new\n"), done
+    for folder in ("new.tar", "new.tar/deep"):
+        done = on_node(single, f"bramble checkout {folder}")
+        assert done.returncode == 1 and "Name a folder" in done.stderr and "again" not in done.stderr, done
 
 
 def test_a_generators_sources_are_refused_unless_forced(single):

@@ -34,11 +34,18 @@ public struct ReleaseClient: Sendable {
         to folder: String, of host: HostName? = nil, isForced: Bool, onProgress: (Int) -> Void
     ) throws(PublishClient.Failure) -> CheckoutReport {
         let stream = try ComparisonStream(path, ComparisonRequest(folder: RealPath.resolve(folder), site: host))
+        do throws(SystemError) {
+            try Directory.create(folder, mode: 0o755)
+        } catch {
+            throw .failed("\(error). \(Self.unusableFolderAdvice)")
+        }
         let packaged = FolderCheckout.Placeholder(
             indexPageHashes: PackagedSite.indexPageHashes, files: PackagedSite.files)
         var failure: PublishClient.Failure?
+        var advice = Self.unusableFolderAdvice
         do throws(CheckoutError) {
             var checkout = try FolderCheckout(folder, isForced: isForced, packaged: packaged)
+            advice = Self.partialCheckoutAdvice
             var count = 0
             while let file = stream.next(storingErrorIn: &failure) {
                 // Only a file that is in the release comes with an open descriptor.
@@ -56,11 +63,12 @@ public struct ReleaseClient: Sendable {
                 return CheckoutReport(release: stream.head.new ?? "", folder: folder, files: outcome)
             }
         } catch {
-            failure = .failed("\(error). \(Self.partialCheckoutAdvice)")
+            failure = .failed("\(error). \(advice)")
         }
         throw failure ?? .failed(Self.partialCheckoutAdvice)
     }
 
+    private static let unusableFolderAdvice = "Nothing was copied. Name a folder that you can write to."
     private static let partialCheckoutAdvice = "The files before it are up to date. To go on, run the command again."
 }
 
