@@ -1,5 +1,6 @@
 """What becomes of a site's folder: its links, what is left out of it, and a card that does not answer."""
 
+import json
 import os
 import shutil
 import time
@@ -44,6 +45,19 @@ def test_a_link_to_a_folder_of_the_site_is_that_folder(single):
         words = " ".join(done.stdout.split())
         assert "etc (a link that leads out of the site)" in words and "1 hidden file" in words
     assert node.run_command("status", "--socket", node.socket_path).returncode == 0, "that is as it should be"
+
+
+def test_an_empty_folder_is_no_problem_for_a_node_that_has_a_release(single):
+    node = single.nodes[0]
+    node.start()
+    single.wait_formed()
+    os.rename(node.site_path, f"{node.site_path}.old")
+    for words in ("No such file", "is empty"):
+        findings = json.loads(node.run_command("check", "--json", "--config", node.config_path).stdout)["findings"]
+        (site,) = (finding for finding in findings if finding["subject"] == "site")
+        assert site["mark"] == "warning" and words in site["found"] and "has a release" in site["unaffected"], site
+        os.makedirs(node.site_path, exist_ok=True)
+    assert single.http("/").status == 200
 
 
 def test_a_node_that_cannot_get_the_site_is_left_behind_and_named(formed):

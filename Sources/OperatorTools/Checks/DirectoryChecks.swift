@@ -12,22 +12,23 @@ enum DirectoryChecks {
     /// `data` is the node's data directory. An unreadable file that its active release contains is an error, not
     /// skipped.
     static func checkSite(_ path: String, data: String? = nil) -> Finding {
+        let hasRelease = data.map { hasActiveRelease(in: $0) } ?? false
         let scan: SiteScan
         do throws(ImportError) {
             scan = try SiteScan(of: path, servedFrom: data.map { $0 + "/store" })
         } catch {
-            return importErrorFinding(error, path)
+            return importErrorFinding(error, path, hasRelease: hasRelease)
         }
         let leftOut = SkippedFilesStatus(scan.skippedFiles)
         if scan.fileCount == 0 {
             guard leftOut.faults.count == 0 else {
                 return .problem(
                     "site", "nothing in \(path) can be served: \(leftOut.faults.text)",
-                    unaffected: unaffectedWithoutSite,
+                    unaffected: unaffectedWithoutSite(hasRelease: hasRelease),
                     advice: permissionAdvice(path))
             }
             let found = leftOut.text.map { "nothing in \(path) is served: \($0)" } ?? "\(path) is empty"
-            return .problem("site", found, unaffected: unaffectedWithoutSite, advice: "Put the site's files there.")
+            return noFilesFinding(found, advice: "Put the site's files there.", hasRelease: hasRelease)
         }
         if leftOut.faults.count > 0 {
             return .problem(
@@ -43,16 +44,32 @@ enum DirectoryChecks {
         return .good("site", path + (leftOut.text.map { "; not part of it: \($0)" } ?? ""))
     }
 
-    private static func importErrorFinding(_ error: ImportError, _ site: String) -> Finding {
+    /// Whether the store has an active release, which the node serves regardless of the site directory. Reads the file
+    /// directly, because a running daemon holds the store's lock.
+    private static func hasActiveRelease(in data: String) -> Bool {
+        let bytes = (try? WholeFile.read(data + "/store/active", limit: 64)) ?? []
+        return !bytes.isEmpty
+    }
+
+    /// The finding for a site directory that is missing or empty.
+    private static func noFilesFinding(_ found: String, advice: String, hasRelease: Bool) -> Finding {
+        let unaffected = unaffectedWithoutSite(hasRelease: hasRelease)
+        guard hasRelease else { return .problem("site", found, unaffected: unaffected, advice: advice) }
+        return .warning(
+            "site", found, unaffected: unaffected,
+            advice: "Nothing, unless you want to edit the site on this node. Then run `sudo bramble checkout` first.")
+    }
+
+    private static func importErrorFinding(_ error: ImportError, _ site: String, hasRelease: Bool) -> Finding {
         switch error {
         case .missing, .notADirectory:
-            .problem(
-                "site", "\(site): \(errorText(error == .missing(directory: site) ? ENOENT : ENOTDIR))",
-                unaffected: unaffectedWithoutSite, advice: "Put the site's files there, or set [site] directory.")
+            noFilesFinding(
+                "\(site): \(errorText(error == .missing(directory: site) ? ENOENT : ENOTDIR))",
+                advice: "Put the site's files there, or set [site] directory.", hasRelease: hasRelease)
         case .unreadable(site, let code):
             .problem(
-                "site", "\(site): \(errorText(code))", unaffected: unaffectedWithoutSite, advice: permissionAdvice(site)
-            )
+                "site", "\(site): \(errorText(code))", unaffected: unaffectedWithoutSite(hasRelease: hasRelease),
+                advice: permissionAdvice(site))
         case .unreadable(let file, let code):
             .problem(
                 "site",
@@ -87,7 +104,11 @@ enum DirectoryChecks {
         return nil
     }
 
-    private static let unaffectedWithoutSite = "the node joins the cluster, but can't serve the site or become leader"
+    private static func unaffectedWithoutSite(hasRelease: Bool) -> String {
+        hasRelease
+            ? "the site: this node has a release, and serves that"
+            : "the node joins the cluster, but can't serve the site or become leader"
+    }
 
     /// Tries to open a file or directory for reading. Returns 0 or the error number.
     static func openError(_ path: String) -> Int32 {
