@@ -53,7 +53,7 @@ def test_a_host_has_a_site_of_its_own(formed):
     run(leader, "publish", folder(lab, "main", "main 2"))
     lab.wait_until(lambda: seen(lab) == {"main 2"}, "the main site is published on its own")
     assert seen(lab, BLOG) == {"blog 2"}
-    run(leader, "rollback", "--site", BLOG)
+    assert f"Release 3 of {BLOG} is live on 3 nodes" in run(leader, "rollback", "--site", BLOG).stdout
     lab.wait_until(lambda: seen(lab, BLOG) == {"blog 1"}, "all show the first version again")
     releases = json.loads(run(lab.nodes[2], "releases", "--json", "--site", BLOG).stdout)
     assert [(release["number"], release["current"]) for release in releases] == [(3, True), (2, False), (1, False)]

@@ -2,6 +2,7 @@ import ArgumentParser
 import ControlAPI
 import Glibc
 import OperatorTools
+import Settings
 import Wire
 
 struct Releases: ParsableCommand {
@@ -136,8 +137,14 @@ struct Rollback: ParsableCommand {
 extension ChangeMonitor {
     /// Activates a release or draft, and waits until it is live. Nil selects the release before the current one.
     fileprivate func activate(_ release: String?, of host: HostName?) throws {
+        // A host's release is numbered only once the nodes have it, so the reply has no number to wait for.
+        var before: HostSiteStatus?
+        if let host, !waiting.noWait {
+            before = try send(.status).status?.site.hosts?.first { $0.name == host.description }
+        }
         let reply = try send(.rollBack(release: release, site: host))
         if !waiting.json, let message = reply.message { Output.writeMessage(message) }
+        if let before { return try waitForRelease(after: before, reply: reply) }
         guard let number = reply.release, !waiting.noWait else {
             if waiting.json { Output.writeLine(try JSONCoding.string(reply)) }
             return
@@ -151,5 +158,19 @@ extension ChangeMonitor {
             let suffix = offline.isEmpty ? "." : " that can be reached. Not yet on \(offline.joined(separator: ", "))."
             Output.writeMessage("Release \(number) is live on every node\(suffix)")
         }
+    }
+
+    /// Waits until a host's current release has a higher number than in `before`.
+    private func waitForRelease(after before: HostSiteStatus, reply: ControlReply) throws {
+        let previous: UInt64 = before.releases.first { $0.isCurrent }?.number ?? 0
+        let result = try poll { report -> (Bool, ReleaseStatus?) in
+            let site = report.site.hosts?.first { $0.name == before.name }
+            let current = site?.releases.first { $0.isCurrent }
+            return ((current?.number ?? 0) > previous, current)
+        }
+        guard result.isDone, let current = result.value, let number = current.number else { throw reportTimeout() }
+        if waiting.json { return Output.writeLine(try JSONCoding.string(reply)) }
+        let nodes = HumanFormat.count(current.nodes.count, "node")
+        Output.writeMessage("Release \(number) of \(before.name) is live on \(nodes).")
     }
 }
