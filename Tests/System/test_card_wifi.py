@@ -29,5 +29,6 @@ def test_a_card_with_a_network_joins_it(tmp_path):
         said = guest.run(ACCESS_POINT)
         bench.wait_until(lambda: "SSID: Home" in guest.run("iw dev wlan0 link"), f"it has joined: {said}", BOOT)
         assert guest.run("iw dev wlan0 get power_save") == "Power save: off"
-        guest.run("ip address add 10.78.0.2/24 dev wlan0")
-        bench.wait_until(lambda: "1 received" in guest.run("ping -c 1 -W 2 10.78.0.1"), "packets pass", BOOT)
+        # systemd-networkd may still be configuring the link, which removes addresses that it doesn't know.
+        ping = "ip address replace 10.78.0.2/24 dev wlan0; ping -c 1 -W 2 10.78.0.1"
+        bench.wait_until(lambda: "1 received" in guest.run(ping), "packets pass", BOOT)
