@@ -160,7 +160,7 @@ def test_who_is_connected_to_a_dead_node_hears_that_the_service_has_moved(lab, l
             lab.wait_until(lambda: heir in lab.holders(), "the heir takes the address")
             leader.resume()
         with program(heir, heir.address):
-            for wire, place in zip(wires, places):
+            for wire, place in zip(wires, places, strict=True):
                 assert_reset(lab, wire, place)
 
 
