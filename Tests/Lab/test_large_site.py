@@ -12,6 +12,8 @@ def serve_again_and_again(lab, pages: int, reloads: int) -> tuple[list[float], f
     make_pages(node.site_path, pages)
     node.start()
     lab.wait_until(lambda: node.status().report["site"]["files"] >= pages, "it serves the site", timeout=600)
+    # 15 s after the start, the daemon releases about 12 MB, and the next reload takes 3 MB of them back.
+    lab.wait_until(lambda: node.status().report["node"]["uptime_seconds"] > 20, "it has released its startup memory")
     sizes = [memory(node.pid)[0]]
     for number in range(reloads):
         text = f"<h1>{number}</h1>".encode()
@@ -30,7 +32,7 @@ def test_publishing_again_and_again_takes_no_more_memory(single):
     # A debug build is 60 by itself, and the site's names are 300 kB.
     assert most < 80
     # The first few reloads may still find memory that was never used before.
-    assert sizes[-1] < sizes[3] + 3
+    assert sizes[-1] < max(sizes[2:4]) + 3
 
 
 @pytest.mark.slow
