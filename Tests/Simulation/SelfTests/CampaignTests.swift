@@ -12,7 +12,9 @@ struct CampaignTests {
         #expect(!run.isIdle)
     }
 
-    @Test("every promise is kept in seeds that once failed", arguments: [918_274_664, 203_708, 207_652] as [UInt64])
+    @Test(
+        "every promise is kept in seeds that once failed",
+        arguments: [918_274_664, 203_708, 207_652, 846_016_675] as [UInt64])
     func regressions(seed: UInt64) {
         let run = Campaign().run(seed: seed)
         #expect(run.failure == nil, "\(run.failure ?? "")")

@@ -56,6 +56,18 @@ struct CheckerTests {
         bites(&network, within: .milliseconds(500), "OneActivePerPartition")
     }
 
+    @Test("no holder, counted from an instant restart of the hosts")
+    func noHolderAfterRestart() {
+        var network = network(OneActivePerPartition(bound: .milliseconds(500)))
+        network.command(first) { host, _ in
+            host.claims = []
+            return [.release(sampleAddress)]
+        }
+        network.run(for: .milliseconds(400))
+        for host in [first, second] { network.apply(.start(host, keepingDisk: true)) }
+        bites(&network, within: .milliseconds(500), "OneActivePerPartition")
+    }
+
     @Test("no holder in one half of a split, though there is one in the other")
     func noHolderInHalf() {
         var network = network(OneActivePerPartition(bound: .milliseconds(500)))

@@ -3,11 +3,13 @@ import Wire
 /// In each clear part of the network that has a healthy host, each floating address has exactly one holder, but for at
 /// most `bound` at a time.
 ///
-/// The clock begins anew when the part, or who in it is healthy, becomes another.
+/// The timer restarts when the partition or its set of healthy processes changes. A restarted process is a new one, even
+/// if no time passed between its end and its start: it has to wait for an advertisement again.
 struct OneActivePerPartition: Checker {
     private struct Wrong: Hashable, Sendable {
         let component: Component
         let healthy: [HostID]
+        let boots: [Int]
         let address: IPAddress
         let isHeld: Bool
     }
@@ -26,7 +28,9 @@ struct OneActivePerPartition: Checker {
             for address in world.floatingAddresses {
                 let count = world.holders(of: address, in: component).count
                 guard count != 1 else { continue }
-                wrong.append(Wrong(component: component, healthy: healthy, address: address, isHeld: count > 0))
+                let boots = healthy.map { world.boots(of: $0) }
+                wrong.append(
+                    Wrong(component: component, healthy: healthy, boots: boots, address: address, isHeld: count > 0))
             }
         }
         guard let first = stopwatch.overdue(wrong, bound: bound, at: now).first else { return nil }
