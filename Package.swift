@@ -25,6 +25,7 @@ let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto"
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
 let signals: Target.Dependency = .product(name: "UnixSignals", package: "swift-service-lifecycle")
+let system: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
 let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
 let hpack: Target.Dependency = .product(name: "NIOHPACK", package: "swift-nio-http2")
@@ -103,7 +104,7 @@ let layers: [Target] = [
     .target(name: "DHCP", dependencies: ["Wire"], swiftSettings: simulated),
     .target(name: "Archives", dependencies: ["Releases", "Wire", "CArchive"], swiftSettings: strict),
     .target(
-        name: "Releases", dependencies: ["SiteRules", "Wire", "CLinux", "CCompression", crypto],
+        name: "Releases", dependencies: ["SiteRules", "Wire", "CLinux", "CCompression", crypto, system],
         swiftSettings: simulated),
     .target(name: "SiteRules", dependencies: ["Wire"], swiftSettings: simulated),
     .target(name: "Balancing", dependencies: ["ClusterState", "Wire"], swiftSettings: simulated),
@@ -137,7 +138,7 @@ let tests: [Target] = [
         name: "CertificatesTests", dependencies: ["Certificates", "ClusterState", "Wire", crypto, x509],
         swiftSettings: tested),
     .testTarget(name: "SiteRulesTests", dependencies: ["SiteRules"], swiftSettings: tested),
-    .testTarget(name: "ReleasesTests", dependencies: ["Releases", "Wire"], swiftSettings: tested),
+    .testTarget(name: "ReleasesTests", dependencies: ["Releases", "Wire", system], swiftSettings: tested),
     .testTarget(
         name: "NodeCoreTests",
         dependencies: [
@@ -237,6 +238,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
         .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
+        .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
         .package(url: "https://github.com/LebJe/TOMLKit", from: "0.6.0"),
     ],
     targets: layers + (isFuzzing ? [] : simulator + tests) + fuzzing

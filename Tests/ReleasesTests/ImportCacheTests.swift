@@ -1,4 +1,5 @@
 import Glibc
+import SystemPackage
 import Testing
 
 @testable import Releases
@@ -82,7 +83,7 @@ struct ImportCacheTests {
         func stamp(_ number: Int) -> FileStamp {
             var status = stat()
             status.st_ino = UInt(number)
-            return FileStamp(status)
+            return FileStamp(Stat(rawValue: status))
         }
         let store = try store()
         var first = ImportCache(from: store)

@@ -49,7 +49,7 @@ final class TemporaryDirectory: Sendable {
     /// The names in a directory, in order.
     func list(_ name: String) -> [String] {
         let directory = OwnedFile(open(self[name], O_RDONLY | O_DIRECTORY | O_CLOEXEC))
-        guard case .success(let found) = DirectoryListing.read(directory) else { return [] }
+        guard let found = try? DirectoryListing.read(directory) else { return [] }
         return (0..<found.count).map { found.displayName(at: $0) }
     }
 

@@ -1,5 +1,6 @@
 internal import CLinux
 internal import Glibc
+internal import SystemPackage
 
 /// Updates a folder to match a release, file by file, without overwriting local changes.
 ///
@@ -187,7 +188,7 @@ public struct FolderCheckout: ~Copyable {
 
     /// Returns the hash of a file's content, or nil if it is not a regular file.
     private mutating func hash(_ file: consuming OwnedFile, _ path: String) throws(CheckoutError) -> ObjectID? {
-        guard case .success(let status) = file.status(), status.st_mode & S_IFMT == S_IFREG else { return nil }
+        guard (try? file.status())?.type == .regular else { return nil }
         return try hashAndCopy(file.fd, path)
     }
 
@@ -196,19 +197,17 @@ public struct FolderCheckout: ~Copyable {
         -> ObjectID
     {
         var hash = StreamingHash()
-        let result = buffer.withUnsafeMutableBytes { bytes -> Result<Void, ErrnoError> in
-            while true {
-                switch readChunk(source, into: bytes) {
-                case .failure(let code): return .failure(code)
-                case .success(0): return .success(())
-                case .success(let count):
+        do {
+            try buffer.withUnsafeMutableBytes { bytes in
+                while case let count = try FileDescriptor(rawValue: source).read(into: bytes), count > 0 {
                     let chunk = UnsafeRawBufferPointer(rebasing: bytes[..<count])
                     hash.update(chunk)
-                    if let target, case .failure(let code) = writeAll(target, chunk) { return .failure(code) }
+                    if let target { try FileDescriptor(rawValue: target).writeAll(chunk) }
                 }
             }
+        } catch {
+            throw CheckoutError(path, Errno(error).rawValue)
         }
-        if case .failure(let code) = result { throw CheckoutError(path, code.rawValue) }
         return ObjectID(hash.finish())
     }
 }

@@ -1,4 +1,4 @@
-internal import Glibc
+internal import SystemPackage
 
 /// Copies a site's new files into the store and builds the site's manifest.
 struct FileImporter: SiteWalkerDelegate {
@@ -81,10 +81,7 @@ struct FileImporter: SiteWalkerDelegate {
     private mutating func addUnlessChanging(_ file: borrowing OwnedFile, at path: String) throws(ImportError) -> Bool {
         let before = FileStamp(try status(of: file, at: path))
         var id: ObjectID
-        switch batch.hash(file.fd, limit: before.size + 1) {
-        case .success(let hash): id = hash
-        case .failure(let code): throw unreadableError(path, code)
-        }
+        do { id = try batch.hash(file.fd, limit: before.size + 1) } catch { throw unreadableError(path, error) }
         // Hash first, and copy only content that is new and stable: reads don't wear out the SD card.
         guard FileStamp(try status(of: file, at: path)) == before else { return false }
         let isKnown = try isStored(id, size: before.size)
@@ -109,11 +106,13 @@ struct FileImporter: SiteWalkerDelegate {
     private mutating func copy(
         _ file: borrowing OwnedFile, limit: UInt64, at path: String
     ) throws(ImportError) -> ObjectID {
-        guard lseek(file.fd, 0, SEEK_SET) == 0 else { throw unreadableError(path, ErrnoError(errno)) }
+        do { try FileDescriptor(rawValue: file.fd).seek(offset: 0, from: .start) } catch {
+            throw unreadableError(path, Errno(error))
+        }
         do throws(StoreError) {
             return try batch.add(contentsOf: file.fd, limit: limit).id
         } catch {
-            if case .sourceUnreadable(let code) = error { throw unreadableError(path, ErrnoError(code)) }
+            if case .sourceUnreadable(let code) = error { throw unreadableError(path, Errno(rawValue: code)) }
             throw .store(error)
         }
     }
@@ -122,14 +121,11 @@ struct FileImporter: SiteWalkerDelegate {
         do throws(StoreError) { return try batch.pinAndCheckExists(id, size: size) } catch { throw .store(error) }
     }
 
-    private func status(of file: borrowing OwnedFile, at path: String) throws(ImportError) -> stat {
-        switch file.status() {
-        case .success(let status): return status
-        case .failure(let code): throw unreadableError(path, code)
-        }
+    private func status(of file: borrowing OwnedFile, at path: String) throws(ImportError) -> Stat {
+        do { return try file.status() } catch { throw unreadableError(path, error) }
     }
 
-    private func unreadableError(_ path: String, _ code: ErrnoError) -> ImportError {
+    private func unreadableError(_ path: String, _ code: Errno) -> ImportError {
         .unreadable(file: siteName + "/" + path, code: code.rawValue)
     }
 }

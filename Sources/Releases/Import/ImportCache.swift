@@ -1,5 +1,6 @@
 internal import CLinux
 internal import Glibc
+internal import SystemPackage
 
 /// The `stat` fields that show whether a file has changed since it was last read.
 struct FileStamp: Hashable, Sendable {
@@ -11,10 +12,10 @@ struct FileStamp: Hashable, Sendable {
     /// The status change time (ctime) in wall-clock nanoseconds. Unlike mtime, programs can't set it back.
     var changed: Int64
 
-    init(_ status: stat) {
-        device = UInt64(status.st_dev)
-        inode = UInt64(status.st_ino)
-        size = UInt64(status.st_size)
+    init(_ status: Stat) {
+        device = UInt64(status.deviceID.rawValue)
+        inode = UInt64(status.inode.rawValue)
+        size = UInt64(status.size)
         modified = Self.nanoseconds(status.st_mtim)
         changed = Self.nanoseconds(status.st_ctim)
     }

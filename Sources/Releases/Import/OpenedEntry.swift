@@ -1,5 +1,6 @@
 internal import CLinux
 internal import Glibc
+internal import SystemPackage
 
 /// The result of opening a directory entry without following symbolic links.
 enum OpenedEntry: ~Copyable {
@@ -11,19 +12,20 @@ enum OpenedEntry: ~Copyable {
     case skipped(SkippedFile.Reason)
     /// The entry doesn't exist.
     case missing
-    case failed(ErrnoError)
+    case failed(Errno)
 
     /// Opens the entry `name` in `directory`.
     init(_ name: String, in directory: borrowing OwnedFile) {
         // Check the type before opening, because opening some devices has side effects.
-        var status = stat()
-        guard fstatat(directory.fd, name, &status, AT_SYMLINK_NOFOLLOW) == 0 else {
-            self = Self.failure(errno)
+        let type: FileType
+        let parent = FileDescriptor(rawValue: directory.fd)
+        do { type = try Stat(name, relativeTo: parent, flags: .symlinkNoFollow).type } catch {
+            self = Self.failure(error.rawValue)
             return
         }
-        switch status.st_mode & S_IFMT {
-        case S_IFREG, S_IFDIR: break
-        case S_IFLNK:
+        switch type {
+        case .regular, .directory: break
+        case .symbolicLink:
             self = .symlink
             return
         default:
@@ -43,14 +45,12 @@ enum OpenedEntry: ~Copyable {
     }
 
     private static func opened(_ file: consuming OwnedFile) -> OpenedEntry {
-        switch file.status() {
-        case .failure(let code): return .failed(code)
-        case .success(let status):
-            switch status.st_mode & S_IFMT {
-            case S_IFREG: return .file(file)
-            case S_IFDIR: return .directory(file)
-            default: return .skipped(.special)
-            }
+        let type: FileType
+        do { type = try file.status().type } catch { return .failed(error) }
+        switch type {
+        case .regular: return .file(file)
+        case .directory: return .directory(file)
+        default: return .skipped(.special)
         }
     }
 
@@ -59,18 +59,15 @@ enum OpenedEntry: ~Copyable {
         switch code {
         case ENOENT: .missing
         case ELOOP: .symlink
-        default: .failed(ErrnoError(code))
+        default: .failed(Errno(rawValue: code))
         }
     }
 }
 
 /// Identifies a file by device and inode, independent of its path.
 struct FileIdentity: Hashable {
-    let device: UInt64
-    let inode: UInt64
+    let device: DeviceID
+    let inode: Inode
 
-    init(_ status: stat) {
-        device = UInt64(status.st_dev)
-        inode = UInt64(status.st_ino)
-    }
+    init(_ status: Stat) { (device, inode) = (status.deviceID, status.inode) }
 }

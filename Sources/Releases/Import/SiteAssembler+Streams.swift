@@ -55,7 +55,7 @@ extension SiteAssembler {
         let readHandle = OwnedFile(Glibc.open(directory.path + "/" + file.name, O_RDONLY | O_CLOEXEC))
         let code = errno
         try directory.remove(file.name)
-        guard readHandle.fd >= 0 else { throw directory.error("open", file.name, ErrnoError(code)) }
+        guard readHandle.fd >= 0 else { throw directory.error("open", file.name, code) }
         let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: chunkBytes, alignment: 16)
         defer { buffer.deallocate() }
         while true {

@@ -1,5 +1,4 @@
-internal import CLinux
-internal import Glibc
+internal import SystemPackage
 
 /// Builds a release from files that are supplied one by one, by a command or from an archive.
 ///
@@ -39,7 +38,7 @@ public struct SiteAssembler: ~Copyable {
 
     private mutating func addFile(_ file: borrowing OwnedFile, at path: String) throws(ImportError) {
         // Reading anything but a regular file could block forever.
-        guard case .success(let status) = file.status(), status.st_mode & S_IFMT == S_IFREG else {
+        guard (try? file.status())?.type == .regular else {
             return skipTracker.add(SkippedFile(path: path, reason: .special))
         }
         try importer.processFile(file, at: path)

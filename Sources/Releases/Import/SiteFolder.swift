@@ -1,5 +1,6 @@
 internal import CLinux
 internal import Glibc
+internal import SystemPackage
 
 /// A site folder whose files are passed as open descriptors to a receiver that may lack permission to open them.
 ///
@@ -57,10 +58,10 @@ private struct ItemForwarder: SiteWalkerDelegate {
 
     mutating func processFile(_ file: borrowing OwnedFile, at path: String) throws(ImportError) {
         guard shouldContinue else { throw .cancelled }
-        guard case .success(let status) = file.status() else { return }
+        guard let status = try? file.status() else { return }
         do throws(ManifestError) {
             let dummyID = ObjectID(Digest256(words: (0, 0, 0, 0)))
-            try manifestBuilder.append(Manifest.Entry(path: path, object: dummyID, size: UInt64(status.st_size)))
+            try manifestBuilder.append(Manifest.Entry(path: path, object: dummyID, size: UInt64(status.size)))
         } catch {
             throw error.reason == .tooManyEntries ? .tooManyFiles(directory: siteName) : .manifest(error)
         }

@@ -1,5 +1,3 @@
-internal import Glibc
-
 /// A dry run of importing a directory, which reads no file content and writes nothing.
 public struct SiteScan: Sendable, Equatable {
     /// The number of files that the site would have.
@@ -38,7 +36,7 @@ private struct FileScanner: SiteWalkerDelegate {
         guard fileCount < Manifest.maximumEntries else { throw .tooManyFiles(directory: siteName) }
         fileCount += 1
         if SiteImporter.indexPageNames.contains(path) { hasIndexPage = true }
-        guard case .success(let status) = file.status() else { return }
+        guard let status = try? file.status() else { return }
         withUnsafeBytes(of: FileStamp(status)) { fingerprint.update($0) }
         Array((path + "\n").utf8).withUnsafeBytes { fingerprint.update($0) }
     }

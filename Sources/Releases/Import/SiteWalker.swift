@@ -1,4 +1,5 @@
 internal import Glibc
+internal import SystemPackage
 
 /// Receives the files that a ``SiteWalker`` finds.
 protocol SiteWalkerDelegate {
@@ -63,10 +64,7 @@ struct SiteWalker<Delegate: SiteWalkerDelegate> {
         ancestors.append(FileIdentity(status))
         defer { ancestors.removeLast() }
         let names: DirectoryListing
-        switch DirectoryListing.read(directory) {
-        case .success(let found): names = found
-        case .failure(let code): throw unreadableError(prefix, code)
-        }
+        do { names = try DirectoryListing.read(directory) } catch { throw unreadableError(prefix, error) }
         for index in 0..<names.count {
             guard let name = names[index] else {
                 skip(prefix + names.displayName(at: index), .nameNotUTF8)
@@ -124,14 +122,11 @@ struct SiteWalker<Delegate: SiteWalkerDelegate> {
         delegate.recordSkipped(file)
     }
 
-    private func status(of file: borrowing OwnedFile, at path: String) throws(ImportError) -> stat {
-        switch file.status() {
-        case .success(let status): return status
-        case .failure(let code): throw unreadableError(path, code)
-        }
+    private func status(of file: borrowing OwnedFile, at path: String) throws(ImportError) -> Stat {
+        do { return try file.status() } catch { throw unreadableError(path, error) }
     }
 
-    private func unreadableError(_ path: String, _ code: ErrnoError) -> ImportError {
+    private func unreadableError(_ path: String, _ code: Errno) -> ImportError {
         let name = path.utf8.last == UInt8(ascii: "/") ? String(path.dropLast()) : path
         return .unreadable(file: name.isEmpty ? siteName : siteName + "/" + name, code: code.rawValue)
     }

@@ -1,4 +1,5 @@
 internal import Glibc
+internal import SystemPackage
 
 /// Follows a site's symbolic links, but only to targets inside the site.
 ///
@@ -7,7 +8,7 @@ internal import Glibc
 /// but never one outside it. (`openat2` is no alternative, because it rejects all absolute links.)
 struct SymlinkResolver {
     private let root: Int32
-    private let rootPath: Result<String, ErrnoError>
+    private let rootPath: Result<String, Errno>
     /// Whether any link was followed.
     private(set) var hasFollowedLinks = false
     /// The number of links to directories followed so far.
@@ -69,8 +70,8 @@ struct SymlinkResolver {
     }
 
     /// Resolves all symbolic links in `path`.
-    private static func realPath(_ path: String) -> Result<String, ErrnoError> {
-        guard let found = realpath(path, nil) else { return .failure(ErrnoError(errno)) }
+    private static func realPath(_ path: String) -> Result<String, Errno> {
+        guard let found = realpath(path, nil) else { return .failure(Errno(rawValue: errno)) }
         defer { free(found) }
         return .success(String(cString: found))
     }

@@ -1,4 +1,4 @@
-internal import Glibc
+internal import SystemPackage
 
 /// A batch of new objects: written to `tmp/` one by one, then synced and renamed into the store together.
 ///
@@ -133,20 +133,17 @@ struct ObjectBatch {
     }
 
     /// Hashes up to `limit` bytes of a file.
-    func hash(_ file: Int32, limit: UInt64) -> Result<ObjectID, ErrnoError> {
+    func hash(_ file: Int32, limit: UInt64) throws(Errno) -> ObjectID {
         var hash = StreamingHash()
         var offset: UInt64 = 0
         while offset < limit {
             let chunk = buffer.bytes(atMost: limit - offset)
-            switch retryingOnEINTR({ pread(file, chunk.baseAddress, chunk.count, off_t(offset)) }) {
-            case .failure(let code): return .failure(code)
-            case .success(0): return .success(ObjectID(hash.finish()))
-            case .success(let count):
-                hash.update(UnsafeRawBufferPointer(rebasing: chunk[..<count]))
-                offset += UInt64(count)
-            }
+            let count = try FileDescriptor(rawValue: file).fill(chunk, from: offset)
+            hash.update(UnsafeRawBufferPointer(rebasing: chunk[..<count]))
+            if count < chunk.count { break }
+            offset += UInt64(count)
         }
-        return .success(ObjectID(hash.finish()))
+        return ObjectID(hash.finish())
     }
 
     private func copy(
@@ -156,15 +153,15 @@ struct ObjectBatch {
         var size: UInt64 = 0
         while size < limit {
             let chunk = buffer.bytes(atMost: limit - size)
-            switch readChunk(descriptor, into: chunk) {
-            case .failure(let code): throw .sourceUnreadable(code: code.rawValue)
-            case .success(0): return (ObjectID(hash.finish()), size)
-            case .success(let count):
-                let bytes = UnsafeRawBufferPointer(rebasing: chunk[..<count])
-                hash.update(bytes)
-                try directory.write(bytes, to: file)
-                size += UInt64(count)
+            let count: Int
+            do { count = try FileDescriptor(rawValue: descriptor).read(into: chunk) } catch {
+                throw .sourceUnreadable(code: Errno(error).rawValue)
             }
+            if count == 0 { break }
+            let bytes = UnsafeRawBufferPointer(rebasing: chunk[..<count])
+            hash.update(bytes)
+            try directory.write(bytes, to: file)
+            size += UInt64(count)
         }
         return (ObjectID(hash.finish()), size)
     }

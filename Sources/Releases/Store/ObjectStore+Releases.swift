@@ -1,6 +1,7 @@
 internal import CLinux
 internal import Glibc
 internal import Synchronization
+internal import SystemPackage
 
 // Saving, listing and activating releases.
 extension ObjectStore {
@@ -30,20 +31,17 @@ extension ObjectStore {
     public func savedAt(_ id: ReleaseID) throws(StoreError) -> UInt64? {
         let name = "releases/\(id)"
         guard let file = try directory.open(name) else { return nil }
-        switch file.status() {
-        case .success(let status): return UInt64(max(0, status.st_mtim.tv_sec))
-        case .failure(let code): throw directory.error("check", name, code)
-        }
+        return try directory.withStoreError("check", name) { UInt64(max(0, try file.status().st_mtim.tv_sec)) }
     }
 
     /// Throws unless the release's manifest exists and hashes to `id`. The file is streamed, not loaded into memory.
     func verifyManifest(_ id: ReleaseID) throws(StoreError) {
         let name = "releases/\(id)"
         guard let file = try directory.open(name) else { throw .releaseMissing(id) }
-        switch ObjectBatch(directory).hash(file.fd, limit: UInt64(Manifest.maximumEncodedBytes) + 1) {
-        case .success(let hash): if hash.digest != id.digest { throw .releaseCorrupt(id) }
-        case .failure(let code): throw directory.error("read", name, code)
+        let hash = try directory.withStoreError("read", name) {
+            try ObjectBatch(directory).hash(file.fd, limit: UInt64(Manifest.maximumEncodedBytes) + 1)
         }
+        if hash.digest != id.digest { throw .releaseCorrupt(id) }
     }
 
     /// All releases in the store, in the order of their IDs.

@@ -1,4 +1,5 @@
 internal import Glibc
+internal import SystemPackage
 
 // Detecting corruption (scrubbing).
 extension ObjectStore {
@@ -48,13 +49,10 @@ extension ObjectStore {
         defer { buffer.deallocate() }
         var hash = StreamingHash()
         while true {
-            switch readChunk(file.fd, into: buffer) {
-            case .failure: return .unreadable
-            case .success(0): return ObjectID(hash.finish()) == id ? .valid : .corrupt
-            case .success(let count):
-                hash.update(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
-                if !shouldContinue(count) { return .cancelled }
-            }
+            guard let count = try? FileDescriptor(rawValue: file.fd).read(into: buffer) else { return .unreadable }
+            if count == 0 { return ObjectID(hash.finish()) == id ? .valid : .corrupt }
+            hash.update(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
+            if !shouldContinue(count) { return .cancelled }
         }
     }
 

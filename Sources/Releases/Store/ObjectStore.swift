@@ -1,5 +1,6 @@
 internal import CLinux
 internal import Glibc
+internal import SystemPackage
 
 /// The content-addressed store of releases and their objects, in a directory on the node's disk.
 ///
@@ -114,10 +115,8 @@ extension ObjectStore {
     public func open(_ id: ObjectID) throws(StoreError) -> OpenObject {
         let file = Self.relativePath(of: id)
         guard let descriptor = try directory.open(file) else { throw .objectMissing(id) }
-        switch descriptor.status() {
-        case .success(let status): return OpenObject(descriptor: descriptor, size: UInt64(status.st_size))
-        case .failure(let code): throw directory.error("check", file, code)
-        }
+        let size = try directory.withStoreError("check", file) { try descriptor.status().size }
+        return OpenObject(descriptor: descriptor, size: UInt64(size))
     }
 
     /// Reads a whole object and verifies its hash.

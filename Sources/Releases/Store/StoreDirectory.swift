@@ -1,6 +1,7 @@
 internal import CLinux
 internal import Glibc
 internal import Synchronization
+internal import SystemPackage
 
 /// A file system operation of the store. Tests can make any of them fail.
 enum StoreOperation: Equatable, Sendable {
@@ -74,12 +75,19 @@ final class StoreDirectory: Sendable {
         return isSoleUser
     }
 
-    func error(_ operation: String, _ name: String, _ code: ErrnoError) -> StoreError {
-        StoreError(operation, path + "/" + name, code: code.rawValue)
+    func error(_ operation: String, _ name: String, _ code: Int32) -> StoreError {
+        StoreError(operation, path + "/" + name, code: code)
+    }
+
+    /// Runs `body`, and converts the `Errno` that it throws to a `StoreError` for `operation` on the file `name`.
+    func withStoreError<Value>(
+        _ operation: String, _ name: String, _ body: () throws -> Value
+    ) throws(StoreError) -> Value {
+        do { return try body() } catch { throw self.error(operation, name, Errno(error).rawValue) }
     }
 
     private func injectFault(_ operation: StoreOperation, _ name: String) throws(StoreError) {
-        if let code = faultInjector?(operation, name) { throw error("\(operation)", name, ErrnoError(code)) }
+        if let code = faultInjector?(operation, name) { throw error("\(operation)", name, code) }
     }
 }
 
@@ -91,7 +99,7 @@ extension StoreDirectory {
         let fd = openat(root, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
         if fd >= 0 { return OwnedFile(fd) }
         if errno == ENOENT { return nil }
-        throw error("open", name, ErrnoError(errno))
+        throw error("open", name, errno)
     }
 
     /// The size of a regular file in bytes; nil when there is none.
@@ -99,30 +107,24 @@ extension StoreDirectory {
 
     /// Like `size(of:)`, for a NUL-terminated path.
     func size(ofFile name: [CChar]) throws(StoreError) -> UInt64? {
-        var status = stat()
-        if fstatat(root, name, &status, AT_SYMLINK_NOFOLLOW) == 0 {
-            return status.st_mode & S_IFMT == S_IFREG ? UInt64(status.st_size) : nil
+        do throws(Errno) {
+            let status = try Stat(name, relativeTo: FileDescriptor(rawValue: root), flags: .symlinkNoFollow)
+            return status.type == .regular ? UInt64(status.size) : nil
+        } catch {
+            if error == .noSuchFileOrDirectory { return nil }
+            let path = String(decoding: name.dropLast().map(UInt8.init(bitPattern:)), as: UTF8.self)
+            throw self.error("check", path, error.rawValue)
         }
-        if errno == ENOENT { return nil }
-        let code = ErrnoError(errno)
-        throw error("check", String(decoding: name.dropLast().map(UInt8.init(bitPattern:)), as: UTF8.self), code)
     }
 
     /// Reads a whole file; nil if it doesn't exist. A file larger than `limit` is corrupt. `fromDisk` bypasses the page
     /// cache.
     func read(_ name: String, limit: UInt64, fromDisk: Bool = false) throws(StoreError) -> [UInt8]? {
         guard let file = try open(name) else { return nil }
-        let size: UInt64
-        switch file.status() {
-        case .success(let status): size = UInt64(status.st_size)
-        case .failure(let code): throw error("check", name, code)
-        }
+        let size = try withStoreError("check", name) { UInt64(try file.status().size) }
         guard size <= limit else { throw .fileCorrupt(path: path + "/" + name) }
         if fromDisk { _ = posix_fadvise(file.fd, 0, 0, POSIX_FADV_DONTNEED) }
-        switch readBytes(file.fd, count: Int(size)) {
-        case .success(let bytes): return bytes
-        case .failure(let code): throw error("read", name, code)
-        }
+        return try withStoreError("read", name) { try FileDescriptor(rawValue: file.fd).readPrefix(count: Int(size)) }
     }
 
     /// Returns the sorted names in a directory; empty if the directory doesn't exist.
@@ -130,14 +132,11 @@ extension StoreDirectory {
         let fd = openat(root, directory, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
         guard fd >= 0 else {
             if errno == ENOENT { return [] }
-            throw error("open", directory, ErrnoError(errno))
+            throw error("open", directory, errno)
         }
-        let opened = OwnedFile(fd)
-        switch DirectoryListing.read(opened) {
+        let names = try withStoreError("list", directory) { try DirectoryListing.read(OwnedFile(fd)) }
         // The store never creates names that are not UTF-8.
-        case .success(let names): return (0..<names.count).compactMap { names[$0] }
-        case .failure(let code): throw error("list", directory, code)
-        }
+        return (0..<names.count).compactMap { names[$0] }
     }
 }
 
@@ -147,7 +146,7 @@ extension StoreDirectory {
     func makeDirectory(_ name: String, in parent: String) throws(StoreError) {
         try injectFault(.makeDirectory, name)
         if mkdirat(root, name, 0o755) == 0 { return try syncDirectory(parent) }
-        if errno != EEXIST { throw error("create the directory", name, ErrnoError(errno)) }
+        if errno != EEXIST { throw error("create the directory", name, errno) }
     }
 
     /// Creates an empty temporary file.
@@ -156,29 +155,29 @@ extension StoreDirectory {
         let name = "tmp/\(getpid())-\(number)"
         try injectFault(.create, name)
         let descriptor = openat(root, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o644)
-        guard descriptor >= 0 else { throw error("create", name, ErrnoError(errno)) }
+        guard descriptor >= 0 else { throw error("create", name, errno) }
         return TemporaryFile(name: name, descriptor: OwnedFile(descriptor))
     }
 
     func write(_ bytes: UnsafeRawBufferPointer, to file: borrowing TemporaryFile) throws(StoreError) {
         try injectFault(.write, file.name)
-        if case .failure(let code) = writeAll(file.descriptor.fd, bytes) { throw error("write", file.name, code) }
+        _ = try withStoreError("write", file.name) { try FileDescriptor(rawValue: file.descriptor.fd).writeAll(bytes) }
     }
 
     /// Writes at `offset`, for files whose parts arrive in any order.
     func write(_ bytes: UnsafeRawBufferPointer, to file: borrowing TemporaryFile, at offset: UInt64) throws(StoreError)
     {
         try injectFault(.write, file.name)
-        if case .failure(let code) = writeAll(file.descriptor.fd, bytes, at: offset) {
-            throw error("write", file.name, code)
+        _ = try withStoreError("write", file.name) {
+            try FileDescriptor(rawValue: file.descriptor.fd).writeAll(toAbsoluteOffset: Int64(offset), bytes)
         }
     }
 
     /// Syncs a temporary file by name, so it also works after the file was closed.
     func sync(_ name: String) throws(StoreError) {
-        guard let file = try open(name) else { throw error("sync", name, ErrnoError(ENOENT)) }
+        guard let file = try open(name) else { throw error("sync", name, ENOENT) }
         try injectFault(.sync, name)
-        guard fsync(file.fd) == 0 else { throw error("sync", name, ErrnoError(errno)) }
+        guard fsync(file.fd) == 0 else { throw error("sync", name, errno) }
     }
 
     /// Flushes the file systems of the store and of `source` with `syncfs`, which lets the kernel order the writes.
@@ -203,21 +202,21 @@ extension StoreDirectory {
     /// Renames a synced temporary file into place. The caller must still sync the directory.
     func rename(_ temporary: String, to name: String) throws(StoreError) {
         try injectFault(.rename, name)
-        guard renameat(root, temporary, root, name) == 0 else { throw error("rename", name, ErrnoError(errno)) }
+        guard renameat(root, temporary, root, name) == 0 else { throw error("rename", name, errno) }
     }
 
     func syncDirectory(_ name: String) throws(StoreError) {
         try injectFault(.syncDirectory, name)
         let fd = openat(root, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-        guard fd >= 0 else { throw error("open", name, ErrnoError(errno)) }
+        guard fd >= 0 else { throw error("open", name, errno) }
         let directory = OwnedFile(fd)
-        guard fsync(directory.fd) == 0 else { throw error("sync", name, ErrnoError(errno)) }
+        guard fsync(directory.fd) == 0 else { throw error("sync", name, errno) }
     }
 
     /// Removes a file. Does nothing if there is none.
     func remove(_ name: String) throws(StoreError) {
         try injectFault(.remove, name)
-        if unlinkat(root, name, 0) != 0, errno != ENOENT { throw error("remove", name, ErrnoError(errno)) }
+        if unlinkat(root, name, 0) != 0, errno != ENOENT { throw error("remove", name, errno) }
     }
 
     /// Creates or replaces a file atomically and durably.

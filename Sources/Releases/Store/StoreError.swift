@@ -1,4 +1,5 @@
 internal import Glibc
+internal import SystemPackage
 
 /// A failed operation of the object store. Previously stored data stays intact.
 ///
@@ -101,7 +102,4 @@ extension StoreError: CustomStringConvertible {
 }
 
 /// Returns the `strerror` text for an `errno` value.
-func errnoDescription(_ code: Int32) -> String {
-    guard let text = strerror(code) else { return "error \(code)" }
-    return String(cString: text)
-}
+func errnoDescription(_ code: Int32) -> String { Errno(rawValue: code).description }

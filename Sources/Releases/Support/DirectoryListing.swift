@@ -1,5 +1,6 @@
 internal import CLinux
 internal import Glibc
+internal import SystemPackage
 
 /// The names in a directory, packed into one buffer because there may be 100,000.
 ///
@@ -17,23 +18,23 @@ struct DirectoryListing {
     var count: Int { items.count }
 
     /// Lists a directory, omitting `.` and `..`.
-    static func read(_ directory: borrowing OwnedFile) -> Result<DirectoryListing, ErrnoError> {
+    static func read(_ directory: borrowing OwnedFile) throws(Errno) -> DirectoryListing {
         // Open a separate descriptor: fdopendir takes ownership of it, and it needs its own read position.
         let copy = openat(directory.fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard copy >= 0 else { return .failure(ErrnoError(errno)) }
+        guard copy >= 0 else { throw Errno(rawValue: errno) }
         guard let stream = fdopendir(copy) else {
             let code = errno
             close(copy)
-            return .failure(ErrnoError(code))
+            throw Errno(rawValue: code)
         }
         defer { closedir(stream) }
         var list = DirectoryListing()
         while true {
             errno = 0
             guard let entry = readdir(stream) else {
-                let code = errno
+                guard errno == 0 else { throw Errno(rawValue: errno) }
                 list.sort()
-                return code == 0 ? .success(list) : .failure(ErrnoError(code))
+                return list
             }
             list.add(entry, in: copy)
         }
@@ -67,8 +68,7 @@ struct DirectoryListing {
     /// no type.
     private static func resolvesToDirectory(_ name: UnsafePointer<CChar>, type: Int, in directory: Int32) -> Bool {
         guard type == Int(DT_LNK) || type == Int(DT_UNKNOWN) else { return type == Int(DT_DIR) }
-        var status = stat()
-        return fstatat(directory, name, &status, 0) == 0 && status.st_mode & S_IFMT == S_IFDIR
+        return (try? Stat(name, relativeTo: FileDescriptor(rawValue: directory), flags: []))?.type == .directory
     }
 
     private mutating func sort() {

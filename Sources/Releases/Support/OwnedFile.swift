@@ -1,7 +1,11 @@
 internal import CLinux
 internal import Glibc
+internal import SystemPackage
 
 /// A file descriptor that is closed when the value is destroyed.
+///
+/// swift-system has no owning descriptor type. `fd` is a raw value, because most callers pass it to `openat`, `fsync`
+/// and other calls that swift-system doesn't wrap.
 struct OwnedFile: ~Copyable, Sendable {
     let fd: Int32
 
@@ -17,79 +21,41 @@ struct OwnedFile: ~Copyable, Sendable {
     }
 
     /// Calls `fstat`.
-    borrowing func status() -> Result<stat, ErrnoError> {
-        var status = stat()
-        return fstat(fd, &status) == 0 ? .success(status) : .failure(ErrnoError(errno))
-    }
-}
-
-/// An `errno` value as an error.
-struct ErrnoError: Error, Equatable {
-    let rawValue: Int32
-
-    init(_ rawValue: Int32) { self.rawValue = rawValue }
+    borrowing func status() throws(Errno) -> Stat { try Stat(FileDescriptor(rawValue: fd)) }
 }
 
 /// The buffer size for copying and hashing files.
 let chunkBytes = 128 << 10
 
-/// Retries a system call while it fails with `EINTR`, and returns its result or error.
-func retryingOnEINTR<Count: SignedInteger>(_ call: () -> Count) -> Result<Count, ErrnoError> {
-    while true {
-        let result = call()
-        if result >= 0 { return .success(result) }
-        let code = errno
-        if code != EINTR { return .failure(ErrnoError(code)) }
+extension Errno {
+    /// Converts an error from `FileDescriptor`, whose methods use untyped throws but throw only `Errno`.
+    init(_ error: any Error) { self = error as? Errno ?? .ioError }
+}
+
+extension FileDescriptor {
+    /// Reads `count` bytes from the start of the file, or fewer if it is shorter.
+    func readPrefix(count: Int) throws(Errno) -> [UInt8] {
+        var bytes = [UInt8](repeating: 0, count: count)
+        let filled = try bytes.withUnsafeMutableBufferPointer { buffer throws(Errno) in
+            try fill(UnsafeMutableRawBufferPointer(buffer), from: 0)
+        }
+        bytes.removeLast(count - filled)
+        return bytes
     }
-}
 
-/// Reads up to `buffer.count` bytes at the current file offset. Returns 0 at end of file.
-func readChunk(_ descriptor: Int32, into buffer: UnsafeMutableRawBufferPointer) -> Result<Int, ErrnoError> {
-    retryingOnEINTR { read(descriptor, buffer.baseAddress, buffer.count) }
-}
-
-/// Reads `count` bytes at the current file offset, or fewer at end of file.
-func readBytes(_ descriptor: Int32, count: Int) -> Result<[UInt8], ErrnoError> {
-    var failure: ErrnoError?
-    let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
-        while filled < buffer.count {
-            let rest = UnsafeMutableRawBufferPointer(rebasing: UnsafeMutableRawBufferPointer(buffer)[filled...])
-            switch readChunk(descriptor, into: rest) {
-            case .success(0): return
-            case .success(let read): filled += read
-            case .failure(let code):
-                failure = code
-                return
+    /// Reads at `offset` until `buffer` is full or the file ends, and returns the byte count.
+    func fill(_ buffer: UnsafeMutableRawBufferPointer, from offset: UInt64) throws(Errno) -> Int {
+        var filled = 0
+        do {
+            while filled < buffer.count {
+                let rest = UnsafeMutableRawBufferPointer(rebasing: buffer[filled...])
+                let count = try read(fromAbsoluteOffset: Int64(offset) + Int64(filled), into: rest)
+                if count == 0 { break }
+                filled += count
             }
+        } catch {
+            throw Errno(error)
         }
+        return filled
     }
-    return failure.map { .failure($0) } ?? .success(bytes)
-}
-
-/// Writes all of `bytes`.
-func writeAll(_ descriptor: Int32, _ bytes: UnsafeRawBufferPointer) -> Result<Void, ErrnoError> {
-    var rest = bytes
-    while !rest.isEmpty {
-        switch retryingOnEINTR({ write(descriptor, rest.baseAddress, rest.count) }) {
-        case .success(0): return .failure(ErrnoError(EIO))
-        case .success(let count): rest = UnsafeRawBufferPointer(rebasing: rest[count...])
-        case .failure(let code): return .failure(code)
-        }
-    }
-    return .success(())
-}
-
-/// Writes all of `bytes` at `offset`.
-func writeAll(_ descriptor: Int32, _ bytes: UnsafeRawBufferPointer, at offset: UInt64) -> Result<Void, ErrnoError> {
-    var written = 0
-    while written < bytes.count {
-        let rest = UnsafeRawBufferPointer(rebasing: bytes[written...])
-        let fileOffset = off_t(offset) + off_t(written)
-        switch retryingOnEINTR({ pwrite(descriptor, rest.baseAddress, rest.count, fileOffset) }) {
-        case .success(0): return .failure(ErrnoError(EIO))
-        case .success(let count): written += count
-        case .failure(let code): return .failure(code)
-        }
-    }
-    return .success(())
 }

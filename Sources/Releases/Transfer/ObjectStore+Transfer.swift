@@ -1,6 +1,7 @@
 internal import CLinux
 internal import Glibc
 internal import Synchronization
+internal import SystemPackage
 
 extension ObjectID {
     /// The first eight bytes as a big-endian integer, which is uniformly distributed.
@@ -113,8 +114,8 @@ extension ObjectStore {
         if name.hasPrefix("tmp/"), let file = try directory.open(name) {
             return try read(file, at: offset, into: buffer) ? .success : .missing
         }
-        guard let file = try directory.open(Self.relativePath(of: id)), case .success(let status) = file.status(),
-            UInt64(status.st_size) == size
+        guard let file = try directory.open(Self.relativePath(of: id)), let status = try? file.status(),
+            UInt64(status.size) == size
         else { return .missing }
         return try read(file, at: offset, into: buffer) ? .success : .missing
     }
@@ -122,16 +123,8 @@ extension ObjectStore {
     private func read(
         _ file: borrowing OwnedFile, at offset: UInt64, into buffer: UnsafeMutableRawBufferPointer
     ) throws(StoreError) -> Bool {
-        var filled = 0
-        while filled < buffer.count {
-            let rest = UnsafeMutableRawBufferPointer(rebasing: buffer[filled...])
-            let fileOffset = off_t(offset) + off_t(filled)
-            switch retryingOnEINTR({ pread(file.fd, rest.baseAddress, rest.count, fileOffset) }) {
-            case .success(0): return false
-            case .success(let count): filled += count
-            case .failure(let code): throw directory.error("read", "objects", code)
-            }
+        try directory.withStoreError("read", "objects") {
+            try FileDescriptor(rawValue: file.fd).fill(buffer, from: offset) == buffer.count
         }
-        return true
     }
 }

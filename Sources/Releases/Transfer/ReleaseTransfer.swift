@@ -133,16 +133,16 @@ public final class ReleaseTransfer: Sendable {
         }
         let name = object.file.name
         guard let file = try directory.open(name) else { throw .objectMissing(id) }
-        switch ObjectBatch(directory).hash(file.fd, limit: missing[index].size + 1) {
-        case .failure(let code): throw directory.error("read", name, code)
-        case .success(id):
-            try stage(name, at: index)
-            return .valid
-        case .success:
+        let hash = try directory.withStoreError("read", name) {
+            try ObjectBatch(directory).hash(file.fd, limit: missing[index].size + 1)
+        }
+        guard hash == id else {
             state.withLock { _ = $0.partial.removeValue(forKey: index) }
             try directory.remove(name)
             return .corrupt
         }
+        try stage(name, at: index)
+        return .valid
     }
 
     private func stage(_ name: String, at index: Int) throws(StoreError) {

@@ -46,7 +46,8 @@ struct Layer: Sendable {
         Layer(name: "VRRP", isPure: true),
         Layer(name: "DHCP", isPure: true),
         Layer(name: "Archives", others: ["CArchive", "Glibc"]),
-        Layer(name: "Releases", others: ["CCompression", "CLinux", "Crypto", "Glibc", "Synchronization"]),
+        Layer(
+            name: "Releases", others: ["CCompression", "CLinux", "Crypto", "Glibc", "Synchronization", "SystemPackage"]),
         Layer(name: "SiteRules", isPure: true),
         Layer(name: "Balancing", isPure: true),
         Layer(name: "ClusterState", isPure: true),
