@@ -36,7 +36,7 @@ struct ProgramDirectory: Sendable {
 
     /// The names of the apps that have an environment file.
     static func installedApps(in dataDirectory: String) -> [String] {
-        listEntries(in: dataDirectory + "/apps").filter { $0.hasSuffix(".env") }.map { String($0.dropLast(4)) }
+        Directory.names(in: dataDirectory + "/apps").filter { $0.hasSuffix(".env") }.map { String($0.dropLast(4)) }
     }
 
     /// The last release that passed its health checks; nil if there is none.
@@ -106,7 +106,7 @@ struct ProgramDirectory: Sendable {
     /// Marks a release as the last known good one, and deletes all others.
     func markKnownGood(_ release: ReleaseID) throws(Failure) {
         try updateSymlink("proven", to: release)
-        for name in Self.listEntries(in: appDirectory) {
+        for name in Directory.names(in: appDirectory) {
             if let other = ReleaseID(name), other != release { try? remove("\(appDirectory)/\(name)") }
         }
     }
@@ -168,22 +168,7 @@ struct ProgramDirectory: Sendable {
         return Failure(description: "\(SystemError(operation: call(), code: code))")
     }
 
-    private static func listEntries(in path: String) -> [String] {
-        guard let folder = opendir(path) else { return [] }
-        defer { closedir(folder) }
-        var names: [String] = []
-        while let entry = readdir(folder) {
-            names.append(
-                withUnsafeBytes(of: entry.pointee.d_name) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) })
-        }
-        return names
-    }
-
     private static func readFile(_ path: String) -> String? {
-        guard let file = fopen(path, "r") else { return nil }
-        defer { fclose(file) }
-        var bytes = [UInt8](repeating: 0, count: 8192)
-        let count = fread(&bytes, 1, bytes.count, file)
-        return String(decoding: bytes.prefix(count), as: UTF8.self)
+        (try? WholeFile.read(path, limit: 8192)).map { String(decoding: $0, as: UTF8.self) }
     }
 }

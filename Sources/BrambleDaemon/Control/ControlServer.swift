@@ -38,9 +38,7 @@ struct ControlServer {
     private static let firstConnectionToken: UInt64 = 100
 
     init(path: String) throws(SystemError) {
-        if let slash = path.lastIndex(of: "/"), slash != path.startIndex {
-            try Directory.create(String(path[..<slash]))
-        }
+        try Directory.create(path.parentDirectory)
         listener = try UnixListener(path: path)
     }
 

@@ -17,7 +17,7 @@ public final class UnixListener {
     public init(path: String, mode: UInt32 = 0o660) throws(SystemError) {
         let operation = "listen at \(path)"
         // Lock the directory, so that two processes starting at once do not mistake each other's new socket for stale.
-        let directoryLock = try Descriptor(open(Self.parent(of: path), O_RDONLY | O_DIRECTORY | O_CLOEXEC), operation)
+        let directoryLock = try Descriptor(open(path.parentDirectory, O_RDONLY | O_DIRECTORY | O_CLOEXEC), operation)
         try Self.acquireLock(on: directoryLock, path)
         let flags = Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue)
         let socket = try Descriptor.socket(AF_UNIX, flags, 0, "a control socket")
@@ -96,10 +96,5 @@ public final class UnixListener {
         SystemError(
             operation: "listen at \(path)", code: EADDRINUSE,
             advice: "Another bramble is already running here. Stop it, or set a different [node] control path.")
-    }
-
-    private static func parent(of path: String) -> String {
-        guard let slash = path.lastIndex(of: "/") else { return "." }
-        return slash == path.startIndex ? "/" : String(path[..<slash])
     }
 }

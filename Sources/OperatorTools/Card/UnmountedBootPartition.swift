@@ -30,11 +30,7 @@ final class UnmountedBootPartition: BootPartition {
             in: Array(firstSector.prefix(count)), diskSize: UInt64(length), file: path)
         name = path
         kind = isDevice ? .card : .image
-        self.path =
-            realpath(path, nil).map { real in
-                defer { free(real) }
-                return String(cString: real)
-            } ?? path
+        self.path = RealPath.resolve(path)
         mtools = try Mtools(disk: self.path, offset: start)
     }
 

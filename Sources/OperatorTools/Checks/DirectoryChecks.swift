@@ -125,7 +125,7 @@ enum DirectoryChecks {
         -> Finding
     {
         var existing = path
-        while access(existing, F_OK) != 0, errno == ENOENT, existing != "/" { existing = parent(of: existing) }
+        while access(existing, F_OK) != 0, errno == ENOENT, existing != "/" { existing = existing.parentDirectory }
         var status = stat()
         let isDirectory = stat(existing, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
         guard isDirectory else {
@@ -165,11 +165,6 @@ enum DirectoryChecks {
                 advice: "Free some space before the next large release.")
         }
         return .good("data", "\(path), \(size) free" + (existing == path ? "" : " (created at the first start)"))
-    }
-
-    private static func parent(of path: String) -> String {
-        guard let slash = path.lastIndex(of: "/"), slash != path.startIndex else { return "/" }
-        return String(path[..<slash])
     }
 
     private static func errorText(_ code: Int32) -> String { SystemError(operation: "", code: code).reason }

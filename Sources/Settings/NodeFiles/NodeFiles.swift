@@ -208,19 +208,11 @@ public struct NodeFiles: Sendable {
     }
 
     private func readBytes(_ path: String) throws(NodeFilesError) -> [UInt8]? {
-        let file = open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else {
-            if errno == ENOENT { return nil }
-            throw .fromErrno("read \(path)")
-        }
-        defer { close(file) }
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 4096)
-        while true {
-            let count = Glibc.read(file, &chunk, chunk.count)
-            guard count >= 0 else { throw .fromErrno("read \(path)") }
-            guard count > 0 else { return bytes }
-            bytes += chunk[..<count]
+        do throws(SystemError) {
+            return try WholeFile.read(path, limit: .max)
+        } catch {
+            if error.code == ENOENT { return nil }
+            throw .system(error.operation, error.code)
         }
     }
 

@@ -61,9 +61,7 @@ final class PublishSocketServer: ThreadService {
 
     func threadMain() -> Result<Void, SystemError> {
         Result { () throws(SystemError) in
-            if let slash = path.lastIndex(of: "/"), slash != path.startIndex {
-                try Directory.create(String(path[..<slash]))
-            }
+            try Directory.create(path.parentDirectory)
             let listener = try UnixListener(path: path)
             let poller = try Poller()
             try poller.add(wakeUp.descriptor, token: .init(0))
