@@ -40,7 +40,7 @@ let layers: [Target] = [
     .executableTarget(
         name: "bramble",
         dependencies: [
-            "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "Wire",
+            "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "Wire", system,
             .product(name: "ArgumentParser", package: "swift-argument-parser"),
         ],
         swiftSettings: strict,
@@ -58,20 +58,20 @@ let layers: [Target] = [
         name: "OperatorTools",
         dependencies: [
             "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore", "Publishing", "Membership",
-            "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Wire", crypto,
+            "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Wire", crypto, system,
         ],
         swiftSettings: strict),
     .target(
         name: "ControlAPI",
         dependencies: [
             "Settings", "LinuxPlatform", "NodeCore", "Publishing", "Archives", "Releases", "ClusterState", "Wire",
-            crypto,
+            crypto, system,
         ],
         swiftSettings: strict),
     .target(
         name: "Settings",
         dependencies: [
-            "LinuxPlatform", "NodeCore", "Membership", "DHCP", "Balancing", "Wire",
+            "LinuxPlatform", "NodeCore", "Membership", "DHCP", "Balancing", "Wire", system,
             .product(name: "TOMLKit", package: "TOMLKit"),
         ],
         swiftSettings: strict),
@@ -92,7 +92,7 @@ let layers: [Target] = [
         swiftSettings: strict),
     .target(
         name: "LinuxPlatform",
-        dependencies: ["Wire", "CGpiod", "CSystemd", "CLinux"],
+        dependencies: ["Wire", "CGpiod", "CSystemd", "CLinux", system],
         swiftSettings: strict),
     .target(
         name: "NodeCore",

@@ -1,6 +1,6 @@
-internal import Glibc
 internal import LinuxPlatform
 internal import Settings
+internal import SystemPackage
 
 /// Describes a site's source for the release list.
 public enum PublishOrigin {
@@ -8,14 +8,13 @@ public enum PublishOrigin {
     public static func describe(_ site: String) -> String {
         let host = ConfigurationFile.hostName
         if site == "-" { return "archive sent to \(host)" }
-        var status = stat()
-        let isFolder = stat(site, &status) != 0 || status.st_mode & S_IFMT == S_IFDIR
+        let isFolder = ((try? Stat(site))?.type ?? .directory) == .directory
         return "\(isFolder ? "folder" : "archive") \(lastComponent(of: site)) on \(host)"
     }
 
     /// Returns the last component of the resolved path, so that `.` gives the folder's real name.
     private static func lastComponent(of path: String) -> String {
         let resolved = RealPath.resolve(path)
-        return resolved.split(separator: "/").last.map(String.init) ?? resolved
+        return FilePath(resolved).lastComponent?.string ?? resolved
     }
 }

@@ -1,5 +1,6 @@
 internal import Glibc
 internal import Synchronization
+internal import SystemPackage
 
 /// A private temporary folder that is deleted when this object is deinitialized.
 public final class TemporaryFolder: Sendable {
@@ -56,9 +57,9 @@ public final class TemporaryFolder: Sendable {
             guard entry.hasPrefix(name + "-"), parts.count == 2, let process = pid_t(parts[0]), process > 0,
                 kill(process, 0) != 0, errno == ESRCH
             else { continue }
-            var status = stat()
             let path = "\(parent)/\(entry)"
-            if lstat(path, &status) == 0, status.st_uid == geteuid(), status.st_mode & S_IFMT == S_IFDIR {
+            let status = try? Stat(path, followTargetSymlink: false)
+            if status?.userID == UserID(geteuid()), status?.type == .directory {
                 removeTree(Array(path.utf8CString), in: AT_FDCWD)
             }
         }

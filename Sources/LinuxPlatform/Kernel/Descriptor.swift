@@ -2,6 +2,9 @@ internal import CLinux
 internal import Glibc
 
 /// A uniquely owned file descriptor that is closed on deinitialization.
+///
+/// swift-system has no owning descriptor type. The methods call libc directly, because `FileDescriptor` throws untyped
+/// errors, which would allocate on the real-time thread for every `EAGAIN`.
 public struct Descriptor: ~Copyable, Sendable {
     /// The raw descriptor, valid for the lifetime of this value.
     public let rawValue: Int32

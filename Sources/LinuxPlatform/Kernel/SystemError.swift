@@ -1,4 +1,5 @@
 internal import Glibc
+internal import SystemPackage
 
 /// A failed system call: the operation, the errno, and advice for the user.
 public struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -27,11 +28,7 @@ public struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 
     /// The strerror(3) text for the error number, such as `Permission denied`.
-    public var reason: String {
-        var text = [CChar](repeating: 0, count: 128)
-        guard strerror_r(code, &text, text.count) == 0 else { return "error \(code)" }
-        return String(decoding: text.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    }
+    public var reason: String { Errno(rawValue: code).description }
 
     /// A one-line message: what failed, why, and what to do.
     public var description: String {

@@ -4,6 +4,7 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Publishing
 internal import Settings
+internal import SystemPackage
 
 /// An app's program, packed into one archive for replication. The archive preserves links and execute permissions.
 public struct AppPackage: Sendable {
@@ -45,10 +46,7 @@ public struct AppPackage: Sendable {
         }
     }
 
-    private static func isDirectory(_ path: String) -> Bool {
-        var status = stat()
-        return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
-    }
+    private static func isDirectory(_ path: String) -> Bool { (try? Stat(path))?.type == .directory }
 
     /// Extracts an archive and returns the program's root: the only top-level directory, if there is nothing else.
     private func unpack(_ source: String, displayName name: String) throws(Failure) -> String {
@@ -71,12 +69,10 @@ public struct AppPackage: Sendable {
             throw Failure(description: Self.message(error))
         }
         let names = Directory.names(in: root).filter { $0 != "__MACOSX" && $0 != ".DS_Store" && !$0.hasPrefix("._") }
-        var status = stat()
-        if names.count == 1, lstat("\(root)/\(names[0])", &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
-            root += "/\(names[0])"
-        }
+        func fileType(_ name: String) -> FileType? { try? Stat("\(root)/\(name)", followTargetSymlink: false).type }
+        if names.count == 1, fileType(names[0]) == .directory { root += "/\(names[0])" }
         // Archives from Windows have no executable bit.
-        if lstat("\(root)/run", &status) == 0, status.st_mode & S_IFMT == S_IFREG { chmod("\(root)/run", 0o755) }
+        if fileType("run") == .regular { chmod("\(root)/run", 0o755) }
         return root
     }
 

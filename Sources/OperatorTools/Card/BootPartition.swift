@@ -1,6 +1,7 @@
 internal import Glibc
 internal import LinuxPlatform
 internal import Settings
+internal import SystemPackage
 
 /// Access to the files on a card's boot partition (the first, FAT one), mounted or not.
 protocol BootPartition {
@@ -99,8 +100,7 @@ final class MountedBootPartition: BootPartition {
 
     /// Throws if `path` exists and is not a regular file.
     private func requireRegularFile(_ path: String) throws(FileEditError) {
-        var status = stat()
-        guard stat(path, &status) != 0 || status.st_mode & S_IFMT == S_IFREG else {
+        if let status = try? Stat(path), status.type != .regular {
             throw FileEditError("\(path) isn't a file. Remove or rename it.")
         }
     }

@@ -1,16 +1,17 @@
 internal import Glibc
 internal import LinuxPlatform
 internal import Settings
+internal import SystemPackage
 
 /// Opens a card's boot partition, and turns file errors into user-facing messages.
 enum CardAccess {
     /// Opens the boot partition at `path`, which is an image, a block device or a mount point.
     static func openBootPartition(_ path: String) throws(FileEditError) -> any BootPartition {
-        var status = stat()
-        guard stat(path, &status) == 0 else { throw lastError("open", path) }
-        switch status.st_mode & S_IFMT {
-        case S_IFDIR: return try MountedBootPartition(path)
-        case S_IFREG, S_IFBLK: return try UnmountedBootPartition(path)
+        let type: FileType
+        do { type = try Stat(path).type } catch { throw makeError("open", path, error.rawValue) }
+        switch type {
+        case .directory: return try MountedBootPartition(path)
+        case .regular, .blockSpecial: return try UnmountedBootPartition(path)
         default:
             throw FileEditError(
                 "\(path) isn't an image, a card, or the folder where a card's first partition is mounted.")
@@ -49,8 +50,7 @@ enum CardAccess {
                 " It is mounted, or another program is using it. If it is mounted, use the folder of its first partition instead."
             default: ""
             }
-        let reason = SystemError(operation: "", code: code).reason
-        return FileEditError("can't \(verb) \(path): \(reason).\(advice)")
+        return FileEditError("can't \(verb) \(path): \(Errno(rawValue: code)).\(advice)")
     }
 
     static func lockedError(_ path: String) -> FileEditError {

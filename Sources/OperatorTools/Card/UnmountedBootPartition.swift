@@ -1,6 +1,7 @@
 internal import Glibc
 internal import LinuxPlatform
 internal import Settings
+internal import SystemPackage
 
 /// The boot partition of a card image or block device, accessed through mtools without mounting and without root.
 final class UnmountedBootPartition: BootPartition {
@@ -14,8 +15,7 @@ final class UnmountedBootPartition: BootPartition {
 
     /// Opens and locks the disk at `path`. Throws if it is not a Bramble image, is truncated, or is not writable.
     init(_ path: String) throws(FileEditError) {
-        var status = stat()
-        let isDevice = stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFBLK
+        let isDevice = (try? Stat(path))?.type == .blockSpecial
         // Opening a mounted device fails with EBUSY (open(2)).
         let descriptor = open(path, O_RDWR | O_CLOEXEC | (isDevice ? O_EXCL : 0))
         guard descriptor >= 0 else { throw CardAccess.lastError("write", path) }
@@ -90,11 +90,10 @@ final class UnmountedBootPartition: BootPartition {
 
     /// Removes group and world permissions from an image file, and returns whether it had any.
     private func restrictPermissions() throws(FileEditError) -> Bool {
-        var status = stat()
-        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_mode & 0o077 != 0 else {
+        guard let status = try? Stat(path), status.type == .regular, status.permissions.rawValue & 0o077 != 0 else {
             return false
         }
-        guard chmod(path, status.st_mode & 0o7700) == 0 else {
+        guard chmod(path, status.permissions.rawValue & 0o7700) == 0 else {
             throw FileEditError(
                 "other users can read \(name), and you can't change that because it belongs to somebody else. A secret isn't safe "
                     + "there. Use a copy of your own.")

@@ -3,6 +3,7 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Releases
 internal import Settings
+internal import SystemPackage
 
 /// Checks the site directory and the data directory.
 enum DirectoryChecks {
@@ -91,15 +92,13 @@ enum DirectoryChecks {
     ) -> (file: String, code: Int32)? {
         for name in Directory.names(in: directory).sorted() {
             let path = "\(directory)/\(name)"
-            var status = stat()
-            guard lstat(path, &status) == 0 else { continue }
-            let kind = status.st_mode & S_IFMT
-            guard kind == S_IFREG || kind == S_IFDIR else { continue }
+            let kind = try? Stat(path, followTargetSymlink: false).type
+            guard kind == .regular || kind == .directory else { continue }
             let code = openError(path)
             // A running daemon has just replaced the file.
             if code == ENOENT { continue }
             if code != 0 { return (path, code) }
-            if kind == S_IFDIR, let found = firstUnreadable(in: path, openError) { return found }
+            if kind == .directory, let found = firstUnreadable(in: path, openError) { return found }
         }
         return nil
     }
@@ -126,9 +125,7 @@ enum DirectoryChecks {
     {
         var existing = path
         while access(existing, F_OK) != 0, errno == ENOENT, existing != "/" { existing = existing.parentDirectory }
-        var status = stat()
-        let isDirectory = stat(existing, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
-        guard isDirectory else {
+        guard (try? Stat(existing))?.type == .directory else {
             return .problem(
                 "data", "\(existing) isn't a directory", unaffected: "nothing: the daemon can't start",
                 advice: "Move it away, or set another directory in [node] data.")
@@ -167,5 +164,5 @@ enum DirectoryChecks {
         return .good("data", "\(path), \(size) free" + (existing == path ? "" : " (created at the first start)"))
     }
 
-    private static func errorText(_ code: Int32) -> String { SystemError(operation: "", code: code).reason }
+    private static func errorText(_ code: Int32) -> String { Errno(rawValue: code).description }
 }

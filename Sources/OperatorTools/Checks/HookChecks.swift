@@ -1,6 +1,6 @@
 internal import Glibc
-internal import LinuxPlatform
 internal import Settings
+internal import SystemPackage
 
 /// Checks that the user's hooks can be run.
 enum HookChecks {
@@ -15,23 +15,22 @@ enum HookChecks {
 
     /// Checks that a program exists, is executable, and is not world-writable.
     static func checkProgram(_ path: String, subject: String) -> Finding {
-        var status = stat()
-        guard stat(path, &status) == 0 else {
-            let reason = SystemError.fromErrno("").reason
+        let status: Stat
+        do { status = try Stat(path) } catch {
             return .problem(
-                subject, "\(path): \(reason)", unaffected: unaffected,
+                subject, "\(path): \(error)", unaffected: unaffected,
                 advice: "Put the program there, or correct the path in [hooks].")
         }
-        guard status.st_mode & S_IFMT == S_IFREG else {
+        guard status.type == .regular else {
             return .problem(
                 subject, "\(path) isn't a file", unaffected: unaffected, advice: "Set the path of a program in [hooks]."
             )
         }
-        guard status.st_mode & 0o111 != 0, faccessat(AT_FDCWD, path, X_OK, AT_EACCESS) == 0 else {
+        guard status.permissions.rawValue & 0o111 != 0, faccessat(AT_FDCWD, path, X_OK, AT_EACCESS) == 0 else {
             return .problem(
                 subject, "\(path) isn't executable", unaffected: unaffected, advice: "chmod a+x \(path).")
         }
-        if let writablePath = worldWritablePath(path, status.st_mode) {
+        if let writablePath = worldWritablePath(path, status.permissions) {
             return .problem(
                 subject, "everyone on this machine can change \(writablePath), and bramble runs it",
                 unaffected: unaffected, advice: "chmod o-w \(writablePath).")
@@ -41,13 +40,12 @@ enum HookChecks {
 
     /// The file or its first ancestor that is world-writable. Sticky directories don't count: they protect their
     /// entries.
-    private static func worldWritablePath(_ path: String, _ mode: mode_t) -> String? {
-        if mode & S_IWOTH != 0 { return path }
+    private static func worldWritablePath(_ path: String, _ mode: FilePermissions) -> String? {
+        if mode.contains(.otherWrite) { return path }
         var ancestor = path
         while let slash = ancestor.lastIndex(of: "/") {
             ancestor = slash == ancestor.startIndex ? "/" : String(ancestor[..<slash])
-            var status = stat()
-            if stat(ancestor, &status) == 0, status.st_mode & S_IWOTH != 0, status.st_mode & S_ISVTX == 0 {
+            if let mode = try? Stat(ancestor).permissions, mode.contains(.otherWrite), !mode.contains(.saveText) {
                 return ancestor
             }
             if ancestor == "/" { return nil }

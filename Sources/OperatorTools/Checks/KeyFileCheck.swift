@@ -1,5 +1,4 @@
-internal import Glibc
-internal import LinuxPlatform
+internal import SystemPackage
 
 /// Checks the permissions of the configuration file, which holds the cluster key.
 enum KeyFileCheck {
@@ -12,7 +11,7 @@ enum KeyFileCheck {
         guard let path, case let code = DirectoryChecks.openError(path), code != 0 else { return [] }
         return [
             .problem(
-                "configuration", "the service can't read \(path): \(SystemError(operation: "", code: code).reason)",
+                "configuration", "the service can't read \(path): \(Errno(rawValue: code))",
                 unaffected: "a running daemon: it keeps its old settings",
                 advice: "sudo chown \(owner) \(path)")
         ]
@@ -20,11 +19,9 @@ enum KeyFileCheck {
 
     /// A warning if the file is world-readable; nil if it isn't, or doesn't exist.
     static func checkNotWorldReadable(_ path: String?) -> Finding? {
-        var status = stat()
-        guard let path, !path.hasPrefix(bootPartitionPrefix), stat(path, &status) == 0, status.st_mode & S_IROTH != 0
-        else {
-            return nil
-        }
+        guard let path, !path.hasPrefix(bootPartitionPrefix), let status = try? Stat(path),
+            status.permissions.contains(.otherRead)
+        else { return nil }
         return .warning(
             "cluster key", "everyone on this machine can read it in \(path)",
             unaffected: "the cluster, as long as nobody misuses the key",

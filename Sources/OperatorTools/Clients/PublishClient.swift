@@ -3,6 +3,7 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Releases
 internal import Settings
+internal import SystemPackage
 internal import Wire
 
 /// Publishes a site through the local daemon's publish socket.
@@ -34,12 +35,11 @@ public struct PublishClient: Sendable {
     public func publish(
         _ site: String, _ request: PublishOptions, onProgress: @escaping (PublishProgress) -> Void
     ) throws(Failure) -> PublishReport {
-        var status = stat()
         if site == "-" {
             guard isatty(STDIN_FILENO) == 0 else { throw .failed(Self.noInputMessage) }
             return try publish(archive: STDIN_FILENO, name: "the standard input", request, onProgress)
         }
-        guard stat(site, &status) == 0, status.st_mode & S_IFMT != S_IFDIR else {
+        guard let status = try? Stat(site), status.type != .directory else {
             return try publish(folder: site, request, onProgress)
         }
         let file: Descriptor

@@ -1,5 +1,6 @@
 internal import Glibc
 internal import LinuxPlatform
+internal import SystemPackage
 
 /// Replaces a file atomically through a temporary file in the same directory.
 ///
@@ -40,8 +41,7 @@ public struct AtomicFileReplacement {
     public func discard() { unlink(temporaryPath) }
 
     private static func write(_ bytes: [UInt8], to file: consuming Descriptor, as path: String) throws(FileEditError) {
-        var status = stat()
-        if stat(path, &status) == 0 {
+        if let status = try? Stat(path).rawValue {
             // Errors are ignored because FAT has no owners or modes. Access for others is removed to protect the key.
             _ = fchmod(file.rawValue, status.st_mode & 0o7770)
             // The daemon read such a file through the "other" bits, so it needs group access now.
@@ -50,23 +50,18 @@ public struct AtomicFileReplacement {
                 file.rawValue, status.st_uid,
                 (isWorldReadable ? getgrnam("bramble")?.pointee.gr_gid : nil) ?? status.st_gid)
         }
-        var remaining = bytes[...]
-        while !remaining.isEmpty {
-            let count = remaining.withUnsafeBytes { Glibc.write(file.rawValue, $0.baseAddress, $0.count) }
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else {
-                if count == 0 { errno = ENOSPC }
-                throw errnoError("write \(path)")
-            }
-            remaining = remaining.dropFirst(count)
+        do { try FileDescriptor(rawValue: file.rawValue).writeAll(bytes) } catch {
+            throw errnoError("write \(path)", error as? Errno ?? .ioError)
         }
         guard fsync(file.rawValue) == 0 else { throw errnoError("write \(path)") }
     }
 
-    private static func errnoError(_ call: @autoclosure () -> String) -> FileEditError {
-        let code = errno
-        let advice =
-            [EACCES, EPERM, EROFS].contains(code) ? " Use sudo, or check that the disk isn't mounted read-only." : ""
-        return FileEditError("can't \(call()): \(SystemError(operation: "", code: code).reason).\(advice)")
+    /// `call` is evaluated after `errno` is read, because it could overwrite it.
+    private static func errnoError(
+        _ call: @autoclosure () -> String, _ code: Errno = Errno(rawValue: errno)
+    ) -> FileEditError {
+        let isDenied = [.permissionDenied, .notPermitted, .readOnlyFileSystem].contains(code)
+        let advice = isDenied ? " Use sudo, or check that the disk isn't mounted read-only." : ""
+        return FileEditError("can't \(call()): \(code).\(advice)")
     }
 }

@@ -1,5 +1,5 @@
 internal import Glibc
-internal import LinuxPlatform
+internal import SystemPackage
 
 /// An error reading or writing the node's files. Any existing file is left intact.
 public enum NodeFilesError: Error, CustomStringConvertible {
@@ -22,7 +22,7 @@ public enum NodeFilesError: Error, CustomStringConvertible {
     public var description: String {
         switch self {
         case .system(let operation, let code):
-            "can't \(operation): \(SystemError(operation: "", code: code).reason). This node must be able to write to its "
+            "can't \(operation): \(Errno(rawValue: code)). This node must be able to write to its "
                 + "[node] data directory. The settings and the site aren't affected. Free some space, or set a "
                 + "different directory."
         case .corruptIdentity(let path):

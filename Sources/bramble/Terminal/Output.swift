@@ -2,6 +2,7 @@ import ArgumentParser
 import Glibc
 import OperatorTools
 import Synchronization
+import SystemPackage
 
 /// Unbuffered writing to standard output and standard error.
 enum Output {
@@ -10,12 +11,7 @@ enum Output {
 
     static func write(_ text: String, to descriptor: Int32 = STDOUT_FILENO) {
         if descriptor == STDOUT_FILENO { history.withLock { $0.hasPrinted = true } }
-        var rest = Array(text.utf8)[...]
-        while !rest.isEmpty {
-            let count = rest.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-            if count < 0 && errno != EINTR { return }
-            rest = rest.dropFirst(max(0, count))
-        }
+        _ = try? FileDescriptor(rawValue: descriptor).writeAll(text.utf8)
     }
 
     /// Writes a line to standard output, unwrapped.

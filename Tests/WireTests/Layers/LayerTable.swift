@@ -10,16 +10,19 @@ struct Layer: Sendable {
     var others: Set<String> = []
 
     static let table = [
-        Layer(name: "bramble", others: ["ArgumentParser", "Glibc", "Logging", "Synchronization"]),
+        Layer(name: "bramble", others: ["ArgumentParser", "Glibc", "Logging", "Synchronization", "SystemPackage"]),
         Layer(
             name: "BrambleDaemon", butNot: ["OperatorTools"],
             others: ["Glibc", "Logging", "ServiceLifecycle", "Synchronization", "UnixSignals"]),
-        Layer(name: "OperatorTools", others: ["Crypto", "FoundationEssentials", "Glibc", "Synchronization"]),
         Layer(
-            name: "ControlAPI", butNot: ["WebServer", "Exchange"], others: ["Crypto", "FoundationEssentials", "Glibc"]),
+            name: "OperatorTools",
+            others: ["Crypto", "FoundationEssentials", "Glibc", "Synchronization", "SystemPackage"]),
+        Layer(
+            name: "ControlAPI", butNot: ["WebServer", "Exchange"],
+            others: ["Crypto", "FoundationEssentials", "Glibc", "SystemPackage"]),
         Layer(
             name: "Settings", butNot: ["WebServer", "Exchange", "Archives"],
-            others: ["FoundationEssentials", "Glibc", "TOMLKit"]),
+            others: ["FoundationEssentials", "Glibc", "SystemPackage", "TOMLKit"]),
         Layer(
             name: "WebServer", butNot: ["LinuxPlatform"],
             others: [
@@ -39,7 +42,7 @@ struct Layer: Sendable {
         Layer(
             name: "Exchange", butNot: ["LinuxPlatform", "NodeCore", "Membership", "VRRP", "DHCP", "Archives"],
             others: ["Crypto", "Glibc", "Logging", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "Synchronization"]),
-        Layer(name: "LinuxPlatform", others: cModules.union(["Glibc", "Synchronization"])),
+        Layer(name: "LinuxPlatform", others: cModules.union(["Glibc", "Synchronization", "SystemPackage"])),
         Layer(name: "NodeCore", isPure: true, butNot: ["Archives"]),
         Layer(name: "Publishing", isPure: true, butNot: ["Membership", "VRRP", "DHCP", "Archives"]),
         Layer(name: "Membership", isPure: true),
