@@ -59,6 +59,7 @@ let layers: [Target] = [
         dependencies: [
             "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore", "Publishing", "Membership",
             "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Wire", crypto, system,
+            .product(name: "Subprocess", package: "swift-subprocess"),
         ],
         swiftSettings: strict),
     .target(
@@ -239,6 +240,7 @@ let package = Package(
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
         .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
         .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
+        .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2", traits: []),
         .package(url: "https://github.com/LebJe/TOMLKit", from: "0.6.0"),
     ],
     targets: layers + (isFuzzing ? [] : simulator + tests) + fuzzing

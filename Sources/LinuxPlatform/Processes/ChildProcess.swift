@@ -1,10 +1,14 @@
 internal import CLinux
 internal import Glibc
 
-/// A child process in its own session, so that it can be killed together with its descendants.
+/// A child process of the daemon, in its own session so that it can be killed together with its descendants.
 ///
 /// It inherits no descriptors except its output pipe. It is started with `posix_spawn`, which copies neither memory nor
 /// held locks.
+///
+/// The daemon doesn't use swift-subprocess, which spawns from its own worker thread. Capabilities are per thread, so a
+/// hook must be spawned by the thread that has dropped them. The library also keeps three threads, and joins the worker
+/// at exit, so a spawn that hangs on a failing disk would block the shutdown.
 public final class ChildProcess {
     /// How a process terminated.
     public enum ExitStatus: Hashable, Sendable {
@@ -12,6 +16,13 @@ public final class ChildProcess {
         case exited(Int32)
         /// The process was killed by this signal.
         case signalled(Int32)
+
+        /// Unless the status is 0, throws an error with the first line of the program's output.
+        public func requireSuccess(of program: String, output: [UInt8]) throws(SystemError) {
+            if self == .exited(0) { return }
+            let line = String(decoding: output.prefix(500).prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
+            throw SystemError(operation: "run \(program): \(line.isEmpty ? "\(self)" : line)", code: EIO)
+        }
     }
 
     private let pid: pid_t
@@ -44,20 +55,14 @@ public final class ChildProcess {
     }
 
     /// Runs a system program and blocks until it exits. If it fails, throws an error with the first line of its output.
-    ///
-    /// With `killOnParentExit`, the kernel kills it when this process exits. Ctrl-C does not reach it, because it has
-    /// its own session.
-    public static func run(_ arguments: [String], killOnParentExit: Bool = false) throws(SystemError) {
-        let wrapper = killOnParentExit ? ["/usr/bin/setpriv", "--pdeathsig", "KILL", "--"] : []
-        let child = try ChildProcess(wrapper + arguments, environment: ["LC_ALL=C.UTF-8", "PATH=/usr/bin:/bin"])
+    public static func run(_ arguments: [String]) throws(SystemError) {
+        let child = try ChildProcess(arguments, environment: ["LC_ALL=C.UTF-8", "PATH=/usr/bin:/bin"])
         var output: [UInt8] = []
         while true {
             let bytes = child.read()
             output += (bytes ?? []).prefix(500 - min(500, output.count))
             if bytes?.isEmpty ?? true, let status = child.reap() {
-                if status == .exited(0) { return }
-                let line = String(decoding: output.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
-                throw SystemError(operation: "run \(arguments[0]): \(line.isEmpty ? "\(status)" : line)", code: EIO)
+                return try status.requireSuccess(of: arguments[0], output: output)
             }
             if bytes?.isEmpty ?? true { usleep(10_000) }
         }

@@ -4,6 +4,7 @@ internal import Glibc
 internal import LinuxPlatform
 internal import Publishing
 internal import Settings
+internal import Subprocess
 internal import SystemPackage
 
 /// An app's program, packed into one archive for replication. The archive preserves links and execute permissions.
@@ -28,19 +29,23 @@ public struct AppPackage: Sendable {
     /// Packs a directory, an archive, or (for `-`) an archive on standard input.
     ///
     /// The output is reproducible: the same files give the same package.
-    public func pack(_ source: String) throws(Failure) {
+    public func pack(_ source: String) async throws(Failure) {
         let name = source == "-" ? "the archive" : TerminalText.escape(source)
         // Child processes start in /, so the path must be absolute.
         let program =
             source != "-" && Self.isDirectory(source) ? RealPath.resolve(source) : try unpack(source, displayName: name)
         try Self.validateProgram(in: program, displayName: name)
         do throws(SystemError) {
-            try ChildProcess.run(
+            // setpriv makes the kernel kill tar when the thread that spawned it exits. That is swift-subprocess's worker
+            // thread, which lives as long as this process.
+            let (status, output) = try await ExternalProgram.run(
                 [
+                    "/usr/bin/setpriv", "--pdeathsig", "KILL", "--",
                     "/usr/bin/tar", "--create", "--gzip", "--sort=name", "--mtime=@0", "--owner=0", "--group=0",
                     "--numeric-owner", "--mode=u+rwX,go+rX,a-s", "--format=gnu", "--exclude-vcs", "--no-unquote",
                     "--file", "\(folder)/\(AppSite.archiveName)", "--directory", program, ".",
-                ], killOnParentExit: true)
+                ], environment: ["LC_ALL": "C.UTF-8", "PATH": "/usr/bin:/bin"])
+            try status.requireSuccess(of: "/usr/bin/tar", output: output)
         } catch {
             throw Failure(description: "\(name) can't be packed: \(error)")
         }

@@ -10,13 +10,13 @@ protocol BootPartition {
     /// Whether this is an image, a device or a mount point.
     var kind: CardReport.Kind { get }
     /// The file's bytes; nil if it doesn't exist.
-    func read(_ file: String) throws(FileEditError) -> [UInt8]?
+    func read(_ file: String) async throws(FileEditError) -> [UInt8]?
     /// Replaces `files`, then deletes the files called `names`.
     ///
     /// If a file doesn't fit or can't be written, this throws and changes nothing. A later error lists the files that
     /// were already replaced.
     /// - Returns: Whether this call removed an image file's group and world permissions to protect a secret in `files`.
-    func write(_ files: [CardFile], removing names: [String]) throws(FileEditError) -> Bool
+    func write(_ files: [CardFile], removing names: [String]) async throws(FileEditError) -> Bool
 }
 
 /// A file to write to the boot partition.

@@ -8,8 +8,10 @@ extension CardCustomization {
     private static let wifiInterval = "200ms"
 
     /// The new content of the card's `bramble.toml`; nil if the file needs no write.
-    func updatedSettings(on card: any BootPartition, _ report: inout CardReport) throws(FileEditError) -> EncodedText? {
-        guard let bytes = try card.read(Self.settingsFileName) else {
+    func updatedSettings(
+        on card: any BootPartition, _ report: inout CardReport
+    ) async throws(FileEditError) -> EncodedText? {
+        guard let bytes = try await card.read(Self.settingsFileName) else {
             throw FileEditError(
                 "\(report.target) has no \(Self.settingsFileName), so it isn't the first partition of a Bramble card.")
         }
@@ -30,7 +32,7 @@ extension CardCustomization {
             try editor.set("floating", "addresses", to: Self.tomlArray(addresses))
             report.addresses = addresses
         }
-        try updateInterval(&editor, on: card, &report)
+        try await updateInterval(&editor, on: card, &report)
         let after = Configuration.parse(editor.text, file: Self.settingsFileName, hostName: "")
         // A pure removal succeeds even if the configuration is invalid.
         guard after.configuration != nil || (key == nil && addresses.isEmpty && network == nil) else {
@@ -48,12 +50,12 @@ extension CardCustomization {
     /// network.
     private func updateInterval(
         _ editor: inout SettingEditor, on card: any BootPartition, _ report: inout CardReport
-    ) throws(FileEditError) {
+    ) async throws(FileEditError) {
         if network != nil, try editor.has("floating", "interval") == false {
             try editor.set("floating", "interval", to: "\"\(Self.wifiInterval)\"")
             report.interval = Self.wifiInterval
         } else if network == nil, partsToRemove.contains(.wifi), (try? editor.has("floating", "interval")) == true,
-            let file = try card.read("wpa_supplicant.conf"), !WiFiNetwork.isHandEdited(file),
+            let file = try await card.read("wpa_supplicant.conf"), !WiFiNetwork.isHandEdited(file),
             // Only the exact line written above: an edited one is the user's choice.
             editor.text.split(whereSeparator: \.isNewline).contains("interval = \"\(Self.wifiInterval)\"")
         {

@@ -51,32 +51,34 @@ public struct CardCustomization: Sendable {
     ///
     /// Everything is validated before the first write, and each file is replaced atomically. Termination signals are
     /// ignored meanwhile.
-    public func apply(to path: String) throws(FileEditError) -> CardReport {
-        try TerminationSignals.withSignalsIgnored { () throws(FileEditError) in
+    public func apply(to path: String) async throws(FileEditError) -> CardReport {
+        try await TerminationSignals.withSignalsIgnored { () async throws(FileEditError) in
             let card: any BootPartition
             var report: CardReport
             let files: [CardFile]
             do throws(FileEditError) {
                 card = try CardAccess.openBootPartition(path)
                 report = CardReport(path, card.kind)
-                files = try prepare(card, &report)
+                files = try await prepare(card, &report)
             } catch {
                 throw error.appending("Nothing was changed.")
             }
-            report.isHidden = try card.write(files, removing: report.removed.compactMap(\.file))
+            report.isHidden = try await card.write(files, removing: report.removed.compactMap(\.file))
             report.hasPackedCopy = access("\(path).xz", F_OK) == 0
             return report
         }
     }
 
     /// Returns the files to write, and records the changes in `report`.
-    private func prepare(_ card: any BootPartition, _ report: inout CardReport) throws(FileEditError) -> [CardFile] {
+    private func prepare(
+        _ card: any BootPartition, _ report: inout CardReport
+    ) async throws(FileEditError) -> [CardFile] {
         var files: [CardFile] = []
-        if let saved = try updatedSettings(on: card, &report) {
+        if let saved = try await updatedSettings(on: card, &report) {
             files.append(CardFile(name: Self.settingsFileName, bytes: saved.bytes, isSecret: key != nil))
         }
         if let network {
-            if !partsToRemove.contains(.wifi), let previous = try card.read("wpa_supplicant.conf"),
+            if !partsToRemove.contains(.wifi), let previous = try await card.read("wpa_supplicant.conf"),
                 WiFiNetwork.isHandEdited(previous)
             {
                 throw FileEditError(
@@ -89,7 +91,7 @@ public struct CardCustomization: Sendable {
         if !authorizedKeys.lines.isEmpty {
             files.append(CardFile(name: "authorized_keys", bytes: Array(authorizedKeys.text.utf8)))
             report.sshKeys = authorizedKeys.lines.count
-            let previous = try card.read("authorized_keys").map { String(decoding: $0, as: UTF8.self) }
+            let previous = try await card.read("authorized_keys").map { String(decoding: $0, as: UTF8.self) }
             if !partsToRemove.contains(.sshKeys) {
                 report.removedSSHKeys = authorizedKeys.countKeys(onlyIn: previous ?? "")
             }
@@ -100,7 +102,7 @@ public struct CardCustomization: Sendable {
         }
         report.files = files.map(\.name)
         for part in CardPart.allCases where partsToRemove.contains(part) {
-            guard let file = part.file, !report.files.contains(file), try card.read(file) != nil else { continue }
+            guard let file = part.file, !report.files.contains(file), try await card.read(file) != nil else { continue }
             report.removed.append(part)
         }
         return files

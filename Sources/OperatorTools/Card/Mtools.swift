@@ -1,6 +1,7 @@
 internal import Glibc
 internal import LinuxPlatform
 internal import Settings
+internal import Subprocess
 
 /// Runs mtools programs on one FAT partition, with a scratch directory for the files copied in and out.
 final class Mtools {
@@ -31,8 +32,8 @@ final class Mtools {
     }
 
     /// The entries of the partition's root directory.
-    func listRoot() throws(FileEditError) -> [String] {
-        let output = try run("mdir", ["-a", "-b", "::"])
+    func listRoot() async throws(FileEditError) -> [String] {
+        let output = try await run("mdir", ["-a", "-b", "::"])
         // For a device, mdir prints its geometry before the first entry, on the same line.
         return output.split(separator: "\n").compactMap { line in
             line.firstRange(of: "::/").map { String(line[$0.upperBound...]) }
@@ -41,13 +42,13 @@ final class Mtools {
 
     /// Runs an mtools program on the partition and returns its output.
     @discardableResult
-    func run(_ program: String, _ arguments: [String]) throws(FileEditError) -> String {
+    func run(_ program: String, _ arguments: [String]) async throws(FileEditError) -> String {
         let command = [try Self.findExecutable(program), "-i", "\(scratchPath("disk"))@@\(offset)"] + arguments
-        var (exitReason, output) = try Self.run(command)
+        var (exitReason, output) = try await Self.run(command)
         // Terminal signals go to the whole foreground process group, and can kill a child before it has left the group
         // and started its work. Retry in that case.
         while case .signalled(let signalNumber) = exitReason, TerminationSignals.signals.contains(signalNumber) {
-            (exitReason, output) = try Self.run(command)
+            (exitReason, output) = try await Self.run(command)
         }
         guard exitReason == .exited(0) else {
             if output.contains("Disk full") {
@@ -64,28 +65,15 @@ final class Mtools {
         return output
     }
 
-    private static func run(_ command: [String]) throws(FileEditError) -> (ChildProcess.ExitStatus, String) {
-        // Ignore the user's mtools configuration, which could select another disk.
-        let environment = ["MTOOLSRC=/dev/null", "MTOOLS_SKIP_CHECK=1", "LC_ALL=C.UTF-8"]
+    private static func run(_ command: [String]) async throws(FileEditError) -> (ChildProcess.ExitStatus, String) {
         do throws(SystemError) {
-            return try waitForExit(try ChildProcess(command, environment: environment))
+            // Ignore the user's mtools configuration, which could select another disk.
+            let (status, output) = try await ExternalProgram.run(
+                command, environment: ["MTOOLSRC": "/dev/null", "MTOOLS_SKIP_CHECK": "1", "LC_ALL": "C.UTF-8"],
+                timeout: timeout)
+            return (status, String(decoding: output, as: UTF8.self))
         } catch {
             throw FileEditError("can't \(error.operation): \(error.reason).")
-        }
-    }
-
-    private static func waitForExit(_ child: ChildProcess) throws(SystemError) -> (ChildProcess.ExitStatus, String) {
-        let deadline = ContinuousClock.now + timeout
-        var output: [UInt8] = []
-        while let bytes = child.read() {
-            output += bytes
-            var ready = pollfd(fd: child.outputDescriptor, events: Int16(POLLIN), revents: 0)
-            if bytes.isEmpty { poll(&ready, 1, 100) }
-            if ContinuousClock.now > deadline { child.terminate(force: true) }
-        }
-        while true {
-            if let exitReason = child.reap() { return (exitReason, String(decoding: output, as: UTF8.self)) }
-            usleep(1000)
         }
     }
 

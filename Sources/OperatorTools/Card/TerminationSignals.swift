@@ -6,7 +6,9 @@ enum TerminationSignals {
     static let signals = [SIGINT, SIGQUIT, SIGTERM, SIGHUP]
 
     /// Runs `work` with these signals ignored, not deferred: the work takes only seconds and then reports its result.
-    static func withSignalsIgnored<Result>(_ work: () throws(FileEditError) -> Result) throws(FileEditError) -> Result {
+    static func withSignalsIgnored<Result>(
+        _ work: () async throws(FileEditError) -> Result
+    ) async throws(FileEditError) -> Result {
         var ignoreAction = sigaction()
         ignoreAction.__sigaction_handler.sa_handler = SIG_IGN
         let previous = signals.map { number in
@@ -20,6 +22,6 @@ enum TerminationSignals {
                 sigaction(number, &action, nil)
             }
         }
-        return try work()
+        return try await work()
     }
 }

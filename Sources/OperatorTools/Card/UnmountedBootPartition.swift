@@ -42,45 +42,46 @@ final class UnmountedBootPartition: BootPartition {
         throw CardAccess.lockedError(path)
     }
 
-    func read(_ file: String) throws(FileEditError) -> [UInt8]? {
+    func read(_ file: String) async throws(FileEditError) -> [UInt8]? {
         // mcopy reports a missing file like any other error, so check with mdir first.
-        guard try mtools.listRoot().contains(where: { $0.lowercased() == file }) else { return nil }
-        try mtools.run("mcopy", ["-n", "::\(file)", mtools.scratchPath("read")])
+        guard try await mtools.listRoot().contains(where: { $0.lowercased() == file }) else { return nil }
+        try await mtools.run("mcopy", ["-n", "::\(file)", mtools.scratchPath("read")])
         return try CardAccess.contents(of: mtools.scratchPath("read"))
     }
 
     /// Copies all files to the partition under temporary names, then renames them over the old ones.
-    func write(_ files: [CardFile], removing names: [String]) throws(FileEditError) -> Bool {
+    func write(_ files: [CardFile], removing names: [String]) async throws(FileEditError) -> Bool {
         var didRestrict = false
         do throws(FileEditError) {
-            try rejectDirectories(files)
+            try await rejectDirectories(files)
             // Clean up after a run that was killed.
-            removeTemporaryFiles()
+            await removeTemporaryFiles()
             // Not undone if the copy runs out of space: the partial data stays readable in the free blocks.
             if files.contains(where: \.isSecret) { didRestrict = try restrictPermissions() }
             for file in files { try mtools.writeScratchFile("\(file.name).new", file.bytes) }
             if !files.isEmpty {
-                try mtools.run("mcopy", ["-D", "o"] + files.map { mtools.scratchPath("\($0.name).new") } + ["::"])
+                try await mtools.run(
+                    "mcopy", ["-D", "o"] + files.map { mtools.scratchPath("\($0.name).new") } + ["::"])
             }
         } catch {
             let changed = didRestrict ? ", except that only its owner can read it now" : ""
-            throw error.appending(removeTemporaryFiles(), "Nothing was changed\(changed).")
+            throw error.appending(await removeTemporaryFiles(), "Nothing was changed\(changed).")
         }
         for (index, file) in files.enumerated() {
             do throws(FileEditError) {
-                try mtools.run("mren", ["-D", "o", "::\(file.name).new", "::\(file.name)"])
+                try await mtools.run("mren", ["-D", "o", "::\(file.name).new", "::\(file.name)"])
             } catch {
-                throw error.appending(removeTemporaryFiles(), files.prefix(index).partialWriteMessage())
+                throw error.appending(await removeTemporaryFiles(), files.prefix(index).partialWriteMessage())
             }
         }
         for (index, name) in names.enumerated() {
             do throws(FileEditError) {
-                try mtools.run("mdel", ["::\(name)"])
+                try await mtools.run("mdel", ["::\(name)"])
             } catch {
                 throw error.appending(files.partialWriteMessage(removing: names.prefix(index)))
             }
         }
-        for file in files where (try? read(file.name)) != file.bytes {
+        for file in files where (try? await read(file.name)) != file.bytes {
             throw FileEditError(
                 "\(name): \(file.name) has changed since it was written: the card or the disk is failing. "
                     + "Write the image again, then run this again.")
@@ -103,20 +104,22 @@ final class UnmountedBootPartition: BootPartition {
 
     /// Throws if a directory has the name of a file to write, because the file would be moved into it. mdir marks
     /// directories with a trailing slash.
-    private func rejectDirectories(_ files: [CardFile]) throws(FileEditError) {
+    private func rejectDirectories(_ files: [CardFile]) async throws(FileEditError) {
         let folders = files.flatMap { ["\($0.name)/", "\($0.name).new/"] }
-        guard let folder = try mtools.listRoot().first(where: { folders.contains($0.lowercased()) }) else { return }
+        guard let folder = try await mtools.listRoot().first(where: { folders.contains($0.lowercased()) }) else {
+            return
+        }
         throw FileEditError("\(name): \(TerminalText.escape(folder)) isn't a file. Remove or rename it.")
     }
 
     /// Deletes leftover `.new` files. Returns a warning if some may remain.
     @discardableResult
-    private func removeTemporaryFiles() -> String? {
+    private func removeTemporaryFiles() async -> String? {
         let temporary = CardFile.allNames.map { "\($0).new" }
-        for name in (try? mtools.listRoot()) ?? [] where temporary.contains(name.lowercased()) {
-            _ = try? mtools.run("mdel", ["::\(name)"])
+        for name in (try? await mtools.listRoot()) ?? [] where temporary.contains(name.lowercased()) {
+            _ = try? await mtools.run("mdel", ["::\(name)"])
         }
-        let remaining = try? mtools.listRoot().filter { temporary.contains($0.lowercased()) }
+        let remaining = try? await mtools.listRoot().filter { temporary.contains($0.lowercased()) }
         return remaining?.isEmpty == true
             ? nil : "Unfinished files may be left on it; their names end in .new."
     }

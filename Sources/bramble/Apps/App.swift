@@ -29,7 +29,7 @@ struct App: ParsableCommand {
         return host
     }
 
-    struct Publish: ParsableCommand {
+    struct Publish: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Put a program on all nodes.",
             discussion: """
@@ -75,7 +75,7 @@ struct App: ParsableCommand {
             }
         }
 
-        func run() throws {
+        func run() async throws {
             let host = try App.host(name)
             let app = try RolloutMonitor.fetchApp(name, from: options.client)
             let (previousRelease, all) = (app.release, (try? options.client.status())?.apps ?? [])
@@ -89,7 +89,7 @@ struct App: ParsableCommand {
             do throws(AppPackage.Failure) { package = try AppPackage() } catch { throw Output.report(error) }
             defer { package.remove() }
             SignalPipe.onTermination { package.remove() }
-            do throws(AppPackage.Failure) { try package.pack(folder) } catch { throw Output.report(error) }
+            do throws(AppPackage.Failure) { try await package.pack(folder) } catch { throw Output.report(error) }
             let request = PublishOptions(isForced: true, origin: PublishOrigin.describe(folder), site: host)
             let progressLine = ProgressLine()
             let report: PublishReport

@@ -11,7 +11,7 @@ struct Image: ParsableCommand {
         subcommands: [ImageCustomize.self])
 }
 
-struct ImageCustomize: ParsableCommand {
+struct ImageCustomize: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "customize",
         abstract: "Put your cluster key, Wi-Fi, SSH keys and floating address on the card image.",
@@ -111,13 +111,15 @@ struct ImageCustomize: ParsableCommand {
         }
     }
 
-    func run() throws {
+    func run() async throws {
         let customization: CardCustomization
         do throws(FileEditError) { customization = try makeCustomization() } catch {
             throw Output.report(FileEditError("\(error) Nothing was changed."))
         }
         let report: CardReport
-        do throws(FileEditError) { report = try customization.apply(to: target) } catch { throw Output.report(error) }
+        do throws(FileEditError) { report = try await customization.apply(to: target) } catch {
+            throw Output.report(error)
+        }
         if json { Output.writeLine(try JSONCoding.string(report)) } else { Output.write(report.text) }
     }
 

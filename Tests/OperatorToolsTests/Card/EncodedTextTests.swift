@@ -59,13 +59,13 @@ struct EncodedTextTests {
     }
 
     @Test("so does that of a card", arguments: files)
-    func card(bytes: [UInt8]) throws {
+    func card(bytes: [UInt8]) async throws {
         let directory = try TemporaryDirectory()
         let path = directory.file("bramble.toml")
         try TestFiles.write(bytes, to: path)
         var customization = CardCustomization()
         customization.addresses = ["192.168.1.250"]
-        _ = try customization.apply(to: directory.path)
+        _ = try await customization.apply(to: directory.path)
         let saved = try #require(EncodedText(try WholeFile.read(path, limit: 4096)))
         #expect(saved.encoding == EncodedText(bytes)?.encoding)
         #expect(saved.text == Self.text + "\r\n[floating]\r\naddresses = [\"192.168.1.250\"]\r\n")

@@ -16,7 +16,7 @@ struct Layer: Sendable {
             others: ["Glibc", "Logging", "ServiceLifecycle", "Synchronization", "UnixSignals"]),
         Layer(
             name: "OperatorTools",
-            others: ["Crypto", "FoundationEssentials", "Glibc", "Synchronization", "SystemPackage"]),
+            others: ["Crypto", "FoundationEssentials", "Glibc", "Subprocess", "Synchronization", "SystemPackage"]),
         Layer(
             name: "ControlAPI", butNot: ["WebServer", "Exchange"],
             others: ["Crypto", "FoundationEssentials", "Glibc", "SystemPackage"]),
