@@ -74,8 +74,7 @@ extension Configuration {
 /// Readers for the rows of the settings table that don't map one key to one property.
 extension Configuration {
     mutating func readQuietShowsFaults(_ reader: inout SettingReader) {
-        var showsFaults = false
-        reader.read("lights", "quiet_shows_trouble", into: &showsFaults, SettingParser.boolean)
+        let showsFaults = reader.read("lights", "quiet_shows_trouble", SettingParser.boolean) ?? false
         lights.quietHours?.showsFaults = showsFaults
         guard showsFaults, lights.quietHours == nil, !reader.hasErrors(in: "lights.quiet") else { return }
         let problem = SettingProblem(
@@ -85,32 +84,25 @@ extension Configuration {
 
     /// Reads `key` (one) or `keys` (a list).
     mutating func readClusterKeys(_ reader: inout SettingReader) {
-        var key: ClusterKey?
-        reader.read("cluster", "key", into: &key, isSecret: true) { node throws(SettingProblem) in
-            try SettingParser.clusterKey(node)
-        }
-        var keys: [ClusterKey] = []
-        reader.readList("cluster", "keys", into: &keys, isSecret: true, SettingParser.clusterKey)
+        let key = reader.read("cluster", "key", isSecret: true, SettingParser.clusterKey)
+        let keys = reader.readList("cluster", "keys", isSecret: true, SettingParser.clusterKey) ?? []
         cluster.sealingKeys = try? SealingKeys(newestFirst: key.map { [$0] } ?? keys)
     }
 
     mutating func readPeers(_ reader: inout SettingReader) {
-        let port = cluster.port
-        reader.readList("cluster", "peers", into: &cluster.peers) { node throws(SettingProblem) in
-            try AddressParser.peer(node, defaultPort: port)
+        let peers = reader.readList("cluster", "peers") { node throws(SettingProblem) in
+            try AddressParser.peer(node, defaultPort: cluster.port)
         }
+        cluster.peers = peers ?? []
     }
 
     /// Reads `address` (one) or `addresses` (a list). Without either, an address is leased by DHCP.
     mutating func readFloatingAddresses(_ reader: inout SettingReader) {
-        let mode = floating.mode
-        var choices: [AddressParser.FloatingAddressSource] = [.dhcp]
-        reader.read("floating", "address", into: &choices) { node throws(SettingProblem) in
-            [try AddressParser.floating(node, mode)]
+        let parse = { [floating] (node: TOMLNode) throws(SettingProblem) in
+            try AddressParser.floating(node, floating.mode)
         }
-        reader.readList("floating", "addresses", into: &choices) { node throws(SettingProblem) in
-            try AddressParser.floating(node, mode)
-        }
+        let address = reader.read("floating", "address", parse)
+        let choices = reader.readList("floating", "addresses", parse) ?? [address ?? .dhcp]
         floating.usesDHCP = choices.contains(.dhcp)
         floating.addresses = choices.compactMap { if case .fixed(let ip) = $0 { ip } else { nil } }
     }

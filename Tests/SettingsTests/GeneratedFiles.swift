@@ -11,7 +11,7 @@ enum GeneratedFiles {
         # The lights and the node's page show them, too, and the node keeps using its last good settings.
         """
 
-    /// The first lines of the table in `docs/configuration.md`.
+    /// The first lines of each table of settings in `docs/`.
     static let tableHeader = "| Setting | Default | What it does |\n|---|---|---|\n"
 
     /// The settings in the order for readers, with `[hooks]` near the end.
@@ -33,7 +33,10 @@ enum GeneratedFiles {
             }
             let comment = setting.comment?.split(separator: "\n", omittingEmptySubsequences: false) ?? []
             lines += comment.map { $0.isEmpty ? "#" : "# \($0)" }
-            guard !setting.key.isEmpty else { continue }
+            if case .sections(let header, let fields) = setting.type {
+                lines += ["# \(header)"] + fields.compactMap { field in field.example.map { "# \(field.key) = \($0)" } }
+                continue
+            }
             lines.append("#\(setting.key) = \(setting.example ?? setting.format(Configuration(nodeName: "")) ?? "")")
         }
         return lines.joined(separator: "\n") + "\n"
@@ -47,9 +50,30 @@ enum GeneratedFiles {
         ]
         let rows = documented.moving(commonKeys.map { "floating.\($0)" }, before: "floating.mode").map { setting in
             let name =
-                if case .sections(let header) = setting.type { header } else { "[\(setting.section)] \(setting.key)" }
+                if case .sections(let header, _) = setting.type { header } else {
+                    "[\(setting.section)] \(setting.key)"
+                }
             let value = setting.defaultDescription ?? setting.defaultValue.map { "`\($0)`" } ?? "none"
             return "| `\(name)`\(setting.needsRestart ? "" : " ↻") | \(value) | \(setting.help) |"
+        }
+        return tableHeader + rows.joined(separator: "\n")
+    }
+
+    /// The pages in `docs/` that have tables of settings, each with its tables from top to bottom.
+    static var tablesByPage: [String: [String]] {
+        [
+            "configuration.md": [table], "web-server.md": [table(of: "protect"), table(of: "sites")],
+            "apps.md": [table(of: "app")], "databases.md": [table(of: "service")],
+        ]
+    }
+
+    /// The table of the keys in a repeated section, without the final newline.
+    static func table(of section: String) -> String {
+        guard case .sections(_, let fields)? = SettingDefinition.all.first(where: { $0.path == section })?.type
+        else { return "" }
+        let rows = fields.map { field in
+            let value = field.defaultDescription ?? field.defaultValue.map { "`\($0)`" } ?? "none"
+            return "| `\(field.key)` | \(field.isRequired ? "required" : value) | \(field.help) |"
         }
         return tableHeader + rows.joined(separator: "\n")
     }

@@ -20,13 +20,25 @@ struct SettingsTableTests {
         try expect(GeneratedFiles.shippedFile, at: Self.project + "/overlays/bootfs/bramble.toml")
     }
 
-    @Test("the table in docs/configuration.md is generated from the table")
-    func documentation() throws {
-        let path = Self.project + "/docs/configuration.md"
+    @Test("the tables in the docs are generated from the table", arguments: GeneratedFiles.tablesByPage.keys.sorted())
+    func documentation(page: String) throws {
+        let (path, tables) = (Self.project + "/docs/" + page, GeneratedFiles.tablesByPage[page] ?? [])
         var paragraphs = try TestFiles.read(path).split(separator: "\n\n", omittingEmptySubsequences: false)
-        let index = try #require(paragraphs.firstIndex { $0.hasPrefix(GeneratedFiles.tableHeader) })
-        paragraphs[index] = GeneratedFiles.table[...]
+        let indices = paragraphs.indices.filter { paragraphs[$0].hasPrefix(GeneratedFiles.tableHeader) }
+        try #require(indices.count == tables.count)
+        for (index, table) in zip(indices, tables) { paragraphs[index] = table[...] }
         try expect(paragraphs.joined(separator: "\n\n"), at: path)
+    }
+
+    @Test("the parser knows exactly the declared keys of each plain section")
+    func declaredKeys() throws {
+        for (section, settings) in Dictionary(grouping: all.filter { !$0.key.isEmpty }, by: \.section) {
+            let problems = Configuration.parse("\(section).zzzzzzzz = 1", file: "f", hostName: "pi").problems
+            let advice = try #require(problems.first?.advice)
+            let known = advice.dropFirst("Known settings: ".count).dropLast().split(separator: ", ").map(String.init)
+            let declared = settings.map(\.key) + settings.compactMap(\.alternativeKey)
+            #expect(known.sorted() == declared.sorted())
+        }
     }
 
     @Test("each setting has one row, in the table and in listings")
@@ -71,15 +83,19 @@ struct SettingsTableTests {
 
     @Test("the limits and choices in a setting's type are those that the parser applies")
     func types() {
-        for setting in all {
+        let keys = all.flatMap { setting -> [(header: String, key: String, type: SettingType)] in
+            if case .sections(let header, let fields) = setting.type { return fields.map { (header, $0.key, $0.type) } }
+            return [("[\(setting.section)]", setting.key, setting.type)]
+        }
+        for (header, key, type) in keys {
             func accepts(_ value: String) -> Bool {
-                let problems = Configuration.parse("\(setting.path) = \(value)", file: "f", hostName: "pi").problems
-                return !problems.contains { $0.path == setting.path && $0.message.hasPrefix("must be") }
+                let problems = Configuration.parse("\(header)\n\(key) = \(value)", file: "f", hostName: "pi").problems
+                return !problems.contains { $0.path?.hasSuffix(".\(key)") == true && $0.message.hasPrefix("must be") }
             }
             func expectLimits<Value>(_ values: [Value], _ text: (Value) -> String) {
-                #expect(values.map(text).map(accepts) == [false, true, true, false], "\(setting.path)")
+                #expect(values.map(text).map(accepts) == [false, true, true, false], "\(header) \(key)")
             }
-            switch setting.type {
+            switch type {
             case .integer(let range):
                 expectLimits([range.lowerBound - 1, range.lowerBound, range.upperBound, range.upperBound + 1]) {
                     "\($0)"
@@ -91,9 +107,9 @@ struct SettingsTableTests {
                 let (min, max, step) = (range.lowerBound, range.upperBound, Duration.milliseconds(10))
                 expectLimits([min - step, min, max, max + step]) { "\"\(DurationFormat.format($0))\"" }
             case .choice(let names):
-                #expect(names.allSatisfy { accepts("\"\($0)\"") } && !accepts("\"other\""), "\(setting.path)")
-            case .boolean: #expect(accepts("true") && !accepts("1"), "\(setting.path)")
-            case .string, .list, .stringOrList, .sections: break
+                #expect(names.allSatisfy { accepts("\"\($0)\"") } && !accepts("\"other\""), "\(header) \(key)")
+            case .boolean: #expect(accepts("true") && !accepts("1"), "\(header) \(key)")
+            case .string, .list, .stringOrList, .table, .sections: break
             }
         }
     }

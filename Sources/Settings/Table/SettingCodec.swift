@@ -16,8 +16,10 @@ public enum SettingType: Hashable, Sendable {
     case list
     /// A string or a list of strings.
     case stringOrList
-    /// Any number of sections with keys of their own, each under a header such as this one.
-    case sections(header: String)
+    /// An inline table with a string for each name.
+    case table
+    /// Any number of sections with these keys, each under a header such as this one.
+    case sections(header: String, fields: [SettingField])
 }
 
 /// Reads and formats the values of one type of setting.
@@ -25,14 +27,14 @@ struct SettingCodec<Value>: Sendable {
     typealias Parser<Result> = @Sendable (TOMLNode) throws(SettingProblem) -> Result
 
     let type: SettingType
-    let read: @Sendable (inout SettingReader, _ section: String, _ key: String, _ isSecret: Bool, inout Value) -> Void
+    let read: @Sendable (inout SettingReader, _ section: String, _ key: String, _ isSecret: Bool) -> Value?
     let format: @Sendable (Value) -> String?
 
     /// A value that is parsed as a whole. `format` returns TOML syntax.
     static func value(
         _ type: SettingType, _ parse: @escaping Parser<Value>, format: @escaping @Sendable (Value) -> String?
     ) -> Self {
-        Self(type: type, read: { $0.read($1, $2, into: &$4, isSecret: $3, parse) }, format: format)
+        Self(type: type, read: { $0.read($1, $2, isSecret: $3, parse) }, format: format)
     }
 
     /// A value that is written as a string. `text` returns it without quotes.
@@ -45,7 +47,12 @@ struct SettingCodec<Value>: Sendable {
     /// A list of strings without duplicates, whose elements are parsed separately.
     static func list<Element: Hashable & Sendable & CustomStringConvertible>(_ parse: @escaping Parser<Element>) -> Self
     where Value == [Element] {
-        Self(type: .list, read: { $0.readList($1, $2, into: &$4, isSecret: $3, parse) }, format: { TOMLNode.list($0) })
+        Self(type: .list, read: { $0.readList($1, $2, isSecret: $3, parse) }, format: { TOMLNode.list($0) })
+    }
+
+    /// A value that is nil unless the file sets it.
+    static func optional<Wrapped>(_ codec: SettingCodec<Wrapped>) -> Self where Value == Wrapped? {
+        Self(type: codec.type, read: { codec.read(&$0, $1, $2, $3).map(Value.some) }) { $0.flatMap(codec.format) }
     }
 }
 
@@ -108,6 +115,9 @@ extension SettingCodec where Value: RawRepresentable & CaseIterable & Sendable, 
 }
 
 extension TOMLNode {
+    /// Returns a value in TOML syntax, or nil if it is the empty string or the empty list.
+    static func nonEmpty(_ text: String) -> String? { ["\"\"", "[]"].contains(text) ? nil : text }
+
     /// Formats values as a list of strings in TOML syntax.
     static func list(_ values: [some CustomStringConvertible]) -> String {
         "[" + values.map { quoted($0.description, limit: .max) }.joined(separator: ", ") + "]"

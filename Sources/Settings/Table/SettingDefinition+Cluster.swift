@@ -5,7 +5,7 @@ extension SettingDefinition {
     /// `[cluster]`
     static let cluster: [Self] = [
         Self(
-            "cluster.key", .string, [.node, .secret, .reloadable], listedAs: "cluster.keys",
+            "cluster.key", .string, [.node, .secret, .reloadable], alternativeKey: "keys", listedAs: "cluster.keys",
             read: { $0.readClusterKeys(&$1) },
             format: { TOMLNode.list($0.cluster.sealingKeys?.keys.map(\.fingerprint) ?? []) },
             example: "\"bramble-key-…\"",
@@ -50,7 +50,7 @@ extension SettingDefinition {
             comment: "\"sealed\": nobody without the cluster key can fake the nodes' messages. \"standard\": "
                 + "keepalived or a router can take part."),
         Self(
-            "floating.addresses", .list, read: { $0.readFloatingAddresses(&$1) },
+            "floating.addresses", .list, alternativeKey: "address", read: { $0.readFloatingAddresses(&$1) },
             format: {
                 TOMLNode.list(($0.floating.usesDHCP ? ["auto"] : []) + $0.floating.addresses.map(\.description))
             },
@@ -60,7 +60,7 @@ extension SettingDefinition {
                 + "can also choose a free\naddress of your network that the router doesn't give to other devices, "
                 + "such as [\"192.168.1.250\"]. [] for none."),
         Self(
-            "floating.interface", \.floating.interface, .string(SettingParser.optionalInterfaceName) { $0 }, [.node],
+            "floating.interface", \.floating.interface, .optional(.string(SettingParser.interfaceName)), [.node],
             defaultDescription: "automatic", example: "\"eth0\"",
             help: "the interface that gets the floating addresses. Normally it's the one in the same network",
             comment: "The network interface for these addresses. Default: the one in the same network."),

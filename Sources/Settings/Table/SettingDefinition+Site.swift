@@ -1,3 +1,5 @@
+internal import Wire
+
 /// The rows of the settings table for what is served: sites, private pages, apps and services.
 extension SettingDefinition {
     /// `[site]` and `[sites."…"]`
@@ -16,12 +18,13 @@ extension SettingDefinition {
             help: "whether folders without an `index.html` show what's in them",
             comment: "Whether folders without an index.html show what's in them."),
         Self(
-            "sites", .sections(header: "[sites.\"blog.example.org\"]"), [.reloadable], read: { $0.readHosts(&$1) },
-            format: { TOMLNode.list($0.hosts.map(\.summary)) },
-            help: "for [the site of one host](web-server.md#more-than-one-site): `names` are other names for it, such "
-                + "as `[\"www.blog.example.org\"]`, and `fallback` and `listings` are as above",
-            comment: "For a host that has a site of its own: other names for it, and the same settings as above.\n"
-                + "[sites.\"blog.example.org\"]\nnames = [\"www.blog.example.org\"]"),
+            "sites",
+            .sections(
+                "[sites.\"blog.example.org\"]", SectionField.virtualHost,
+                defaults: HostName("blog.example.org").map(Configuration.VirtualHost.init)),
+            [.reloadable], read: { $0.readHosts(&$1) }, format: { TOMLNode.list($0.hosts.map(\.summary)) },
+            help: "[the site of one host](web-server.md#more-than-one-site)",
+            comment: "For a host that has a site of its own: other names for it, and the same settings as above."),
     ]
 
     /// `[git]`
@@ -53,25 +56,23 @@ extension SettingDefinition {
     /// `[[protect]]`, `[[app]]` and `[[service]]`
     static let routing: [Self] = [
         Self(
-            "protect", .sections(header: "[[protect]]"), [.secret, .reloadable], read: { $0.readProtectedAreas(&$1) },
+            "protect", .sections("[[protect]]", SectionField.protectedArea, defaults: Configuration.ProtectedArea()),
+            [.secret, .reloadable], read: { $0.readProtectedAreas(&$1) },
             format: { TOMLNode.list($0.protect.map(\.summary)) },
-            help: "[pages that need a name and a password](web-server.md#private-pages): a `path`, and its `users` "
-                + "with the hashes of their passwords",
+            help: "[pages that need a name and a password](web-server.md#private-pages)",
             comment: "Pages that need a name and a password: everything below the path, or the whole site with \"/\". "
-                + "`bramble password ann` makes\nthese three lines. Write them once for each path.\n\n[[protect]]\n"
-                + "path = \"/private\"\nusers = { ann = \"$2b$10$…\" }"),
+                + "`bramble password ann` makes\nthese three lines. Write them once for each path.\n"),
         Self(
-            "app", .sections(header: "[[app]]"), [.reloadable], read: { $0.readApps(&$1) },
-            format: { TOMLNode.list($0.apps) },
+            "app", .sections("[[app]]", SectionField.app(), defaults: Configuration.App()), [.reloadable],
+            read: { $0.readApps(&$1) }, format: { TOMLNode.list($0.apps) },
             help: "[a program of yours](apps.md) behind the floating address",
             comment: "A program of yours that runs on every node and listens on this port. Visitors open it at the "
-                + "path. For more apps, write these\nlines again.\n\n[[app]]\nname = \"guestbook\"\npath = "
-                + "\"/guestbook\"\nport = 8000"),
+                + "path. For more apps, write these\nlines again.\n"),
         Self(
-            "service", .sections(header: "[[service]]"), [.reloadable], read: { $0.readServices(&$1) },
-            format: { TOMLNode.list($0.services) },
+            "service", .sections("[[service]]", SectionField.service, defaults: Configuration.Service()), [.reloadable],
+            read: { $0.readServices(&$1) }, format: { TOMLNode.list($0.services) },
             help: "[a database or another TCP service](databases.md) at the floating address",
             comment: "A database, or another TCP service that only some nodes have: the floating address leads to the "
-                + "nodes whose check passes.\n[[service]]\nport = 5432\ncheck = \"http://:8008/primary\""),
+                + "nodes whose check passes."),
     ]
 }

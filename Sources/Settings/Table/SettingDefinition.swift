@@ -13,6 +13,8 @@ public struct SettingDefinition: Sendable {
 
     /// The section and key, such as `floating.interval`; only the name for repeated sections, such as `app`.
     public let path: String
+    /// A second key for the same setting, such as `keys` for `key`. A file may have only one of the two.
+    public let alternativeKey: String?
     /// The type of the value.
     public let type: SettingType
     /// Whether the setting belongs to the node or to the cluster.
@@ -43,9 +45,7 @@ public struct SettingDefinition: Sendable {
     public var key: String { String(path.drop { $0 != "." }.dropFirst()) }
 
     /// The default in TOML syntax, from the initial value of the property; nil if it is unset or empty.
-    public var defaultValue: String? {
-        format(Configuration(nodeName: "")).flatMap { ["\"\"", "[]"].contains($0) ? nil : $0 }
-    }
+    public var defaultValue: String? { format(Configuration(nodeName: "")).flatMap(TOMLNode.nonEmpty) }
 
     /// Defines a setting that is stored in one property. `validate` runs directly after it is read.
     init<Value>(
@@ -57,7 +57,8 @@ public struct SettingDefinition: Sendable {
         self.init(
             path, codec.type, traits,
             read: { configuration, reader in
-                codec.read(&reader, section, key, traits.contains(.secret), &configuration[keyPath: property])
+                let value = codec.read(&reader, section, key, traits.contains(.secret))
+                if let value { configuration[keyPath: property] = value }
                 validate?(configuration, &reader)
             },
             format: { codec.format($0[keyPath: property]) }, defaultDescription: defaultDescription, example: example,
@@ -66,12 +67,13 @@ public struct SettingDefinition: Sendable {
 
     /// Defines a setting that has several keys or properties, or whose meaning depends on another setting.
     init(
-        _ path: String, _ type: SettingType, _ traits: Set<Trait> = [], listedAs listedPath: String? = nil,
+        _ path: String, _ type: SettingType, _ traits: Set<Trait> = [], alternativeKey: String? = nil,
+        listedAs listedPath: String? = nil,
         read: @escaping @Sendable (inout Configuration, inout SettingReader) -> Void,
         format: @escaping @Sendable (Configuration) -> String?, defaultDescription: String? = nil,
         example: String? = nil, help: String, comment: String? = nil
     ) {
-        (self.path, self.listedPath, self.type) = (path, listedPath ?? path, type)
+        (self.path, self.alternativeKey, self.listedPath, self.type) = (path, alternativeKey, listedPath ?? path, type)
         scope = traits.contains(.node) ? .node : .cluster
         (isSecret, needsRestart) = (traits.contains(.secret), !traits.contains(.reloadable))
         (self.read, self.format) = (read, format)

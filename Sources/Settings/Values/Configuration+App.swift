@@ -46,46 +46,15 @@ extension Configuration {
         var allRoutes: [HostPath] { hosts.map { HostPath(host: $0, path: "/") } + routes }
     }
 
-    private static let appKeys = [
-        "name", "path", "names", "routes", "port", "check", "check_host", "strip", "balance", "limit", "backup",
-        "memory",
-        "start_timeout", "connect_timeout", "queue_timeout", "answer_timeout", "idle_timeout",
-    ]
-
     /// Reads each `[[app]]`.
     mutating func readApps(_ reader: inout SettingReader) {
         var apps: [App] = []
-        reader.forEachArrayTable("app", keys: Self.appKeys) { reader, section in
-            var app = App()
-            reader.read(section, "name", into: &app.name, App.parseName)
-            reader.read(section, "path", into: &app.path, App.parsePath)
-            reader.readList(section, "names", into: &app.hosts, SettingParser.hostName)
-            reader.readList(section, "routes", into: &app.routes, App.parseRoute)
-            reader.read(section, "port", into: &app.port, SettingParser.port)
-            reader.read(section, "check", into: &app.healthCheckPath, App.parseHealthCheckPath)
-            reader.read(section, "check_host", into: &app.healthCheckHost) { node throws(SettingProblem) in
-                try SettingParser.hostName(node)
-            }
-            reader.read(section, "strip", into: &app.stripsPrefix, SettingParser.boolean)
-            reader.read(section, "balance", into: &app.balancingPolicy) { node throws(SettingProblem) in
-                try SettingParser.enumCase(node, LoadBalancingPolicy.self)
-            }
-            reader.read(section, "limit", into: &app.maxConcurrentRequests) { node throws(SettingProblem) in
-                try SettingParser.integer(node, in: 1...10_000)
-            }
-            reader.readList(section, "backup", into: &app.backups) { [floating] node throws(SettingProblem) in
-                try App.parseBackup(node, floating.addresses)
-            }
-            reader.read(section, "memory", into: &app.memoryLimit) { node throws(SettingProblem) in
-                try SizeFormat.parse(node, in: 8 << 20...64 << 30)
-            }
-            reader.read(section, "start_timeout", into: &app.startTimeout, App.parseTimeout)
-            reader.read(section, "queue_timeout", into: &app.queueTimeout, App.parseTimeout)
-            reader.read(section, "connect_timeout", into: &app.connectTimeout) { node throws(SettingProblem) in
-                try SettingParser.duration(node, in: .milliseconds(10) ... .seconds(60))
-            }
-            reader.read(section, "answer_timeout", into: &app.responseTimeout, App.parseTimeout)
-            reader.read(section, "idle_timeout", into: &app.idleTimeout, App.parseTimeout)
+        var fields = SectionField.app(floating: floating.addresses)
+        let keys = fields.map(\.field.key)
+        // Within one line, a problem with `queue_timeout` is reported before one with `connect_timeout`.
+        if let index = keys.firstIndex(of: "connect_timeout") { fields.swapAt(index, index + 1) }
+        reader.forEachArrayTable("app", keys: keys) { reader, section in
+            let app = reader.read(fields, in: section, defaults: App())
             reportMissingOrInvalidSettings(in: app, section, &reader)
             reportConflicts(of: app, among: apps, section, &reader)
             apps.append(app)
@@ -99,10 +68,6 @@ extension Configuration {
     }
 
     private func reportMissingOrInvalidSettings(in app: App, _ section: String, _ reader: inout SettingReader) {
-        for (key, example) in [("name", "name = \"guestbook\""), ("port", "port = 8000")]
-        where !reader.has(section, key) {
-            reader.report("\(section).\(key)", nil, SettingProblem("is missing", advice: "Add it, such as \(example)."))
-        }
         if !reader.has(section, "path"), !reader.has(section, "names"), !reader.has(section, "routes") {
             let problem = SettingProblem(
                 "is missing, and so is names: visitors couldn't open the app",
@@ -165,7 +130,7 @@ extension Configuration.App: CustomStringConvertible {
 }
 
 extension Configuration.App {
-    fileprivate static func parseName(_ node: TOMLNode) throws(SettingProblem) -> String {
+    static func parseName(_ node: TOMLNode) throws(SettingProblem) -> String {
         let name = try SettingParser.string(node)
         let hasValidCharacters = name.utf8.allSatisfy { byte in
             (0x30...0x39).contains(byte) || (0x61...0x7A).contains(byte) || byte == UInt8(ascii: "-")
@@ -179,7 +144,7 @@ extension Configuration.App {
         return name
     }
 
-    fileprivate static func parseRoute(_ node: TOMLNode) throws(SettingProblem) -> HostPath {
+    static func parseRoute(_ node: TOMLNode) throws(SettingProblem) -> HostPath {
         let text = try SettingParser.string(node)
         let name = text.prefix { $0 != "/" }
         guard let host = HostName(name) else {
@@ -191,7 +156,7 @@ extension Configuration.App {
         return HostPath(host: host, path: try normalizePath(path.isEmpty ? "/" : String(path)))
     }
 
-    fileprivate static func parsePath(_ node: TOMLNode) throws(SettingProblem) -> String {
+    static func parsePath(_ node: TOMLNode) throws(SettingProblem) -> String {
         try normalizePath(SettingParser.string(node))
     }
 
@@ -211,7 +176,7 @@ extension Configuration.App {
         return "/" + parts.joined(separator: "/")
     }
 
-    fileprivate static func parseHealthCheckPath(_ node: TOMLNode) throws(SettingProblem) -> String {
+    static func parseHealthCheckPath(_ node: TOMLNode) throws(SettingProblem) -> String {
         let check = try SettingParser.string(node)
         guard check.isEmpty || check.hasPrefix("/"), check.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             throw SettingProblem(
@@ -221,9 +186,7 @@ extension Configuration.App {
         return check
     }
 
-    fileprivate static func parseBackup(
-        _ node: TOMLNode, _ floating: [IPAddress]
-    ) throws(SettingProblem) -> WebOrigin {
+    static func parseBackup(_ node: TOMLNode, _ floating: [IPAddress]) throws(SettingProblem) -> WebOrigin {
         guard let origin = WebOrigin(try SettingParser.string(node)) else {
             throw SettingProblem("must be the address of a web server, such as \"https://guestbook.example.org\"")
         }
@@ -231,9 +194,5 @@ extension Configuration.App {
             throw SettingProblem("is the floating address, so each request would go round in circles")
         }
         return origin
-    }
-
-    fileprivate static func parseTimeout(_ node: TOMLNode) throws(SettingProblem) -> Duration {
-        try SettingParser.duration(node, in: .milliseconds(100) ... .seconds(86400))
     }
 }

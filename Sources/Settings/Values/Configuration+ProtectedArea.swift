@@ -4,17 +4,8 @@ extension Configuration {
     /// Reads each `[[protect]]`.
     mutating func readProtectedAreas(_ reader: inout SettingReader) {
         var areas: [ProtectedArea] = []
-        reader.forEachArrayTable("protect", keys: ["path", "users"]) { reader, section in
-            var area = ProtectedArea()
-            reader.read(section, "path", into: &area.path, ProtectedArea.parsePath)
-            reader.read(section, "users", into: &area.users, isSecret: true) { node throws(SettingProblem) in
-                try ProtectedArea.parseUsers(node)
-            }
-            for (key, example) in [("path", "path = \"/private\""), ("users", "users = { ann = \"$2b$10$…\" }")]
-            where !reader.has(section, key) {
-                let problem = SettingProblem("is missing", advice: "Add it, such as \(example).")
-                reader.report("\(section).\(key)", nil, problem)
-            }
+        reader.forEachArrayTable("protect", keys: SectionField.protectedArea.map(\.field.key)) { reader, section in
+            let area = reader.read(SectionField.protectedArea, in: section, defaults: ProtectedArea())
             if areas.contains(where: { $0.path.lowercased() == area.path.lowercased() && !area.path.isEmpty }) {
                 let problem = SettingProblem("is there twice", advice: "Put all users into one [[protect]].")
                 reader.report("\(section).path", .string(area.path), problem)
@@ -45,7 +36,7 @@ extension Configuration.ProtectedArea {
     var summary: String { "\(path) for \(users.keys.sorted().joined(separator: ", "))" }
 
     /// Parses a path without percent-encoding and removes any trailing slash, except for the root.
-    fileprivate static func parsePath(_ node: TOMLNode) throws(SettingProblem) -> String {
+    static func parsePath(_ node: TOMLNode) throws(SettingProblem) -> String {
         let path = try SettingParser.string(node)
         guard path.hasPrefix("/") else { throw SettingProblem("must start with /, such as \"/private\"") }
         guard !path.contains("*") else {
@@ -69,7 +60,7 @@ extension Configuration.ProtectedArea {
     }
 
     /// Parses user names and their password hashes. Error messages never include a hash.
-    fileprivate static func parseUsers(_ node: TOMLNode) throws(SettingProblem) -> [String: String] {
+    static func parseUsers(_ node: TOMLNode) throws(SettingProblem) -> [String: String] {
         guard case .table(let users) = node else {
             throw SettingProblem(
                 "must be names with hashes of their passwords, such as { ann = \"$2b$10$…\" }; this is \(node.typeDescription)",

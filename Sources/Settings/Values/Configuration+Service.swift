@@ -21,14 +21,9 @@ extension Configuration {
     /// Reads each `[[service]]`.
     mutating func readServices(_ reader: inout SettingReader) {
         var services: [Service] = []
-        reader.forEachArrayTable("service", keys: ["port", "to", "check"]) { reader, section in
-            var service = Service()
-            reader.read(section, "port", into: &service.port, SettingParser.port)
-            service.targetPort = service.port
-            reader.read(section, "to", into: &service.targetPort, SettingParser.port)
-            reader.read(section, "check", into: &service) { [service] node throws(SettingProblem) in
-                try service.withHealthCheck(from: node)
-            }
+        reader.forEachArrayTable("service", keys: SectionField.service.map(\.field.key)) { reader, section in
+            var service = reader.read(SectionField.service, in: section, defaults: Service())
+            if service.targetPort == 0 { service.targetPort = service.port }
             validateService(service, section, among: services, &reader)
             services.append(service)
         }
@@ -52,10 +47,6 @@ extension Configuration {
     private func validateService(
         _ service: Service, _ section: String, among others: [Service], _ reader: inout SettingReader
     ) {
-        guard reader.has(section, "port") else {
-            let problem = SettingProblem("is missing", advice: "Add it, such as port = 5432.")
-            return reader.report("\(section).port", nil, problem)
-        }
         guard service.port > 0 else { return }
         if [http.port, https.port, cluster.port, cluster.port &+ 1].contains(service.port) {
             let problem = SettingProblem("is Bramble's own port", advice: "Use another port for the service.")
@@ -72,15 +63,23 @@ extension Configuration {
 extension Configuration.Service: CustomStringConvertible {
     /// A one-line summary of the service's settings.
     public var description: String {
-        "port \(port)" + (targetPort == port ? "" : " to \(targetPort)") + (checkPort == 0 ? "" : ", check \(checkURL)")
+        "port \(port)" + (targetPort == port ? "" : " to \(targetPort)")
+            + (Self.url(of: healthCheck).map { ", check \($0)" } ?? "")
     }
 
-    /// The health check URL as written in the file; empty for none.
-    public var checkURL: String { checkPort == 0 ? "" : "http://:\(checkPort)\(checkPath)" }
+    /// The two properties that the key `check` sets.
+    var healthCheck: (port: UInt16, path: String) {
+        get { (checkPort, checkPath) }
+        set { (checkPort, checkPath) = newValue }
+    }
 
-    /// Returns the service with a health check parsed from a URL such as `http://:8008/primary`. The URL has no host
-    /// because each node checks itself.
-    fileprivate func withHealthCheck(from node: TOMLNode) throws(SettingProblem) -> Configuration.Service {
+    /// Returns the URL of a health check as written in the file; nil for none.
+    static func url(of check: (port: UInt16, path: String)) -> String? {
+        check.port == 0 ? nil : "http://:\(check.port)\(check.path)"
+    }
+
+    /// Parses a URL such as `http://:8008/primary`. It has no host because each node checks itself.
+    static func parseHealthCheck(_ node: TOMLNode) throws(SettingProblem) -> (port: UInt16, path: String) {
         let text = try SettingParser.string(node)
         let problem = SettingProblem(
             "must start with http://: and a port, such as \"http://:8008/primary\"",
@@ -92,8 +91,6 @@ extension Configuration.Service: CustomStringConvertible {
         let digits = rest.prefix { $0.isASCII && $0.isNumber }
         let path = rest.dropFirst(digits.count)
         guard let port = UInt16(digits), port > 0, path.isEmpty || path.hasPrefix("/") else { throw problem }
-        var service = self
-        (service.checkPort, service.checkPath) = (port, path.isEmpty ? "/" : String(path))
-        return service
+        return (port, path.isEmpty ? "/" : String(path))
     }
 }

@@ -36,8 +36,6 @@ enum SettingParser {
         return value
     }
 
-    static func port(_ node: TOMLNode) throws(SettingProblem) -> UInt16 { try integer(node, in: 1...65535) }
-
     static func enumCase<Value: RawRepresentable & CaseIterable>(
         _ node: TOMLNode, _ enumType: Value.Type
     ) throws(SettingProblem) -> Value where Value.RawValue == String {
@@ -181,8 +179,6 @@ enum SettingParser {
         }
         return name
     }
-
-    static func optionalInterfaceName(_ node: TOMLNode) throws(SettingProblem) -> String? { try interfaceName(node) }
 
     static func interfaceName(_ node: TOMLNode) throws(SettingProblem) -> String {
         let name = try string(node)

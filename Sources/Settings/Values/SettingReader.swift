@@ -41,32 +41,31 @@ struct SettingReader {
         self.file = file
     }
 
-    /// Reads one value into `target`, which stays unchanged if the key is missing or invalid.
+    /// Reads one value; nil if the key is missing or invalid.
     mutating func read<Value>(
-        _ table: String, _ key: String, into target: inout Value, isSecret: Bool = false,
-        _ convert: (TOMLNode) throws(SettingProblem) -> Value
-    ) {
-        guard let node = lookUp(table, key) else { return }
+        _ table: String, _ key: String, isSecret: Bool = false, _ convert: (TOMLNode) throws(SettingProblem) -> Value
+    ) -> Value? {
+        guard let node = lookUp(table, key) else { return nil }
         do {
-            target = try convert(node)
+            return try convert(node)
         } catch {
             report("\(table).\(key)", isSecret ? nil : node, error.withCurlyQuoteAdvice(for: node))
+            return nil
         }
     }
 
-    /// Reads a list and reports each invalid or duplicate element separately.
+    /// Reads a list and reports each invalid or duplicate element separately; nil if the key is missing or no list.
     mutating func readList<Value: Hashable>(
-        _ table: String, _ key: String, into target: inout [Value], isSecret: Bool = false,
-        _ convert: (TOMLNode) throws(SettingProblem) -> Value
-    ) {
-        guard let node = lookUp(table, key) else { return }
+        _ table: String, _ key: String, isSecret: Bool = false, _ convert: (TOMLNode) throws(SettingProblem) -> Value
+    ) -> [Value]? {
+        guard let node = lookUp(table, key) else { return nil }
         let path = "\(table).\(key)"
         guard case .array(let elements) = node else {
             let example = isSecret ? nil : node.displayText.map { "Write \(key) = [\($0)]." }
             report(
                 path, isSecret ? nil : node,
                 SettingProblem("must be a list; this is \(node.typeDescription)", advice: example))
-            return
+            return nil
         }
         var accepted: [(index: Int, value: Value)] = []
         for (index, element) in elements.enumerated() {
@@ -80,7 +79,7 @@ struct SettingReader {
                 report("\(path)[\(index)]", isSecret ? nil : element, error.withCurlyQuoteAdvice(for: element))
             }
         }
-        target = accepted.map(\.value)
+        return accepted.map(\.value)
     }
 
     /// Calls `read` for each `[[name]]` section, passing the table path to use with the other methods, such as

@@ -1,0 +1,90 @@
+import Testing
+
+@testable import Settings
+
+/// The keys of the repeated sections, such as `[[app]]`.
+struct SettingFieldTests {
+    private let sections = SettingDefinition.all.compactMap {
+        row -> (row: SettingDefinition, header: String, fields: [SettingField])? in
+        if case .sections(let header, let fields) = row.type { (row, header, fields) } else { nil }
+    }
+
+    /// Valid values for the keys whose type and example don't provide one.
+    private static let samples = [
+        "names": "[\"www.example.org\"]", "fallback": "\"index.html\"", "routes": "[\"example.org/api\"]",
+        "check": "\"/up\"", "check_host": "\"example.org\"", "backup": "[\"https://example.org\"]",
+    ]
+
+    private func parse(_ text: String) -> Configuration.LoadResult {
+        Configuration.parse(text, file: "f", hostName: "pi")
+    }
+
+    /// Returns a valid value that isn't the default.
+    private func sample(for field: SettingField) -> String? {
+        switch field.type {
+        case .boolean: field.defaultValue == "true" ? "false" : "true"
+        case .integer(let range): "\(range.upperBound)"
+        case .duration(let range): "\"\(DurationFormat.format(range.upperBound))\""
+        case .size(let range): "\"\(SizeFormat.format(range.upperBound))\""
+        case .choice(let names): names.map { "\"\($0)\"" }.first { $0 != field.defaultValue }
+        case .table: field.example?.replacing("…", with: String(repeating: "a", count: 53))
+        case .string, .list, .stringOrList, .sections: field.example ?? Self.samples[field.key]
+        }
+    }
+
+    @Test("each declared key is parsed into a property of its own")
+    func areParsed() throws {
+        for (_, header, fields) in sections {
+            var seen: Set = [parse(header).partial]
+            for field in fields {
+                let value = try #require(sample(for: field), "\(header) \(field.key) needs a sample")
+                let isNew = seen.insert(parse("\(header)\n\(field.key) = \(value)").partial).inserted
+                #expect(isNew, "\(header) \(field.key)")
+            }
+        }
+    }
+
+    @Test("each declared key is in the docs")
+    func areDocumented() {
+        let tables = GeneratedFiles.tablesByPage.values.joined()
+        for (row, _, _) in sections { #expect(tables.contains(GeneratedFiles.table(of: row.path)), "\(row.path)") }
+    }
+
+    @Test("setting a key to its declared default changes nothing")
+    func defaults() {
+        for (_, header, fields) in sections {
+            let lines = fields.compactMap { field in field.defaultValue.map { "\n\(field.key) = \($0)" } }
+            let (explicit, implicit) = (parse(header + lines.joined()), parse(header))
+            #expect(explicit.partial == implicit.partial && explicit.problems == implicit.problems, "\(header)")
+        }
+    }
+
+    @Test("a missing key is reported with its example if it is required")
+    func required() {
+        for (_, header, fields) in sections {
+            let advice = parse(header).problems.filter { $0.message == "is missing" }.compactMap(\.advice)
+            #expect(advice == fields.filter(\.isRequired).map { "Add it, such as \($0.key) = \($0.example ?? "")." })
+        }
+    }
+
+    @Test("a problem shows the invalid value unless the key is secret, and a secret key makes its section secret")
+    func secrets() throws {
+        for (row, header, fields) in sections {
+            #expect(row.isSecret == fields.contains(where: \.isSecret), "\(header)")
+            for field in fields {
+                let problems = parse("\(header)\n\(field.key) = -1").problems
+                let problem = try #require(problems.first { $0.line == 2 }, "\(header) \(field.key)")
+                #expect(problem.value == (field.isSecret ? nil : "-1"), "\(header) \(field.key)")
+            }
+        }
+    }
+
+    @Test("problems in one line come in a fixed order: invalid values, missing keys, unknown keys")
+    func orderInOneLine() {
+        let problems = parse("app = [{ zzzzzzzz = 1, connect_timeout = 1, queue_timeout = 1, strip = 1 }]").problems
+        let keys = ["strip", "queue_timeout", "connect_timeout", "name", "port", "path", "zzzzzzzz"]
+        #expect(problems.compactMap(\.path) == keys.map { "app[0].\($0)" })
+        #expect(
+            problems.last?.advice?.hasSuffix("connect_timeout, queue_timeout, answer_timeout, idle_timeout.") == true)
+    }
+}
