@@ -134,7 +134,7 @@ struct Bootstrap {
             configuration, site: site, daemonState: daemonState, mailbox: mailbox, logger: logger)
         endpoints.caCertificate = { certificates.caCertificate }
         endpoints.acmeKeyAuthorization = { certificates.keyAuthorization(forToken: $0) }
-        site.applySettings(configuration)
+        for subscription in site.subscriptions { subscription.apply(configuration) }
         let privatePages = PrivatePages(configuration.protect.map { PrivateArea($0) })
         let settingsCheck = SiteSettingsMonitor(privatePages, site: site, daemonState: daemonState, logger: logger)
         let apps = AppHealthMonitor(

@@ -2,12 +2,13 @@ internal import Settings
 internal import WebServer
 
 extension ServedSite: SettingsSubscriber {
-    var subscriptions: [SettingsSubscription] { [SettingsSubscription(to: \.self) { self.applySettings($0) }] }
-
-    /// Applies the configured options to the main site and the virtual hosts.
-    func applySettings(_ configuration: Configuration) {
-        options = SiteOptions(configuration.site)
-        configureHosts(configuration.hosts.map { ($0.host, $0.aliases, SiteOptions($0.site)) })
+    var subscriptions: [SettingsSubscription] {
+        [
+            SettingsSubscription(to: \.site) { self.options = SiteOptions($0) },
+            SettingsSubscription(to: \.hosts) { hosts in
+                self.configureHosts(hosts.map { ($0.host, $0.aliases, SiteOptions($0.site)) })
+            },
+        ]
     }
 }
 
