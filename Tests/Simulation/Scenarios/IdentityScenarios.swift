@@ -63,7 +63,7 @@ struct IdentityScenarios {
             let isFirst = boot.id.index < 3
             let address = isFirst ? FloatingAddress(ip: sampleAddress, virtualRouterID: 51) : Self.other
             return NodeHost(
-                boot, NodeHost.Cluster(sealingKeys: SealingKeys(sampleKey(isFirst ? 1 : 2)), floating: [address]))
+                boot, ClusterSettings(sealingKeys: SealingKeys(sampleKey(isFirst ? 1 : 2)), floating: [address]))
         }
         network.checkers = [
             OneActivePerPartition(bound: NodeBounds.election), NoAddressLeftBehind(bound: NodeBounds.release),

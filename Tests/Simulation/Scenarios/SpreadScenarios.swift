@@ -16,7 +16,7 @@ struct SpreadScenarios {
         var network = NodeNetwork(seed: seed, hosts: hosts, floatingAddresses: floating.map(\.ip)) { boot in
             NodeHost(
                 boot,
-                NodeHost.Cluster(
+                ClusterSettings(
                     sealingKeys: SealingKeys(sampleKey()), floating: floating, priority: priority, interval: 20))
         }
         network.checkers = [

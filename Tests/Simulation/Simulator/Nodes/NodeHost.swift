@@ -6,31 +6,12 @@ import Releases
 import VRRP
 import Wire
 
-/// A whole node on the simulated network: the same value that runs in the daemon, sealing included. What the daemon
-/// does around it is done here: the identity and the boot counter on disk, a new identity when the node wants one.
+/// A whole node on the simulated network: the same value that runs in the daemon, sealing included. This type passes
+/// events to the node and executes its actions, as the daemon's event loop does.
 struct NodeHost: SimulatedHost {
-    /// What is the same on each node of a cluster.
-    struct Cluster: Sendable {
-        var sealingKeys: SealingKeys
-        var floating: [FloatingAddress]
-        /// Every node's VRRP priority.
-        var priority: UInt8 = 100
-        /// Centiseconds between advertisements.
-        var interval: UInt16 = 2
-        /// Whether no file names a key, so that the nodes pair.
-        var isKeyless = false
-        /// How long the node does not hear yet that its keys are on the disk, though they are.
-        var keyDelay = Duration.zero
-        /// The versions of the membership protocol that the program of this start speaks.
-        var versions: @Sendable (HostBoot) -> ClosedRange<UInt8> = { _ in SWIM.Configuration.lan.versions }
-    }
-
-    private let id: HostID
-    private let cluster: Cluster
-    private let versions: ClosedRange<UInt8>
+    private var factory: NodeFactory
     var node: Node
     var random: SeededGenerator
-    private var peers: [KnownPeer]
     private(set) var spoiler: Spoiler
     private(set) var health = Health.healthy
     /// What was on the disk of its service when it started, beside the shared records.
@@ -39,8 +20,6 @@ struct NodeHost: SimulatedHost {
     private var lifelines: [LifelinePeer] = []
     /// Whom it has knocked at.
     private var doors: [SocketAddress: LifelinePeer] = [:]
-    /// What is on the disk of pairing; nil where a file names the key.
-    private var paired: PairedDisk?
     var store: NodeSite
     /// The keys that are on the disk without the node's knowing, and when it is told.
     private var keptKeys: (ring: KeyRing, tellAt: Instant)?
@@ -49,59 +28,26 @@ struct NodeHost: SimulatedHost {
     private(set) var lights = ""
     private(set) var sharePlan: SharePlan?
 
-    init(_ boot: HostBoot, _ cluster: Cluster, flaw: Flaw? = nil) {
-        id = boot.id
-        self.cluster = cluster
+    init(_ boot: HostBoot, _ cluster: ClusterSettings, flaw: Flaw? = nil) {
         random = boot.random
         spoiler = Spoiler(flaw)
-        peers = boot.text("peers").split(separator: "\n").compactMap { KnownPeer(line: $0) }
-        let session = Session(
-            node: NodeID(boot.text("identity")) ?? NodeID(using: &random),
-            bootCounter: (UInt64(boot.text("boots")) ?? 0) + 1, salt: random.next())
-        if cluster.isKeyless { paired = PairedDisk(boot.disk["pairing"] ?? []) ?? PairedDisk(using: &random) }
-        versions = cluster.versions(boot)
         store = NodeSite(boot)
         wasDraining = boot.disk["draining"] == [1]
-        node = Self.node(
-            id, cluster, session, versions: versions, known: peers, keys: KeyRing(text: boot.text("keys")),
-            paired: paired, site: boot.disk["site"], active: store.active,
-            random: &random, at: boot.now)
-    }
-
-    private static func node(
-        _ id: HostID, _ cluster: Cluster, _ session: Session, versions: ClosedRange<UInt8>, known: [KnownPeer],
-        keys: KeyRing?, paired: PairedDisk?, site: [UInt8]?, active: ReleaseID, random: inout SeededGenerator,
-        at now: Instant
-    ) -> Node {
-        let sealingKeys = paired.map { SealingKeys($0.record.key) } ?? cluster.sealingKeys
-        var configuration = Node.Configuration(
-            name: id.description, httpPort: 80, sealingKeys: sealingKeys, floatingAddresses: cluster.floating,
-            priority: cluster.priority, interval: cluster.interval)
-        configuration.membership.versions = versions
-        (configuration.storedSiteState, configuration.activeRelease) = (site, active)
-        configuration.keyRing = keys?.applying(file: paired == nil ? sealingKeys : nil).ring
-        configuration.pairing = paired?.setup(nonces: SeededGenerator(seed: random.next()))
-        return Node(
-            configuration, session: session,
-            linkSecret: (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) },
-            known: known, random: SeededGenerator(seed: random.next()), at: now)
+        let session = NodeFactory.session(for: boot, using: &random)
+        factory = NodeFactory(boot, cluster, using: &random)
+        node = factory.makeNode(session, from: boot, active: store.active, using: &random)
     }
 
     // MARK: - What happens to it
 
     mutating func start(at now: Instant) -> [HostAction] {
-        let identity =
-            [
-                HostAction.store("identity", Array(node.session.node.description.utf8)),
-                HostAction.store("boots", Array("\(node.session.bootCounter)".utf8)),
-            ] + (paired.map { [HostAction.store("pairing", $0.bytes)] } ?? [])
-        return identity + carryOut(node.restoreDraining(wasDraining, at: now), at: now)
+        factory.storeIdentity(node.session) + carryOut(node.restoreDraining(wasDraining, at: now), at: now)
             + carryOut(node.update(health: health, release: 1, at: now), at: now) + offerSite(at: now)
             + carryOut(node.setShareCapability(ShareCapability(address: place, weight: 1), at: now), at: now)
     }
 
     /// Where other hosts pass packets on to; here it leads to the host wherever it moves.
-    private var place: ShareAddress { ShareAddress(ipv4: id.address.ip, ipv6: nil) }
+    private var place: ShareAddress { ShareAddress(ipv4: factory.id.address.ip, ipv6: nil) }
 
     mutating func receive(_ bytes: [UInt8], from source: SocketAddress, at now: Instant) -> [HostAction] {
         if spoiler.flaw == .deafenedByJunk {
@@ -251,17 +197,12 @@ struct NodeHost: SimulatedHost {
         // No network of the simulation has a gateway.
         case .probeTCP(.gateway): return carryOut(node.tcpProbeCompleted(.gateway, nil, at: now), at: now)
         case .announce(let address): return [.announce(address.ip)]
-        case .storePeers(let peers):
-            self.peers = peers
-            return [.store("peers", Array(peers.map(\.line).joined(separator: "\n").utf8))]
+        case .storePeers(let peers): return factory.store(peers)
         // No network of the simulation has a DHCP server.
         case .sendDHCP: return []
         case .storeLease(let record): return [.store("lease", Array(record.text.utf8))]
         case .storeKeys(let ring): return keep(ring, at: now)
-        case .storePairing(let record):
-            paired?.record = record
-            let written = paired.map { [HostAction.store("pairing", $0.bytes)] } ?? []
-            return written + carryOut(node.pairingStored(record), at: now)
+        case .storePairing(let record): return factory.store(record) + carryOut(node.pairingStored(record), at: now)
         case .archiveKeys: return [.store("keys", [])]
         case .fetch(let release, let sources, _): return fetch(release.edition.release, from: sources, at: now)
         case .serve where spoiler.flaw == .clingsToItsRelease: return []
@@ -313,24 +254,16 @@ struct NodeHost: SimulatedHost {
         {
             return written + carryOut(node.setKeyRing(newest, at: now), at: now)
         }
-        guard cluster.keyDelay > .zero else { return written + carryOut(node.keysStored(ring, at: now), at: now) }
-        keptKeys = (ring, now.advanced(by: cluster.keyDelay))
+        guard factory.cluster.keyDelay > .zero else {
+            return written + carryOut(node.keysStored(ring, at: now), at: now)
+        }
+        keptKeys = (ring, now.advanced(by: factory.cluster.keyDelay))
         return written
     }
 
     private mutating func takeNewIdentity(at now: Instant) -> [HostAction] {
-        let session = Session(node: NodeID(using: &random), bootCounter: node.session.bootCounter, salt: random.next())
-        let keys = node.keyRing.isRotated ? node.keyRing : nil
-        paired?.renewSecret(using: &random)
         wasDraining = node.isDraining
-        node = Self.node(
-            id, cluster, session, versions: versions, known: peers, keys: keys, paired: paired,
-            site: node.storedSiteState,
-            active: store.active, random: &random, at: now)
-        return [.note("takes a new identity: \(session)")] + start(at: now)
+        node = factory.makeNode(replacing: node, active: store.active, using: &random, at: now)
+        return [.note("takes a new identity: \(node.session)")] + start(at: now)
     }
-}
-
-extension HostBoot {
-    fileprivate func text(_ name: String) -> String { String(decoding: disk[name] ?? [], as: UTF8.self) }
 }

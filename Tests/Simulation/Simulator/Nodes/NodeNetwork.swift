@@ -45,7 +45,7 @@ extension SimulatedNetwork where Host == NodeHost {
         ) { boot in
             let flaw = flaw(boot.id)
             let key = flaw == .otherKey ? sampleKey(UInt64(boot.id.index)) : sampleKey()
-            let cluster = NodeHost.Cluster(
+            let cluster = ClusterSettings(
                 sealingKeys: SealingKeys(key), floating: floating, interval: interval, isKeyless: isKeyless,
                 keyDelay: keyDelay,
                 versions: versions)

@@ -1,0 +1,107 @@
+import Membership
+import NodeCore
+import Releases
+import Wire
+
+/// What is the same on each node of a cluster.
+struct ClusterSettings: Sendable {
+    var sealingKeys: SealingKeys
+    var floating: [FloatingAddress]
+    /// Every node's VRRP priority.
+    var priority: UInt8 = 100
+    /// Centiseconds between advertisements.
+    var interval: UInt16 = 2
+    /// Whether no file names a key, so that the nodes pair.
+    var isKeyless = false
+    /// How long the node does not hear yet that its keys are on the disk, though they are.
+    var keyDelay = Duration.zero
+    /// The versions of the membership protocol that the program of this start speaks.
+    var versions: @Sendable (HostBoot) -> ClosedRange<UInt8> = { _ in SWIM.Configuration.lan.versions }
+}
+
+/// Creates a host's `Node`, and keeps what that takes on the host's disk: identity, boot counter, peers and pairing.
+struct NodeFactory: Sendable {
+    let id: HostID
+    let cluster: ClusterSettings
+    private let versions: ClosedRange<UInt8>
+    private var peers: [KnownPeer]
+    /// The stored pairing state; nil if the key is configured.
+    private var paired: PairedDisk?
+
+    init(_ boot: HostBoot, _ cluster: ClusterSettings, using random: inout SeededGenerator) {
+        (id, self.cluster, versions) = (boot.id, cluster, cluster.versions(boot))
+        peers = boot.text("peers").split(separator: "\n").compactMap { KnownPeer(line: $0) }
+        if cluster.isKeyless { paired = PairedDisk(boot.disk["pairing"] ?? []) ?? PairedDisk(using: &random) }
+    }
+
+    /// Returns the session of a starting process: the stored ID or a new one, and the next boot counter.
+    static func session(for boot: HostBoot, using random: inout SeededGenerator) -> Session {
+        Session(
+            node: NodeID(boot.text("identity")) ?? NodeID(using: &random),
+            bootCounter: (UInt64(boot.text("boots")) ?? 0) + 1, salt: random.next())
+    }
+
+    /// Creates the node of a starting process from its disk.
+    func makeNode(_ session: Session, from boot: HostBoot, active: ReleaseID, using random: inout SeededGenerator)
+        -> Node
+    {
+        makeNode(
+            session, keys: KeyRing(text: boot.text("keys")), site: boot.disk["site"], active: active, using: &random,
+            at: boot.now)
+    }
+
+    /// Creates a node with a new ID, which inherits the keys and the site state of `previous`.
+    mutating func makeNode(
+        replacing previous: Node, active: ReleaseID, using random: inout SeededGenerator, at now: Instant
+    ) -> Node {
+        let session = Session(
+            node: NodeID(using: &random), bootCounter: previous.session.bootCounter, salt: random.next())
+        paired?.renewSecret(using: &random)
+        return makeNode(
+            session, keys: previous.keyRing.isRotated ? previous.keyRing : nil, site: previous.storedSiteState,
+            active: active, using: &random, at: now)
+    }
+
+    private func makeNode(
+        _ session: Session, keys: KeyRing?, site: [UInt8]?, active: ReleaseID, using random: inout SeededGenerator,
+        at now: Instant
+    ) -> Node {
+        let sealingKeys = paired.map { SealingKeys($0.record.key) } ?? cluster.sealingKeys
+        var configuration = Node.Configuration(
+            name: id.description, httpPort: 80, sealingKeys: sealingKeys, floatingAddresses: cluster.floating,
+            priority: cluster.priority, interval: cluster.interval)
+        configuration.membership.versions = versions
+        (configuration.storedSiteState, configuration.activeRelease) = (site, active)
+        configuration.keyRing = keys?.applying(file: paired == nil ? sealingKeys : nil).ring
+        configuration.pairing = paired?.setup(nonces: SeededGenerator(seed: random.next()))
+        return Node(
+            configuration, session: session,
+            linkSecret: (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) },
+            known: peers, random: SeededGenerator(seed: random.next()), at: now)
+    }
+
+    // MARK: - Disk writes
+
+    func storeIdentity(_ session: Session) -> [HostAction] {
+        [
+            HostAction.store("identity", Array(session.node.description.utf8)),
+            HostAction.store("boots", Array("\(session.bootCounter)".utf8)),
+        ] + storePairing()
+    }
+
+    mutating func store(_ peers: [KnownPeer]) -> [HostAction] {
+        self.peers = peers
+        return [.store("peers", Array(peers.map(\.line).joined(separator: "\n").utf8))]
+    }
+
+    mutating func store(_ record: PairingRecord) -> [HostAction] {
+        paired?.record = record
+        return storePairing()
+    }
+
+    private func storePairing() -> [HostAction] { paired.map { [HostAction.store("pairing", $0.bytes)] } ?? [] }
+}
+
+extension HostBoot {
+    fileprivate func text(_ name: String) -> String { String(decoding: disk[name] ?? [], as: UTF8.self) }
+}
