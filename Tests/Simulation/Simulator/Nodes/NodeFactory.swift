@@ -15,6 +15,8 @@ struct ClusterSettings: Sendable {
     var isKeyless = false
     /// How long the node does not hear yet that its keys are on the disk, though they are.
     var keyDelay = Duration.zero
+    /// `[http] drain_timeout`. Nil for hosts without clients, which report no counts and stop without a drain.
+    var drainTimeout: Duration?
     /// The versions of the membership protocol that the program of this start speaks.
     var versions: @Sendable (HostBoot) -> ClosedRange<UInt8> = { _ in SWIM.Configuration.lan.versions }
 }
@@ -50,16 +52,18 @@ struct NodeFactory: Sendable {
             at: boot.now)
     }
 
-    /// Creates a node with a new ID, which inherits the keys and the site state of `previous`.
+    /// Creates a node with a new ID, which inherits the keys, site state and drain progress of `previous`.
     mutating func makeNode(
         replacing previous: Node, active: ReleaseID, using random: inout SeededGenerator, at now: Instant
     ) -> Node {
         let session = Session(
             node: NodeID(using: &random), bootCounter: previous.session.bootCounter, salt: random.next())
         paired?.renewSecret(using: &random)
-        return makeNode(
+        var node = makeNode(
             session, keys: previous.keyRing.isRotated ? previous.keyRing : nil, site: previous.storedSiteState,
             active: active, using: &random, at: now)
+        node.inheritDrainProgress(from: previous)
+        return node
     }
 
     private func makeNode(

@@ -21,6 +21,8 @@ struct NodeHost: SimulatedHost {
     /// Whom it has knocked at.
     private var doors: [SocketAddress: LifelinePeer] = [:]
     var store: NodeSite
+    /// Nil unless the cluster has a drain timeout.
+    var drain: DrainReporter?
     /// The keys that are on the disk without the node's knowing, and when it is told.
     private var keptKeys: (ring: KeyRing, tellAt: Instant)?
     /// Taken from the node whenever it tells of a member.
@@ -33,6 +35,7 @@ struct NodeHost: SimulatedHost {
         spoiler = Spoiler(flaw)
         store = NodeSite(boot)
         wasDraining = boot.disk["draining"] == [1]
+        drain = cluster.drainTimeout.map { DrainReporter(timeout: $0, at: boot.now) }
         let session = NodeFactory.session(for: boot, using: &random)
         factory = NodeFactory(boot, cluster, using: &random)
         node = factory.makeNode(session, from: boot, active: store.active, using: &random)
@@ -43,11 +46,21 @@ struct NodeHost: SimulatedHost {
     mutating func start(at now: Instant) -> [HostAction] {
         factory.storeIdentity(node.session) + carryOut(node.restoreDraining(wasDraining, at: now), at: now)
             + carryOut(node.update(health: health, release: 1, at: now), at: now) + offerSite(at: now)
-            + carryOut(node.setShareCapability(ShareCapability(address: place, weight: 1), at: now), at: now)
+            + carryOut(node.setShareCapability(shareCapability, at: now), at: now)
     }
 
-    /// Where other hosts pass packets on to; here it leads to the host wherever it moves.
-    private var place: ShareAddress { ShareAddress(ipv4: factory.id.address.ip, ipv6: nil) }
+    /// Its address leads to the host wherever it moves.
+    private var shareCapability: ShareCapability {
+        var capability = ShareCapability(address: ShareAddress(ipv4: factory.id.address.ip, ipv6: nil), weight: 1)
+        capability.isBusy = drain != nil && node.isBusy
+        return capability
+    }
+
+    private mutating func reportCounts(at now: Instant) -> [HostAction] {
+        guard drain != nil else { return [] }
+        let capability = shareCapability
+        return carryOut(drain?.report(to: &node, sharing: capability, at: now) ?? [], at: now)
+    }
 
     mutating func receive(_ bytes: [UInt8], from source: SocketAddress, at now: Instant) -> [HostAction] {
         if spoiler.flaw == .deafenedByJunk {
@@ -55,7 +68,7 @@ struct NodeHost: SimulatedHost {
             if isDeaf { return [] }
         }
         let obeyed = spoiler.flaw == .obeysStrangers && bytes.count == 1 ? setDraining(true, at: now) : []
-        return obeyed + carryOut(node.receive(bytes, from: source, at: now), at: now)
+        return obeyed + carryOut(node.receive(bytes, from: source, at: now), at: now) + reportCounts(at: now)
     }
 
     mutating func deadlineReached(at now: Instant) -> [HostAction] {
@@ -68,7 +81,7 @@ struct NodeHost: SimulatedHost {
             let isKept = spoiler.flaw != .forgetsReleases
             done += (isKept ? written : []) + carryOut(node.updateSite(at: now, tell), at: now)
         }
-        return done + carryOut(node.deadlineReached(at: now), at: now)
+        return done + carryOut(node.deadlineReached(at: now), at: now) + reportCounts(at: now)
     }
 
     mutating func lifelineBroke(_ address: SocketAddress, at now: Instant) -> [HostAction] {
@@ -95,7 +108,9 @@ struct NodeHost: SimulatedHost {
 
     var hasStopped: Bool { node.isStopped }
 
-    mutating func stop(at now: Instant) -> [HostAction] { carryOut(node.stop(at: now), at: now) }
+    mutating func stop(at now: Instant) -> [HostAction] {
+        carryOut(drain?.stop(&node, at: now) ?? node.stop(at: now), at: now)
+    }
 
     /// The shell finds that the node can, or cannot, serve.
     mutating func setHealth(_ health: Health, at now: Instant) -> [HostAction] {
@@ -151,10 +166,10 @@ struct NodeHost: SimulatedHost {
     var snapshot: NodeSnapshot { node.snapshot }
 
     var nextDeadline: Instant? {
-        [node.nextDeadline, keptKeys?.tellAt, store.nextDeadline].compactMap { $0 }.min()
+        [node.nextDeadline, keptKeys?.tellAt, store.nextDeadline, drain?.nextDeadline].compactMap { $0 }.min()
     }
 
-    var isHealthy: Bool { health.isServing && !node.isDraining && !node.site.isBehind }
+    var isHealthy: Bool { health.isServing && !node.isDraining && !node.site.isBehind && drain?.stopDeadline == nil }
 
     var fingerprint: String {
         let now = node.snapshot

@@ -35,7 +35,7 @@ extension SimulatedNetwork where Host == NodeHost {
     /// Nodes with one key and one floating address, watched by every checker, that ran for three seconds.
     static func ofNodes(
         _ count: Int, seed: UInt64 = 7, interval: UInt16 = 2, lease: Duration = .seconds(1), started: Bool = true,
-        keyDelay: Duration = .zero, isKeyless: Bool = false, ownClocks: Bool = false,
+        keyDelay: Duration = .zero, isKeyless: Bool = false, ownClocks: Bool = false, drainTimeout: Duration? = nil,
         flaw: @escaping @Sendable (HostID) -> Flaw? = { _ in nil },
         versions: @escaping @Sendable (HostBoot) -> ClosedRange<UInt8> = { _ in SWIM.Configuration.lan.versions }
     ) -> NodeNetwork {
@@ -47,8 +47,7 @@ extension SimulatedNetwork where Host == NodeHost {
             let key = flaw == .otherKey ? sampleKey(UInt64(boot.id.index)) : sampleKey()
             let cluster = ClusterSettings(
                 sealingKeys: SealingKeys(key), floating: floating, interval: interval, isKeyless: isKeyless,
-                keyDelay: keyDelay,
-                versions: versions)
+                keyDelay: keyDelay, drainTimeout: drainTimeout, versions: versions)
             return NodeHost(boot, cluster, flaw: flaw)
         }
         network.checkers = [
