@@ -123,6 +123,14 @@ struct RecordReplicaTests {
         #expect(records.multipartValue("acme account") == [0, 1, 100, 0, 1, 1, 0, 0])
     }
 
+    @Test("an app drain is one record of one byte", arguments: [true, false])
+    func appDrainFormat(isDrained: Bool) {
+        var replica = RecordReplica(node: node(1), keyFingerprint: 7)
+        replica.write(AppDrain(isDrained: isDrained), to: .drain(ofApp: "book", on: node(2)))
+        let expected: [UInt8] = [isDrained ? 1 : 0]
+        #expect(replica.records.count == 1 && replica.records["app-drained \(node(2)) book"] == expected)
+    }
+
     @Test("forgetting a node removes its drains and no others; the longest app name fits")
     func drains() {
         var replica = RecordReplica(node: node(1), keyFingerprint: 7)

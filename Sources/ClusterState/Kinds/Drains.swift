@@ -1,49 +1,49 @@
 public import Wire
 
-/// Whether an operator last drained or resumed a node. It is replicated so that it can change while the node is off.
+/// A record of an operator's last drain or resume command, encoded as one byte.
 ///
 /// Resuming writes a value instead of removing the record, because a node without a record keeps its local state.
-public struct NodeDrain: RecordValue {
-    /// The first word of the records' names.
-    public static let kind = "drained"
-    /// The value is one byte.
-    public static let isMultipart = false
-
+public protocol DrainRecord: RecordValue {
     /// True after a drain, false after a resume.
-    public let isDrained: Bool
+    var isDrained: Bool { get }
 
     /// Creates a value.
-    public init(isDrained: Bool) { self.isDrained = isDrained }
+    init(isDrained: Bool)
+}
+
+extension DrainRecord {
+    /// The value fits into one record.
+    public static var isMultipart: Bool { false }
 
     /// Decodes a value.
     public init(from reader: inout ByteReader) throws(DecodeError) {
-        isDrained = try reader.readInteger(UInt8.self) != 0
+        self.init(isDrained: try reader.readInteger(UInt8.self) != 0)
     }
 
     /// Encodes the value.
     public func write(to writer: inout ByteWriter) { writer.writeInteger(UInt8(isDrained ? 1 : 0)) }
 }
 
-/// Whether an operator last drained or resumed one app on one node.
-public struct AppDrain: RecordValue {
+/// Whether an operator last drained or resumed a node. It is replicated so that it can change while the node is off.
+public struct NodeDrain: DrainRecord {
     /// The first word of the records' names.
-    public static let kind = "app-drained"
-    /// The value is one byte.
-    public static let isMultipart = false
-
+    public static let kind = "drained"
     /// True after a drain, false after a resume.
     public let isDrained: Bool
 
     /// Creates a value.
     public init(isDrained: Bool) { self.isDrained = isDrained }
+}
 
-    /// Decodes a value.
-    public init(from reader: inout ByteReader) throws(DecodeError) {
-        isDrained = try reader.readInteger(UInt8.self) != 0
-    }
+/// Whether an operator last drained or resumed one app on one node.
+public struct AppDrain: DrainRecord {
+    /// The first word of the records' names.
+    public static let kind = "app-drained"
+    /// True after a drain, false after a resume.
+    public let isDrained: Bool
 
-    /// Encodes the value.
-    public func write(to writer: inout ByteWriter) { writer.writeInteger(UInt8(isDrained ? 1 : 0)) }
+    /// Creates a value.
+    public init(isDrained: Bool) { self.isDrained = isDrained }
 }
 
 extension RecordKey<NodeDrain> {
