@@ -10,11 +10,14 @@ final class RecordFeed: Sendable {
     }
 
     private let state = Mutex(State())
+    /// The digest of the latest records. It is outside the mutex, so that unchanged records cost no lock.
+    private let digest = Atomic(SharedRecords().digest)
 
-    /// Notifies the subscribers if the records have changed. Never waits for them.
+    /// Notifies the subscribers if the records have changed. Never waits for them. Only the node thread calls this.
     func publish(_ records: SharedRecords) {
+        guard records.digest != digest.load(ordering: .relaxed) else { return }
+        digest.store(records.digest, ordering: .relaxed)
         state.withLock { state in
-            guard records.digest != state.latest.digest else { return }
             state.latest = records
             for subscriber in state.subscribers.values { subscriber.yield(records) }
         }
