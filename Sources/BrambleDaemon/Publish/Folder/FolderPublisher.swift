@@ -1,15 +1,13 @@
 internal import ControlAPI
 internal import LinuxPlatform
 internal import Logging
-internal import NodeCore
-internal import Publishing
 internal import Releases
 internal import ServiceLifecycle
 internal import Settings
 internal import Synchronization
 internal import Wire
 
-/// Imports the node's site folder, on its own thread.
+/// Schedules the imports of the node's site folder, and runs them on its own thread with `FolderImporter`.
 ///
 /// Until something is published in the cluster, the node serves the folder. The folder is imported at startup, and
 /// watched while only the welcome page is served, so that copying a site onto a new Pi needs no command. On request,
@@ -34,8 +32,6 @@ final class FolderPublisher: Service {
     private let daemonState: DaemonState
     private let logger: Logger
 
-    /// The number of earlier, unpublished releases of the folder to keep.
-    private static let maxUnpublishedReleases = 9
     /// The maximum number of checks for a copy to finish, and how long the folder must stay unchanged between two
     /// checks.
     private static let maxCopyChecks = 12
@@ -81,6 +77,12 @@ final class FolderPublisher: Service {
 
     private var siteFolder: String { RealPath.resolve(inbox.withLock { $0.directory }) }
 
+    private var importer: FolderImporter {
+        FolderImporter(
+            previouslyListed: previouslyListed, releaseManager: releaseManager, cluster: cluster,
+            daemonState: daemonState, logger: logger, shouldContinue: { [self] in !inbox.withLock { $0.isStopping } })
+    }
+
     /// Shutdown does not wait for the thread. It stops at the next file, but a failing SD card can block a read for
     /// minutes, and the store is crash-safe.
     func run() async throws {
@@ -113,7 +115,7 @@ final class FolderPublisher: Service {
                 if pending.needsImport || retry != nil {
                     retry = importIfNeeded(
                         pending.directory, needsImport: pending.needsImport, isUserRequest: isUserRequest, retry)
-                    debouncer = retry == nil && servesWelcomePage ? debouncer ?? FolderChangeDebouncer() : nil
+                    debouncer = retry == nil && importer.servesWelcomePage ? debouncer ?? FolderChangeDebouncer() : nil
                 }
                 if let current = debouncer { (debouncer, retry) = checkForNewSite(pending.directory, current) }
                 let delay = retry?.scanInterval ?? debouncer?.scanInterval
@@ -133,22 +135,15 @@ final class FolderPublisher: Service {
         guard isUserRequest || !releaseManager.isPublished else { return nil }
         let isServing = daemonState.snapshot.site != nil
         guard !isServing || retry != nil else {
-            return importFolder(directory, isUserRequest: isUserRequest, given: nil)
+            return importer.importFolder(directory, isUserRequest: isUserRequest, given: nil)
         }
         // Scan first, so that nothing is written for an invalid site and no change during the import is missed.
-        var snapshot = scan(at: directory)
+        var snapshot = importer.scan(at: directory)
         if !needsImport, let retry {
             guard retry.shouldRetry(given: snapshot, at: MonotonicClock.now()) else { return retry }
             guard isServing || waitForCopy(to: directory, &snapshot) else { return retry }
         }
-        return importFolder(directory, isUserRequest: isUserRequest, given: snapshot, after: retry)
-    }
-
-    /// Whether only the welcome page is served, because neither the cluster nor this node has a site yet.
-    private var servesWelcomePage: Bool {
-        guard !releaseManager.isPublished, let served = daemonState.snapshot.site.flatMap({ ReleaseID($0.release) })
-        else { return false }
-        return (try? releaseManager.store.manifest(served)).map(PackagedSite.isEntireContent) ?? false
+        return importer.importFolder(directory, isUserRequest: isUserRequest, given: snapshot, after: retry)
     }
 
     /// Imports a site that has been copied into the folder of a cluster without a site. Returns the debouncer (nil to
@@ -157,25 +152,16 @@ final class FolderPublisher: Service {
         FolderChangeDebouncer?, FolderImportRetry?
     ) {
         var debouncer = previous
-        let snapshot = scan(at: directory)
+        let snapshot = importer.scan(at: directory)
         if case .success(let survey) = snapshot.survey,
             debouncer.recordScan(survey, after: snapshot.duration, at: MonotonicClock.now()), survey.hasIndexPage,
-            hasCustomIndexPage(directory)
+            importer.hasCustomIndexPage(directory)
         {
             logger.notice("there is a new site in \(directory)")
-            let retry = importFolder(directory, isUserRequest: false, given: snapshot)
-            return (servesWelcomePage ? debouncer : nil, retry)
+            let retry = importer.importFolder(directory, isUserRequest: false, given: snapshot)
+            return (importer.servesWelcomePage ? debouncer : nil, retry)
         }
-        return (servesWelcomePage ? debouncer : nil, nil)
-    }
-
-    /// Whether the folder's index page differs from the welcome page. Also true if the import fails, so that serving
-    /// the folder reports the error.
-    private func hasCustomIndexPage(_ directory: String) -> Bool {
-        guard let manifest = try? releaseManager.store.importAndSave(directory, while: shouldContinue).manifest else {
-            return true
-        }
-        return !PackagedSite.matchesIndexPage(manifest)
+        return (importer.servesWelcomePage ? debouncer : nil, nil)
     }
 
     /// Waits until the folder stops changing, so that the first site served is not half copied. Returns false if new
@@ -183,7 +169,7 @@ final class FolderPublisher: Service {
     private func waitForCopy(to directory: String, _ snapshot: inout FolderImportRetry.Snapshot) -> Bool {
         for _ in 0..<Self.maxCopyChecks {
             if wakeUp.wait(until: MonotonicClock.now().advanced(by: Self.copyCheckInterval)) { return false }
-            let next = scan(at: directory)
+            let next = importer.scan(at: directory)
             defer { snapshot = next }
             if next.survey == snapshot.survey { return true }
         }
@@ -191,126 +177,6 @@ final class FolderPublisher: Service {
         return true
     }
 
-    private func scan(at directory: String) -> FolderImportRetry.Snapshot {
-        let startedAt = MonotonicClock.now()
-        let survey = Result { () throws(ImportError) in
-            try SiteScan(of: directory, servedFrom: releaseManager.store.path)
-        }
-        return FolderImportRetry.Snapshot(
-            survey: survey, freeBytes: Directory.freeBytes(in: releaseManager.store.path) ?? 0,
-            duration: startedAt.duration(to: MonotonicClock.now()))
-    }
-
-    /// Imports the folder, then serves or publishes it. Returns the retry state; nil if no retry is needed.
-    private func importFolder(
-        _ directory: String, isUserRequest: Bool, given snapshot: FolderImportRetry.Snapshot?,
-        after earlier: FolderImportRetry? = nil
-    ) -> FolderImportRetry? {
-        var failure: ImportError?
-        var isUnfinished = false
-        do throws(ImportError) {
-            _ = try snapshot?.survey.get()
-            let isServing = daemonState.snapshot.site != nil
-            let leftOut =
-                try isUserRequest && isServing ? publishFolder(directory) : serveFolder(directory, isUserRequest)
-            isUnfinished = leftOut.hasChangingFiles
-        } catch .cancelled {
-            return nil
-        } catch {
-            reportFailure(error)
-            failure = error
-        }
-        // After a failed retry, the files that the earlier import lacked are still missing.
-        guard isUnfinished || daemonState.snapshot.site == nil || (failure != nil && earlier != nil) else { return nil }
-        var latest = snapshot ?? scan(at: directory)
-        latest.freeBytes = Directory.freeBytes(in: releaseManager.store.path) ?? 0
-        return FolderImportRetry(after: failure, given: latest, earlier: earlier, at: MonotonicClock.now())
-    }
-
-    private var shouldContinue: @Sendable () -> Bool { { [self] in !inbox.withLock { $0.isStopping } } }
-
-    // MARK: - Before the first publish
-
-    /// Imports the folder and serves it on this node.
-    private func serveFolder(_ directory: String, _ isUserRequest: Bool) throws(ImportError) -> SkipSummary {
-        let listed = daemonState.snapshot.node?.site.allReleases.map(\.edition.release) ?? previouslyListed
-        var loaded: ReleaseManager.LoadedRelease?
-        let result = try releaseManager.store.importAndActivate(
-            directory, keepingPrevious: Self.maxUnpublishedReleases, and: listed, while: shouldContinue
-        ) { manifest throws(StoreError) in loaded = try releaseManager.load(manifest) }
-        logImportProblems(of: result.skippedFiles, result.warnings, in: directory)
-        var isServed = false
-        do throws(StoreError) {
-            if let loaded { isServed = try releaseManager.serveLocalSite(loaded, leftOut: result.skippedFiles) }
-        } catch {
-            throw .store(error)
-        }
-        cluster.offerLocalSite(result.manifest)
-        if isServed {
-            let files = HumanFormat.count(result.manifest.files.count, "file")
-            logger.notice("serving release \(result.release.short): \(files) (\(result.changes))")
-        }
-        if isUserRequest, !PackagedSite.isEntireContent(of: result.manifest) {
-            cluster.publish(result.manifest, origin: PublishOrigin.describe(directory))
-        }
-        return result.skippedFiles
-    }
-
-    // MARK: - Publishing on request
-
-    /// Publishes the folder if it has changed since it was last published or imported.
-    private func publishFolder(_ directory: String) throws(ImportError) -> SkipSummary {
-        let imported = try releaseManager.store.importAndSave(directory, while: shouldContinue)
-        let id = imported.manifest.id
-        releaseManager.pin(id)
-        logImportProblems(of: imported.skippedFiles, imported.warnings, in: directory)
-        releaseManager.recordLeftOut(imported.skippedFiles, of: id)
-        let report = daemonState.snapshot.node?.site
-        let current = daemonState.snapshot.site.flatMap { ReleaseID($0.release) }
-        if id == current || id == report?.folderRelease || PackagedSite.isEntireContent(of: imported.manifest) {
-            daemonState.update { $0.siteWarning = nil }
-            if id == current { cluster.setFolderBaseline(id) }
-            let hint = "To publish it all the same, run `bramble publish`"
-            logger.notice("nothing has changed in \(directory) since it was last published. \(hint)")
-            return imported.skippedFiles
-        }
-        if let reason = cluster.folderRejectionReason(for: imported.manifest) {
-            let advice = reason.replacing("use --force", with: "run `bramble publish --force`")
-            let problem = "\(directory) isn't published: \(advice)"
-            logger.error("\(problem)")
-            daemonState.update { $0.siteWarning = problem }
-            return imported.skippedFiles
-        }
-        daemonState.update { $0.siteWarning = nil }
-        cluster.setFolderBaseline(id)
-        cluster.publish(imported.manifest, origin: PublishOrigin.describe(directory))
-        return imported.skippedFiles
-    }
-
-    // MARK: - Reporting
-
-    private func logImportProblems(of leftOut: SkipSummary, _ warnings: [ImportWarning], in directory: String) {
-        for (list, level) in [(leftOut.problems, Logger.Level.warning), (leftOut.ignored, .notice)] {
-            for file in list.files { logger.log(level: level, "left out of the site: \(directory)/\(file)") }
-            let more = list.count - list.files.count
-            if more > 0 { logger.log(level: level, "left out of the site: \(more) more, for similar reasons") }
-        }
-        for warning in warnings { logger.warning("\(warning)") }
-    }
-
-    /// Reports a failed import. The previous release, if any, stays in service.
-    private func reportFailure(_ error: ImportError) {
-        let isServing = daemonState.snapshot.site != nil
-        var problem = error.message(isServing: isServing)
-        if case .store(.noSpace) = error, let advice = releaseManager.freeSpaceAdvice() { problem += " " + advice }
-        guard isServing || daemonState.snapshot.siteProblem != problem else { return }
-        logger.error("\(problem)")
-        if isServing {
-            daemonState.update { $0.siteWarning = problem }
-        } else {
-            releaseManager.markUnavailable(problem)
-        }
-    }
 }
 
 extension FolderPublisher: SettingsSubscriber {

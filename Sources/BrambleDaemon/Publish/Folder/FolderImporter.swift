@@ -1,0 +1,160 @@
+internal import ControlAPI
+internal import LinuxPlatform
+internal import Logging
+internal import NodeCore
+internal import Publishing
+internal import Releases
+internal import Settings
+internal import Wire
+
+/// Performs one import of the site folder: serves or publishes the result, and reports problems. `FolderPublisher`
+/// decides when.
+struct FolderImporter {
+    /// The releases that were on the release list when the node last ran.
+    let previouslyListed: [ReleaseID]
+    let releaseManager: ReleaseManager
+    let cluster: ClusterPublisher
+    let daemonState: DaemonState
+    let logger: Logger
+    /// Returns false to cancel an import in progress.
+    let shouldContinue: @Sendable () -> Bool
+
+    /// The number of earlier, unpublished releases of the folder to keep.
+    private static let maxUnpublishedReleases = 9
+
+    /// Whether only the welcome page is served, because neither the cluster nor this node has a site yet.
+    var servesWelcomePage: Bool {
+        guard !releaseManager.isPublished, let served = daemonState.snapshot.site.flatMap({ ReleaseID($0.release) })
+        else { return false }
+        return (try? releaseManager.store.manifest(served)).map(PackagedSite.isEntireContent) ?? false
+    }
+
+    /// Whether the folder's index page differs from the welcome page. Also true if the import fails, so that serving
+    /// the folder reports the error.
+    func hasCustomIndexPage(_ directory: String) -> Bool {
+        guard let manifest = try? releaseManager.store.importAndSave(directory, while: shouldContinue).manifest else {
+            return true
+        }
+        return !PackagedSite.matchesIndexPage(manifest)
+    }
+
+    /// Scans the folder without importing it.
+    func scan(at directory: String) -> FolderImportRetry.Snapshot {
+        let startedAt = MonotonicClock.now()
+        let survey = Result { () throws(ImportError) in
+            try SiteScan(of: directory, servedFrom: releaseManager.store.path)
+        }
+        return FolderImportRetry.Snapshot(
+            survey: survey, freeBytes: Directory.freeBytes(in: releaseManager.store.path) ?? 0,
+            duration: startedAt.duration(to: MonotonicClock.now()))
+    }
+
+    /// Imports the folder, then serves or publishes it. Returns the retry state; nil if no retry is needed.
+    func importFolder(
+        _ directory: String, isUserRequest: Bool, given snapshot: FolderImportRetry.Snapshot?,
+        after earlier: FolderImportRetry? = nil
+    ) -> FolderImportRetry? {
+        var failure: ImportError?
+        var isUnfinished = false
+        do throws(ImportError) {
+            _ = try snapshot?.survey.get()
+            let isServing = daemonState.snapshot.site != nil
+            let leftOut =
+                try isUserRequest && isServing ? publishFolder(directory) : serveFolder(directory, isUserRequest)
+            isUnfinished = leftOut.hasChangingFiles
+        } catch .cancelled {
+            return nil
+        } catch {
+            reportFailure(error)
+            failure = error
+        }
+        // After a failed retry, the files that the earlier import lacked are still missing.
+        guard isUnfinished || daemonState.snapshot.site == nil || (failure != nil && earlier != nil) else { return nil }
+        var latest = snapshot ?? scan(at: directory)
+        latest.freeBytes = Directory.freeBytes(in: releaseManager.store.path) ?? 0
+        return FolderImportRetry(after: failure, given: latest, earlier: earlier, at: MonotonicClock.now())
+    }
+
+    // MARK: - Before the first publish
+
+    /// Imports the folder and serves it on this node.
+    private func serveFolder(_ directory: String, _ isUserRequest: Bool) throws(ImportError) -> SkipSummary {
+        let listed = daemonState.snapshot.node?.site.allReleases.map(\.edition.release) ?? previouslyListed
+        var loaded: ReleaseManager.LoadedRelease?
+        let result = try releaseManager.store.importAndActivate(
+            directory, keepingPrevious: Self.maxUnpublishedReleases, and: listed, while: shouldContinue
+        ) { manifest throws(StoreError) in loaded = try releaseManager.load(manifest) }
+        logImportProblems(of: result.skippedFiles, result.warnings, in: directory)
+        var isServed = false
+        do throws(StoreError) {
+            if let loaded { isServed = try releaseManager.serveLocalSite(loaded, leftOut: result.skippedFiles) }
+        } catch {
+            throw .store(error)
+        }
+        cluster.offerLocalSite(result.manifest)
+        if isServed {
+            let files = HumanFormat.count(result.manifest.files.count, "file")
+            logger.notice("serving release \(result.release.short): \(files) (\(result.changes))")
+        }
+        if isUserRequest, !PackagedSite.isEntireContent(of: result.manifest) {
+            cluster.publish(result.manifest, origin: PublishOrigin.describe(directory))
+        }
+        return result.skippedFiles
+    }
+
+    // MARK: - Publishing on request
+
+    /// Publishes the folder if it has changed since it was last published or imported.
+    private func publishFolder(_ directory: String) throws(ImportError) -> SkipSummary {
+        let imported = try releaseManager.store.importAndSave(directory, while: shouldContinue)
+        let id = imported.manifest.id
+        releaseManager.pin(id)
+        logImportProblems(of: imported.skippedFiles, imported.warnings, in: directory)
+        releaseManager.recordLeftOut(imported.skippedFiles, of: id)
+        let report = daemonState.snapshot.node?.site
+        let current = daemonState.snapshot.site.flatMap { ReleaseID($0.release) }
+        if id == current || id == report?.folderRelease || PackagedSite.isEntireContent(of: imported.manifest) {
+            daemonState.update { $0.siteWarning = nil }
+            if id == current { cluster.setFolderBaseline(id) }
+            let hint = "To publish it all the same, run `bramble publish`"
+            logger.notice("nothing has changed in \(directory) since it was last published. \(hint)")
+            return imported.skippedFiles
+        }
+        if let reason = cluster.folderRejectionReason(for: imported.manifest) {
+            let advice = reason.replacing("use --force", with: "run `bramble publish --force`")
+            let problem = "\(directory) isn't published: \(advice)"
+            logger.error("\(problem)")
+            daemonState.update { $0.siteWarning = problem }
+            return imported.skippedFiles
+        }
+        daemonState.update { $0.siteWarning = nil }
+        cluster.setFolderBaseline(id)
+        cluster.publish(imported.manifest, origin: PublishOrigin.describe(directory))
+        return imported.skippedFiles
+    }
+
+    // MARK: - Reporting
+
+    private func logImportProblems(of leftOut: SkipSummary, _ warnings: [ImportWarning], in directory: String) {
+        for (list, level) in [(leftOut.problems, Logger.Level.warning), (leftOut.ignored, .notice)] {
+            for file in list.files { logger.log(level: level, "left out of the site: \(directory)/\(file)") }
+            let more = list.count - list.files.count
+            if more > 0 { logger.log(level: level, "left out of the site: \(more) more, for similar reasons") }
+        }
+        for warning in warnings { logger.warning("\(warning)") }
+    }
+
+    /// Reports a failed import. The previous release, if any, stays in service.
+    private func reportFailure(_ error: ImportError) {
+        let isServing = daemonState.snapshot.site != nil
+        var problem = error.message(isServing: isServing)
+        if case .store(.noSpace) = error, let advice = releaseManager.freeSpaceAdvice() { problem += " " + advice }
+        guard isServing || daemonState.snapshot.siteProblem != problem else { return }
+        logger.error("\(problem)")
+        if isServing {
+            daemonState.update { $0.siteWarning = problem }
+        } else {
+            releaseManager.markUnavailable(problem)
+        }
+    }
+}
