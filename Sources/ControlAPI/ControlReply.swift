@@ -1,0 +1,42 @@
+/// The daemon's reply to a `ControlRequest`, as one line of JSON.
+public struct ControlReply: Codable, Hashable, Sendable {
+    /// Whether the request succeeded.
+    public var ok: Bool
+    /// The error message of a failed request.
+    public var error: String?
+    /// The status report, if requested.
+    public var status: StatusReport?
+    /// The visit statistics, if requested.
+    public var visits: VisitReport?
+    /// A user-facing description of what was done.
+    public var message: String?
+    /// The ID of the affected node, for requests that can target another node.
+    public var node: String?
+    /// The fingerprint of the newly generated key, or of the only remaining one.
+    public var key: String?
+    /// The number of the release that will go live.
+    public var release: UInt64?
+    /// The tokens, if requested.
+    public var tokens: [TokenStatus]?
+    /// The certificate report, if requested.
+    public var certificate: CertificateReport?
+    /// Set while the request is on its way to another node: poll `identifyResult` with this number.
+    public var pending: UInt32?
+
+    /// Makes a success reply.
+    public static func success(_ message: String? = nil) -> ControlReply { ControlReply(ok: true, message: message) }
+
+    /// Makes a reply with a status report.
+    public static func report(_ status: StatusReport) -> ControlReply { ControlReply(ok: true, status: status) }
+
+    /// Makes a reply with visit statistics.
+    public static func visits(_ visits: VisitReport) -> ControlReply { ControlReply(ok: true, visits: visits) }
+
+    /// Makes a failure reply.
+    public static func failure(_ error: String) -> ControlReply { ControlReply(ok: false, error: error) }
+
+    /// The reply as one line of JSON, without the newline.
+    public var line: String {
+        get throws { try JSONCoding.string(self) }
+    }
+}

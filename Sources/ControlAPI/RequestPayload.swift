@@ -1,0 +1,166 @@
+internal import Settings
+internal import Wire
+
+/// The JSON representation of a `ControlRequest`, and the validation of its fields.
+struct RequestPayload: Codable {
+    typealias ParseError = ControlRequest.ParseError
+
+    var command: String
+    var node: String?
+    var app: String?
+    var address: String?
+    var force: Bool?
+    var fingerprint: String?
+    var wish: String?
+    var seconds: UInt16?
+    var number: UInt32?
+    var release: String?
+    var site: String?
+    var name: String?
+    var digest: String?
+
+    /// The maximum length in bytes of a node, app or address argument.
+    private static let maxArgumentLength = 64
+
+    /// Validates the fields that the command uses, and returns the request.
+    func request() throws(ParseError) -> ControlRequest {
+        switch command {
+        case "status": return .status
+        case "visits": return .visits
+        case "drain": return .drain(node: try node.map(Self.validateNode))
+        case "resume": return .resume(node: try node.map(Self.validateNode))
+        // Separate commands, because an older daemon would ignore `app` and drain the whole node.
+        case "drain_app":
+            return .drainApp(try Self.validateApp(app), node: try node.map(Self.validateNode))
+        case "resume_app":
+            return .resumeApp(try Self.validateApp(app), node: try node.map(Self.validateNode))
+        case "resign":
+            if let address, address.utf8.count > Self.maxArgumentLength {
+                throw ParseError(description: "the \"address\" is too long")
+            }
+            return .resign(address: address)
+        case "reload": return .reload
+        case "forget": return .forget(node: try Self.validateNode(node))
+        case "roll_back": return .rollBack(release: try release.map(Self.validateRelease))
+        case "remove_release": return .removeRelease(release: try Self.validateRelease(release))
+        // Separate commands, because an older daemon would ignore `site` and change the main site.
+        case "roll_back_site":
+            return .rollBack(
+                release: try release.map(Self.validateRelease), site: try Self.validateHost(site ?? ""))
+        case "remove_site_release":
+            return .removeRelease(
+                release: try Self.validateRelease(release), site: try Self.validateHost(site ?? ""))
+        case "remove_site": return .removeSite(site: try Self.validateHost(site ?? ""))
+        case "new_token":
+            return .newToken(
+                name: try TokenValidator.validateName(name),
+                digest: try TokenValidator.validateDigest(digest))
+        case "tokens": return .tokens
+        case "certificate": return .certificate
+        case "renew_certificate": return .renewCertificate
+        case "revoke_token": return .revokeToken(name: try TokenValidator.validateName(name))
+        case "rotate_key": return .rotateKey
+        case "drop_key": return .dropKey(force: force ?? false)
+        case "admit": return .admit(fingerprint: try Self.validateFingerprint(fingerprint))
+        case "pair":
+            switch wish {
+            case "open": return .pair(.open)
+            case "close": return .pair(.close)
+            case "join": return .pair(.join(fingerprint: try Self.validateFingerprint(fingerprint)))
+            default: throw ParseError(description: "the \"wish\" must be open, close or join")
+            }
+        case "identify": return .identify(node: try Self.validateNode(node), seconds: seconds)
+        case "identified":
+            guard let number else { throw ParseError(description: "the \"number\" is missing") }
+            return .identifyResult(number: number)
+        default:
+            let quoted = TOMLNode.quoted(command, limit: 32)
+            throw ParseError(
+                description:
+                    "unknown command \(quoted). The commands are status, visits, identify, identified, drain, resume, drain_app, resume_app, resign, "
+                    + "forget, roll_back, remove_release, roll_back_site, remove_site_release, remove_site, new_token, tokens, revoke_token, "
+                    + "certificate, renew_certificate, rotate_key, drop_key, admit, pair and reload"
+            )
+        }
+    }
+
+    private static func validateNode(_ name: String?) throws(ParseError) -> String {
+        guard let name, (1...maxArgumentLength).contains(name.utf8.count) else {
+            throw ParseError(
+                description: "write the node's name, its ID, or the first digits of its ID; `bramble status` lists them"
+            )
+        }
+        return name
+    }
+
+    private static func validateApp(_ name: String?) throws(ParseError) -> String {
+        guard let name, (1...maxArgumentLength).contains(name.utf8.count) else {
+            throw ParseError(description: "write the app's name; `bramble status` lists them")
+        }
+        return name
+    }
+
+    private static func validateRelease(_ name: String?) throws(ParseError) -> String {
+        guard let name, (1...64).contains(name.utf8.count) else {
+            throw ParseError(
+                description: "write the release's number or the first digits of its ID; `bramble releases` lists them")
+        }
+        return name
+    }
+
+    private static func validateHost(_ name: String) throws(ParseError) -> HostName {
+        guard let host = HostName(name) else {
+            throw ParseError(description: "the \"site\" must be the name of a host, such as blog.example.org")
+        }
+        return host
+    }
+
+    private static func validateFingerprint(_ text: String?) throws(ParseError) -> String {
+        guard let text, text.utf8.count == PairingPublicKey.fingerprintLength,
+            text.allSatisfy({ $0.isHexDigit || $0 == "-" })
+        else {
+            throw ParseError(
+                description:
+                    "the \"fingerprint\" must be complete: five groups of four hexadecimal digits")
+        }
+        return text.lowercased()
+    }
+}
+
+extension RequestPayload {
+    /// Creates the JSON representation of a request.
+    init(_ request: ControlRequest) {
+        switch request {
+        case .status: self.init(command: "status")
+        case .visits: self.init(command: "visits")
+        case .identify(let node, let seconds): self.init(command: "identify", node: node, seconds: seconds)
+        case .identifyResult(let number): self.init(command: "identified", number: number)
+        case .drain(let node): self.init(command: "drain", node: node)
+        case .resume(let node): self.init(command: "resume", node: node)
+        case .drainApp(let app, let node): self.init(command: "drain_app", node: node, app: app)
+        case .resumeApp(let app, let node): self.init(command: "resume_app", node: node, app: app)
+        case .resign(let address): self.init(command: "resign", address: address)
+        case .forget(let node): self.init(command: "forget", node: node)
+        case .rotateKey: self.init(command: "rotate_key")
+        case .dropKey(let force): self.init(command: "drop_key", force: force)
+        case .admit(let fingerprint): self.init(command: "admit", fingerprint: fingerprint)
+        case .pair(.join(let fingerprint)): self.init(command: "pair", fingerprint: fingerprint, wish: "join")
+        case .pair(.open): self.init(command: "pair", wish: "open")
+        case .pair(.close): self.init(command: "pair", wish: "close")
+        case .rollBack(let release, let site):
+            self.init(
+                command: site == nil ? "roll_back" : "roll_back_site", release: release, site: site?.description)
+        case .removeRelease(let release, let site):
+            self.init(
+                command: site == nil ? "remove_release" : "remove_site_release", release: release,
+                site: site?.description)
+        case .removeSite(let site): self.init(command: "remove_site", site: site.description)
+        case .newToken(let name, let digest): self.init(command: "new_token", name: name, digest: digest)
+        case .tokens: self.init(command: "tokens")
+        case .revokeToken(let name): self.init(command: "revoke_token", name: name)
+        case .certificate: self.init(command: "certificate")
+        case .renewCertificate: self.init(command: "renew_certificate")
+        case .reload: self.init(command: "reload")
+        }
+    }
+}
