@@ -36,10 +36,7 @@ public struct DHCPRequest: Hashable, Sendable {
 struct LeaseManager: Sendable {
     /// The VRID of the leased address.
     let virtualRouterID: UInt8
-    /// The current lease record.
-    var record: LeaseRecord
-    /// The record last written to disk.
-    var storedRecord: LeaseRecord?
+    var replica: LeaseReplica
     /// The DHCP client; nil while this node does not talk to the server.
     var client: DHCPClient?
     /// The link for DHCP, if this node has one.
@@ -93,10 +90,17 @@ struct LeaseManager: Sendable {
 
     init(virtualRouterID: UInt8, stored: LeaseRecord?, key: ClusterKey, random: SeededGenerator) {
         self.virtualRouterID = virtualRouterID
-        record = stored ?? LeaseRecord(identity: LANIdentity(of: key))
-        record.isLive = false
-        storedRecord = stored
+        replica = LeaseReplica(stored: stored, key: key)
         self.random = random
+    }
+
+    /// The current lease record.
+    var record: LeaseRecord { replica.record }
+
+    /// Replaces the record with one that supersedes it. A live lease ends the search for an address.
+    mutating func apply(_ record: LeaseRecord, into actions: inout [Action]) {
+        if record.liveLease != nil { (hasLoggedNoResponse, offerProblem, peerSearch) = (false, nil, nil) }
+        replica.apply(record, runsClient: client != nil, into: &actions)
     }
 
     /// The leased address, while the lease is valid.

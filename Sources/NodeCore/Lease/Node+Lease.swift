@@ -52,13 +52,9 @@ extension Node {
             self.leaseManager?.peerSearch = nil
         }
         if message.record.supersedes(leaseManager.record) {
-            applyLeaseRecord(message.record, into: &actions)
+            self.leaseManager?.apply(message.record, into: &actions)
         } else if leaseManager.record.supersedes(message.record) {
-            // Move past the version of the sender's stale record, so that it cannot win once the local record is stale
-            // too.
-            if message.record.version >= leaseManager.record.version {
-                self.leaseManager?.record.version = message.record.version + 1
-            }
+            self.leaseManager?.replica.advanceVersion(past: message.record)
             sendLease(to: [source], at: now, into: &actions)
         }
     }
@@ -86,7 +82,9 @@ extension Node {
             leaseManager?.client = client
             perform(clientActions, at: now, into: &actions)
         }
-        if let lease = leaseManager?.record.liveLease, lease.expiresAt <= now { expireLease(lease, into: &actions) }
+        if let lease = leaseManager?.record.liveLease, lease.expiresAt <= now {
+            leaseManager?.replica.expire(into: &actions)
+        }
         if let until = leaseManager?.peerSearch?.expiresAt, until <= now { leaseManager?.peerSearch = nil }
         if let due = leaseManager?.resendAt, due <= now, leaseManager?.client != nil {
             sendLeaseToAll(at: now, into: &actions)
@@ -219,10 +217,9 @@ extension Node {
                 actions.append(
                     .sendDHCP(DHCPRequest(message: message, destination: destination, hardwareAddress: hardware)))
             case .bound(let lease): recordLease(lease, at: now, into: &actions)
-            case .lost(.expired):
-                if let lease = leaseManager?.record.liveLease { expireLease(lease, into: &actions) }
+            case .lost(.expired): leaseManager?.replica.expire(into: &actions)
             case .lost(let loss):
-                if let lease = leaseManager?.record.lease { logLeaseLost(lease, "\(loss)", into: &actions) }
+                if let lease = leaseManager?.record.lease { actions.append(.logLoss(of: lease, reason: "\(loss)")) }
                 recordLease(nil, at: now, into: &actions)
             case .unanswered(let count):
                 unanswered = count
@@ -253,41 +250,9 @@ extension Node {
 
     /// Records a server's response in a new version of the record, and sends it to peers.
     private mutating func recordLease(_ lease: DHCPLease?, at now: Instant, into actions: inout [Action]) {
-        guard var record = leaseManager?.record else { return }
-        record.version += 1
-        record.lease = lease
-        record.isLive = true
-        applyLeaseRecord(record, into: &actions)
+        guard let record = leaseManager?.replica.nextRecord(with: lease) else { return }
+        leaseManager?.apply(record, into: &actions)
         sendLeaseToAll(at: now, into: &actions)
-    }
-
-    /// Replaces the local record with one that supersedes it, and logs and stores the change.
-    private mutating func applyLeaseRecord(_ record: LeaseRecord, into actions: inout [Action]) {
-        let before = leaseManager?.record
-        leaseManager?.record = record
-        if let lease = record.liveLease {
-            leaseManager?.hasLoggedNoResponse = false
-            leaseManager?.offerProblem = nil
-            leaseManager?.peerSearch = nil
-            if before?.liveLease?.address != lease.address || before?.liveLease?.server != lease.server {
-                actions.append(.log(.lease(.obtained(lease))))
-            }
-        } else if record.isLive, let lease = before?.liveLease, leaseManager?.client == nil {
-            logLeaseLost(lease, "another node reports that it's lost", into: &actions)
-        }
-        guard leaseManager?.storedRecord.map({ $0.hasSameContent(as: record) }) != true else { return }
-        leaseManager?.storedRecord = record
-        actions.append(.storeLease(record))
-    }
-
-    /// Marks the lease as expired. Its address is kept only to be requested again.
-    private mutating func expireLease(_ lease: DHCPLease, into actions: inout [Action]) {
-        leaseManager?.record.isLive = false
-        logLeaseLost(lease, "\(DHCPClient.LossReason.expired)", into: &actions)
-    }
-
-    private func logLeaseLost(_ lease: DHCPLease, _ reason: String, into actions: inout [Action]) {
-        actions.append(.log(.lease(.lost(.v4(lease.address), reason: reason))))
     }
 
     private mutating func sendLeaseToAll(at now: Instant, into actions: inout [Action]) {

@@ -1,0 +1,60 @@
+internal import DHCP
+internal import Wire
+
+/// One node's copy of the cluster's lease record. It logs each change of the lease, and has it stored on disk.
+struct LeaseReplica: Sendable {
+    /// The current lease record.
+    private(set) var record: LeaseRecord
+    /// The record last written to disk.
+    private var storedRecord: LeaseRecord?
+
+    /// Starts from the stored record, whose lease counts only once a server has confirmed it.
+    init(stored: LeaseRecord?, key: ClusterKey) {
+        record = stored ?? LeaseRecord(identity: LANIdentity(of: key))
+        record.isLive = false
+        storedRecord = stored
+    }
+
+    /// Returns the next version of the record, for a server's response. `lease` is nil if the lease is lost.
+    func nextRecord(with lease: DHCPLease?) -> LeaseRecord {
+        var next = record
+        next.version += 1
+        (next.lease, next.isLive) = (lease, true)
+        return next
+    }
+
+    /// Replaces the record with one that supersedes it. A node that runs the DHCP client logs a loss itself.
+    mutating func apply(_ new: LeaseRecord, runsClient: Bool, into actions: inout [Action]) {
+        let before = record.liveLease
+        record = new
+        if let lease = new.liveLease {
+            if before?.address != lease.address || before?.server != lease.server {
+                actions.append(.log(.lease(.obtained(lease))))
+            }
+        } else if new.isLive, let before, !runsClient {
+            actions.append(.logLoss(of: before, reason: "another node reports that it's lost"))
+        }
+        guard storedRecord?.hasSameContent(as: new) != true else { return }
+        storedRecord = new
+        actions.append(.storeLease(new))
+    }
+
+    /// Moves past the version of a peer's stale record, so that it cannot win once the local record is stale too.
+    mutating func advanceVersion(past stale: LeaseRecord) {
+        if stale.version >= record.version { record.version = stale.version + 1 }
+    }
+
+    /// Marks a live lease as expired. Its address is kept only to be requested again.
+    mutating func expire(into actions: inout [Action]) {
+        guard let lease = record.liveLease else { return }
+        record.isLive = false
+        actions.append(.logLoss(of: lease, reason: "\(DHCPClient.LossReason.expired)"))
+    }
+}
+
+extension Action {
+    /// Returns the action that logs the loss of a lease.
+    static func logLoss(of lease: DHCPLease, reason: String) -> Action {
+        .log(.lease(.lost(.v4(lease.address), reason: reason)))
+    }
+}
