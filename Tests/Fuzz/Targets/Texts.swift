@@ -104,6 +104,9 @@ extension FuzzTarget {
             (2, Parties.key.text), (2, String(repeating: "0a", count: 32)),
             (3, "192.0.2.7:80"), (3, "[2001:db8::7]:7373"), (3, "2001:db8::7"), (4, "\(Parties.session(1).node)"),
             (5, "floor 1\nkey 2 \(Parties.key.text)\ndropped 1 0a1b2c3d 8928-18cb-a8d6-ddd1\n"),
+            (6, "<!doctype html><SCRIPT Type=\"module\" src='/src/main.ts'></script>"),
+            (6, "<!-- <script src=a.js> --><link data-trunk rel=rust>\n<p>1 < 2"),
+            (6, "<a\thref=\"é\" =x b=\"><!-- <i>"),
         ]
         return texts.map { kind, text in [kind] + Array(text.utf8) }
     } check: { bytes throws(Finding) in
@@ -129,9 +132,32 @@ extension FuzzTarget {
             guard let ring = KeyRing(text: text) else { return }
             try demand(KeyRing(text: ring.text) == ring, "keys change on the way")
             try demand(ring.entries.count <= KeyRing.maxKeys, "more keys than there may be")
+        case 6: try checkHTMLTags(in: text)
         default:
             guard let node = NodeID(text) else { return }
             try demand(NodeID("\(node)") == node, "a node ID changes on the way")
+        }
+    }
+
+    private static func checkHTMLTags(in html: String) throws(Finding) {
+        let tags = HTMLTag.all(in: html)
+        if Array(html.utf8).firstRange(of: Array("-->".utf8)) == nil {
+            let names = HTMLTag.all(in: "<!-- \(html) --><p>").map(\.name)
+            try demand(names == ["p"], "a comment doesn't hide exactly its own tags: \(names)")
+        }
+        // Outside ASCII, a combining character can merge with a delimiter that is written next to it.
+        guard html.utf8.allSatisfy({ $0 < 0x80 }) else { return }
+        let prefixed = HTMLTag.all(in: "<A Href='x'>" + html)
+        try demand(
+            prefixed.first?.name == "a" && prefixed.first?.attributes == ["href": "x"], "the first tag is misread")
+        try demand(prefixed.count == tags.count + 1, "a tag changes how the rest is read")
+        for tag in tags {
+            let attributes: [String] = tag.attributes.map { " \($0.key)=\"\($0.value)\"" }
+            let written = "<\(tag.name)\(attributes.sorted().joined())>"
+            let again = HTMLTag.all(in: written)
+            try demand(
+                again.count == 1 && again[0].name == tag.name && again[0].attributes == tag.attributes,
+                "a tag changes when it is written and parsed again: \(written)")
         }
     }
 }
