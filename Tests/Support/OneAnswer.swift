@@ -1,12 +1,28 @@
 import LinuxPlatform
 
-/// A daemon that answers one request.
+/// A fake daemon with one fixed response.
 enum OneAnswer {
     /// Listens at `path`, on a thread of its own, takes one request and answers it with these lines. Its value is the
     /// request.
     static func daemon(at path: String, answering lines: [String]) throws -> NamedThread<String?> {
         let handed = Handed(listener: try UnixListener(path: path))
         return try NamedThread(name: "daemon") { handed.serveOne(lines) }
+    }
+
+    /// Answers every request at `path` with this line while `body` runs, for commands that poll.
+    static func repeating<Value>(_ line: String, at path: String, during body: () throws -> Value) async throws -> Value
+    {
+        let handed = Handed(listener: try UnixListener(path: path))
+        let stopRequest = "stop"
+        let daemon = try NamedThread<Void>(name: "daemon") {
+            while let request = handed.serveOne([line]), request != stopRequest {}
+        }
+        let result = Result { try body() }
+        let client = try UnixClient(path: path)
+        try client.send(line: stopRequest)
+        _ = try client.receiveLine()
+        await daemon.value()
+        return try result.get()
     }
 }
 

@@ -1,0 +1,103 @@
+import Testing
+
+@testable import ControlAPI
+@testable import OperatorTools
+@testable import TestSupport
+
+@Suite("With --json, a failed command adds ok and error to its result", .enabled(if: Command.isBuilt))
+struct JSONFailureTests {
+    private struct FailureFields: Decodable {
+        var ok: Bool?
+        var error: String?
+    }
+
+    let directory = try? TemporaryDirectory()
+
+    /// Runs a command against a daemon that always sends `reply`, and decodes the one line that it prints.
+    private func run<Value: Decodable>(_ arguments: [String], reply: ControlReply, printing type: Value.Type)
+        async throws -> (status: Int32, fields: FailureFields, value: Value)
+    {
+        let path = try #require(directory).file("s")
+        let result = try await OneAnswer.repeating(reply.line, at: path) {
+            try Command.run(arguments + ["--json", "--socket", path])
+        }
+        #expect(result.output.split(separator: "\n").count == 1)
+        let json = result.output.utf8
+        return (
+            result.status, try JSONCoding.decode(FailureFields.self, from: json),
+            try JSONCoding.decode(type, from: json)
+        )
+    }
+
+    /// A reply that announces the key "new", with a status in which the node has `stored`, and `lacking` doesn't.
+    private func keyReply(stored: String, lacking: [String] = []) -> ControlReply {
+        var report = SampleReports.healthy
+        report.cluster.keys = KeyStatus(
+            phase: lacking.isEmpty ? .settled : .spreading, generation: 1,
+            newest: .init(fingerprint: stored, mark: "m"),
+            older: [], dropped: [], lacking: lacking.map { .init(id: $0, name: $0, state: .alive, canTakeKeys: true) },
+            notDropped: [], isStoring: false, file: "current")
+        var reply = ControlReply.report(report)
+        reply.key = "new"
+        return reply
+    }
+
+    private func renew(_ report: CertificateReport) async throws -> (status: Int32, fields: FailureFields) {
+        var reply = ControlReply.success()
+        reply.certificate = report
+        let result = try await run(
+            ["certificate", "renew", "--timeout", "1"], reply: reply, printing: CertificateReport.self)
+        #expect(result.value == report)
+        return (result.status, result.fields)
+    }
+
+    private let certificate = CertificateReport(.acme, names: ["example.org"], issuer: nil, expires: 1)
+
+    @Test("a key change that can't be saved says so", arguments: ["rotate", "drop"])
+    func keyNotSaved(command: String) async throws {
+        let result = try await run(
+            ["key", command], reply: keyReply(stored: "old"), printing: KeyRotationProgress.self)
+        #expect(result.status == 1 && result.fields.ok == false && result.value.hasFailed)
+        #expect(result.fields.error?.hasPrefix("this node couldn't save the change") == true)
+    }
+
+    @Test("a key change that times out names the missing node", arguments: ["rotate", "drop"])
+    func keyTimeout(command: String) async throws {
+        let result = try await run(
+            ["key", command, "--timeout", "1"], reply: keyReply(stored: "new", lacking: ["pi-oak"]),
+            printing: KeyRotationProgress.self)
+        #expect(result.status == 3 && result.fields.ok == false && result.value.awaited == ["pi-oak"])
+        #expect(result.fields.error?.hasPrefix("not done after 1 s: still waiting for pi-oak.") == true)
+    }
+
+    @Test("a completed key change has neither field", arguments: ["rotate", "drop"])
+    func keyChanged(command: String) async throws {
+        let result = try await run(
+            ["key", command], reply: keyReply(stored: "new"), printing: KeyRotationProgress.self)
+        #expect(result.status == 0 && result.fields.ok == nil && result.fields.error == nil)
+    }
+
+    @Test("a failed renewal keeps the ACME server's error next to its own")
+    func renewalFailed() async throws {
+        var report = certificate
+        report.lastError = "connection refused"
+        let result = try await renew(report)
+        #expect(result.status == 1 && result.fields.ok == false)
+        #expect(result.fields.error?.hasPrefix("not all names have a new certificate") == true)
+    }
+
+    @Test("a renewal that times out says so")
+    func renewalTimeout() async throws {
+        var report = certificate
+        report.isRenewing = true
+        let result = try await renew(report)
+        #expect(result.status == 3 && result.fields.ok == false)
+        #expect(result.fields.error?.hasPrefix("not done after 1 s") == true)
+    }
+
+    @Test("a completed renewal has neither field")
+    func renewed() async throws {
+        let result = try await renew(certificate)
+        #expect(result.status == 0 && result.fields.ok == nil && result.fields.error == nil)
+    }
+}
