@@ -59,7 +59,7 @@ struct LightsSignalTests {
 
     /// The path of a file at the package's root.
     private func packageFile(_ name: String, from here: String = #filePath) -> String {
-        here.split(separator: "/").dropLast(3).map { "/" + $0 }.joined() + "/" + name
+        here.split(separator: "/").dropLast(4).map { "/" + $0 }.joined() + "/" + name
     }
 
     private func contents(of path: String) -> String? {
