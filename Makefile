@@ -157,8 +157,8 @@ system-test: setup-system setup-qemu build ## the package on machines with syste
 	@PATH="$(TOOLCHAIN):$$PATH" SWIFT="$(SWIFT)" ARCH=amd64 SHORT="$(SHORT)" PYTEST_ADDOPTS="$(ARGS)" \
 	    Tests/run $(if $(SHORT),here machines-here system-here cards,cross package machines system cards)
 
-# The binary that they measure: the release build, unless BRAMBLE names one.
-BENCH     = $(LAB) BRAMBLE="$(abspath $(or $(BRAMBLE),$(RELEASE)))" $(PYTHON)
+# The binary that they measure: the release build, unless BRAMBLE names one. OLD names an earlier one to run next to it.
+BENCH     = $(LAB) BRAMBLE="$(abspath $(or $(BRAMBLE),$(RELEASE)))" BRAMBLE_OLD="$(abspath $(OLD))" $(PYTHON)
 MEASURED  = $(if $(BRAMBLE),,release)
 
 bench-failover: setup-bench $(MEASURED) ## faults and planned moves beside keepalived, an hour (RUNS=20 FAULTS="kill hang")

@@ -17,10 +17,10 @@ from bench import app_failures, quotas, sharing
 from bench.children import HarnessError
 from bench.demands import demand
 from bench.progress import say
-from bench.web_servers import Bramble, Nginx, Server
+from bench.web_servers import Bramble, Nginx, OldBramble, Server
 from bench_web import Load, compare, enter_private_network, make_site, measure
 from certificates import make_certificate
-from node import PROJECT
+from node import BRAMBLE_OLD, PROJECT
 
 OUTPUT = os.path.join(PROJECT, ".build", "bench", "balance.json")
 APP = 8090
@@ -47,6 +47,10 @@ class BrambleProxy(Bramble):
     """A node whose whole site is the app."""
 
     settings = Bramble.settings + f'[[app]]\nname = "bench"\npath = "/"\nport = {APP}\n'
+
+
+class OldBrambleProxy(OldBramble, BrambleProxy):
+    """The same with an earlier version."""
 
 
 class NginxProxy(Nginx):
@@ -138,6 +142,8 @@ def main() -> int:
         try:
             servers.append(App(folder, APP))
             servers += [BrambleProxy(folder, 8000), NginxProxy(folder, 8010), HAProxy(folder, 8020)]
+            if BRAMBLE_OLD:
+                servers.append(OldBrambleProxy(folder, 8030))
             time.sleep(3)
             loads = [load for load in LOADS if options.only in load.name]
             rows = compare(servers[1:], loads, options.rounds, options.seconds)

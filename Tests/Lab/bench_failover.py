@@ -24,12 +24,12 @@ import leftovers
 from bench import idle, load, outage, processes, rows, table
 from bench.children import HarnessError
 from bench.contestant import Contestant
-from bench.contestants import Bramble, Keepalived
+from bench.contestants import Bramble, Keepalived, OldBramble
 from bench.demands import demand
 from bench.faults import FAULTS, PLANNED
 from bench.progress import Attempts, say
 from bench.weather import Weather
-from node import BRAMBLE, PROJECT
+from node import BRAMBLE, BRAMBLE_OLD, PROJECT
 
 OUTPUT = os.path.join(PROJECT, ".build", "bench", "failover.json")
 PARTS = ("idle", *FAULTS, *PLANNED)
@@ -148,7 +148,8 @@ def main() -> int:
     leftovers.sweep()
     with ExitStack() as stack:
         try:
-            contestants = [stack.enter_context(made) for made in (Bramble(), Keepalived(0.1), Keepalived(0.01))]
+            ours = [Bramble(), OldBramble()] if BRAMBLE_OLD else [Bramble()]
+            contestants = [stack.enter_context(made) for made in (*ours, Keepalived(0.1), Keepalived(0.01))]
             benchmark = Benchmark(contestants, options)
             for part in options.parts:
                 benchmark.run(part)

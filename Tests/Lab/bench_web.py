@@ -28,6 +28,8 @@ from namespace import ip
 from node import BRAMBLE, PROJECT
 
 OUTPUT = os.path.join(PROJECT, ".build", "bench", "web.json")
+# The servers that ratios are computed from.
+REQUIRED = ("bramble", "old", "nginx")
 
 
 class Load(NamedTuple):
@@ -140,7 +142,7 @@ def compare(servers: list[Server], loads: list[Load], rounds: int, seconds: int)
                 try:
                     results[server.name].append(measure(server, load, seconds))
                 except HarnessError as error:
-                    if server.name in ("bramble", "nginx"):
+                    if server.name in REQUIRED:
                         raise
                     say(f"without {server.name}: {str(error).splitlines()[0]}")
                     results[server.name].append(Result(math.nan, math.nan, math.nan))
@@ -161,6 +163,8 @@ def compare(servers: list[Server], loads: list[Load], rounds: int, seconds: int)
             f"{name} {result.rate:.0f}/s, p99 {result.slowest:.1f} ms, {result.cost:.0f} µs"
             for name, result in medians.items()
         ]
+        if "old" in medians:
+            texts.append(f"{medians['bramble'].rate / medians['old'].rate:.2f} × the old version")
         verdict = "ok" if ratio >= load.wanted else "MISSED"
         print(
             f"{load.name}: {ratio:.2f} × nginx (wanted {load.wanted}: {verdict})\n    " + "\n    ".join(texts),
@@ -194,7 +198,7 @@ def main() -> int:
         os.makedirs(f"{folder}/site")
         make_site(f"{folder}/site")
         make_certificate(folder)
-        chosen = [kind for kind in SERVERS if kind.name in ("bramble", "nginx") or not options.servers]
+        chosen = [kind for kind in SERVERS if kind.name in REQUIRED or not options.servers]
         servers = [kind(folder, 8000 + 10 * index) for index, kind in enumerate(chosen)]
         # Until each has given back what only its start needed.
         time.sleep(20)

@@ -12,6 +12,8 @@ import subprocess
 BUS = "unix:abstract=bramble-lab"
 PROJECT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BRAMBLE = os.environ.get("BRAMBLE") or os.path.join(PROJECT, ".build", "debug", "bramble")
+# An earlier version, to run next to BRAMBLE; empty if there is none.
+BRAMBLE_OLD = os.environ.get("BRAMBLE_OLD", "")
 
 
 class NoAnswer(Exception):

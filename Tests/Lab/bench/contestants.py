@@ -8,7 +8,7 @@ import subprocess
 from bench import children, processes
 from bench.contestant import FLOATING, NAMES, PORT, Contestant
 from lab import new_key
-from node import BRAMBLE, Status
+from node import BRAMBLE, BRAMBLE_OLD, Status
 
 # What is served: small, and of a length by which a page cut short shows.
 PAGE = "<!doctype html><title>The page</title>" + "<p>It stays when a plug is pulled.</p>" * 30
@@ -18,6 +18,7 @@ class Ours:
     """How ours is started, whatever is measured: to be put before a class of clusters."""
 
     title = "bramble"
+    program = BRAMBLE
     template = "bramble.toml"
     floating: list[str] = []
 
@@ -33,7 +34,7 @@ class Ours:
         super().start(name)
 
     def command(self, name: str) -> list[str]:
-        return [BRAMBLE, "run", "--config", "bramble.toml"]
+        return [self.program, "run", "--config", "bramble.toml"]
 
     def values(self, name: str) -> dict[str, object]:
         return {**super().values(name), "key": self._key, "floating": json.dumps(self.floating)}
@@ -83,6 +84,13 @@ class Bramble(Ours, Contestant):
         said = self.ask(name, command)
         if not said or not said.get("ok"):
             raise children.HarnessError(f"{self.title}: {name} does not {command}: {said}")
+
+
+class OldBramble(Bramble):
+    """An earlier version, to show a regression within one run."""
+
+    title = "old bramble"
+    program = BRAMBLE_OLD
 
 
 class Keepalived(Contestant):

@@ -6,7 +6,7 @@ import time
 import urllib.error
 import urllib.request
 
-from node import BRAMBLE
+from node import BRAMBLE, BRAMBLE_OLD
 
 from bench.children import HarnessError
 from bench.processes import PAGE, tree
@@ -93,7 +93,8 @@ class Bramble(Server):
     """A node of its own."""
 
     name = "bramble"
-    question = (BRAMBLE, "--version")
+    program = BRAMBLE
+    question = (program, "--version")
     settings = """[cluster]
 key = "KEY"
 [node]
@@ -120,7 +121,15 @@ output = "off"
             text = file.read().replace("KEY", key)
             file.seek(0)
             file.write(text)
-        return [BRAMBLE, "run", "--config", self.file]
+        return [self.program, "run", "--config", self.file]
+
+
+class OldBramble(Bramble):
+    """An earlier version, to show a regression within one run."""
+
+    name = "old"
+    program = BRAMBLE_OLD
+    question = (program, "--version")
 
 
 class Nginx(Server):
@@ -193,4 +202,4 @@ https://127.0.0.1:SECURE {
         return ["caddy", "run", "--config", self.file, "--adapter", "caddyfile"]
 
 
-SERVERS: list[type[Server]] = [Bramble, Nginx, Lighttpd, Caddy]
+SERVERS: list[type[Server]] = [Bramble, *([OldBramble] if BRAMBLE_OLD else []), Nginx, Lighttpd, Caddy]
