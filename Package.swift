@@ -49,17 +49,17 @@ let layers: [Target] = [
     .target(
         name: "BrambleDaemon",
         dependencies: [
-            "ControlAPI", "Settings", "WebServer", "Certificates", "Exchange", "LinuxPlatform", "NodeCore",
-            "Publishing", "Membership",
+            "ControlAPI", "Settings", "WebServer", "ReverseProxy", "HTTPCore", "Certificates", "Exchange",
+            "LinuxPlatform", "NodeCore", "Publishing", "Membership",
             "VRRP", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Wire", logging, lifecycle, signals,
         ],
         swiftSettings: strict),
     .target(
         name: "OperatorTools",
         dependencies: [
-            "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore", "Publishing", "Membership",
-            "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Wire", crypto, system,
-            .product(name: "Subprocess", package: "swift-subprocess"),
+            "ControlAPI", "Settings", "WebServer", "ReverseProxy", "Exchange", "LinuxPlatform", "NodeCore",
+            "Publishing", "Membership", "DHCP", "Archives", "Releases", "Balancing", "ClusterState", "Wire", crypto,
+            system, .product(name: "Subprocess", package: "swift-subprocess"),
         ],
         swiftSettings: strict),
     .target(
@@ -79,10 +79,15 @@ let layers: [Target] = [
     .target(
         name: "WebServer",
         dependencies: [
-            "Exchange", "Releases", "SiteRules", "Balancing", "Wire", "CCrypt", nioCore, nioPosix, nioTLS, nioSSL,
+            "ReverseProxy", "HTTPCore", "Releases", "SiteRules", "Wire", "CCrypt", nioCore, nioPosix, nioTLS, nioSSL,
             crypto, lifecycle, logging,
         ],
         swiftSettings: simulated),
+    .target(
+        name: "ReverseProxy",
+        dependencies: ["HTTPCore", "Exchange", "SiteRules", "Balancing", "Wire", nioCore, nioPosix, nioTLS, nioSSL],
+        swiftSettings: simulated),
+    .target(name: "HTTPCore", dependencies: ["Wire", nioCore], swiftSettings: simulated),
     .target(
         name: "Certificates",
         dependencies: ["ClusterState", "Wire", crypto, x509, httpClient, nioCore, nioPosix, nioHTTP1, nioSSL],
@@ -149,7 +154,10 @@ let tests: [Target] = [
     .testTarget(name: "LinuxPlatformTests", dependencies: ["LinuxPlatform", "Wire"], swiftSettings: tested),
     .testTarget(
         name: "WebServerTests",
-        dependencies: ["WebServer", "Releases", "SiteRules", "Wire", nioCore, nioPosix, lifecycle, logging],
+        dependencies: [
+            "WebServer", "ReverseProxy", "HTTPCore", "Releases", "SiteRules", "Wire", nioCore, nioPosix, lifecycle,
+            logging,
+        ],
         exclude: ["Rules/Sites", "Rules/expected.jsonl", "Rules/refused.jsonl"], swiftSettings: tested),
     .testTarget(
         name: "SettingsTests",
@@ -169,8 +177,8 @@ let tests: [Target] = [
     .testTarget(
         name: "BrambleDaemonTests",
         dependencies: [
-            "TestSupport", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "NodeCore", "Membership", "DHCP",
-            "Wire", logging,
+            "TestSupport", "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "HTTPCore", "NodeCore",
+            "Membership", "DHCP", "Wire", logging,
         ],
         swiftSettings: tested),
     // What several of them use: files, the built program, sample reports.
@@ -204,7 +212,7 @@ let simulator: [Target] = [
 /// (`make fuzz`), and no other test is there; else they are tests that run the inputs which are kept.
 let isFuzzing = Context.environment["BRAMBLE_FUZZ"] != nil
 let decoders: [Target.Dependency] = [
-    "SiteRules", "Certificates", "ClusterState",
+    "SiteRules", "Certificates", "ClusterState", "ReverseProxy", "HTTPCore",
     "BrambleDaemon", "OperatorTools", "ControlAPI", "Settings", "WebServer", "Exchange", "LinuxPlatform", "NodeCore",
     "Publishing", "Membership", "VRRP", "DHCP", "Archives", "Releases", "Balancing", "Wire", nioCore, nioHTTP1, hpack,
     .product(name: "NIOEmbedded", package: "swift-nio"),

@@ -2,8 +2,8 @@
 ///
 /// The end of the body is the start of the next request, so lines must end with CR LF and chunk sizes may contain only
 /// digits. Chunk extensions and trailers are skipped, up to a size limit.
-struct BodyDecoder {
-    enum Step: Equatable {
+package struct BodyDecoder {
+    package enum Step: Equatable {
         /// All input was consumed without finding more content.
         case incomplete
         /// The range holds content. The next call must start after it.
@@ -36,7 +36,7 @@ struct BodyDecoder {
     static let maxSkippedBytes = 16 << 10
     private static let maxSizeDigits = 16
 
-    init(_ body: BodyFraming) {
+    package init(_ body: BodyFraming) {
         switch body {
         case .none: state = .ended
         case .length(let length): state = .content(length, isChunk: false)
@@ -46,7 +46,7 @@ struct BodyDecoder {
     }
 
     /// Decodes the next step from `bytes`, which must start at the first unconsumed byte.
-    mutating func decode(_ bytes: Span<UInt8>) -> Step {
+    package mutating func decode(_ bytes: Span<UInt8>) -> Step {
         var index = 0
         while true {
             if case .ended = state { return .ended(index) }

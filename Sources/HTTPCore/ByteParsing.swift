@@ -1,9 +1,9 @@
-internal import Glibc
+public import Glibc
 
 /// The character classes of HTTP (RFC 9110 §5.6.2, RFC 5234) that requests are checked against.
 extension UInt8 {
     /// Whether this byte is allowed in a token, such as a method or a header name.
-    var isTokenCharacter: Bool {
+    @inlinable package var isTokenCharacter: Bool {
         switch self {
         case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
             UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "!"), UInt8(ascii: "#")...UInt8(ascii: "'"),
@@ -14,19 +14,21 @@ extension UInt8 {
         }
     }
 
-    var isDigit: Bool { self >= UInt8(ascii: "0") && self <= UInt8(ascii: "9") }
+    @inlinable package var isDigit: Bool { self >= UInt8(ascii: "0") && self <= UInt8(ascii: "9") }
 
     /// Whether this is a space or a tab, the optional whitespace around a header value.
-    var isBlank: Bool { self == UInt8(ascii: " ") || self == UInt8(ascii: "\t") }
+    @inlinable package var isBlank: Bool { self == UInt8(ascii: " ") || self == UInt8(ascii: "\t") }
 
     /// Whether this is a control character other than tab. These are forbidden in the request line and headers.
-    var isControl: Bool { (self < 0x20 && self != UInt8(ascii: "\t")) || self == 0x7F }
+    @inlinable package var isControl: Bool { (self < 0x20 && self != UInt8(ascii: "\t")) || self == 0x7F }
 
     /// The ASCII lowercase form; other bytes are unchanged.
-    var lowercased: UInt8 { self >= UInt8(ascii: "A") && self <= UInt8(ascii: "Z") ? self | 0x20 : self }
+    @inlinable package var lowercased: UInt8 {
+        self >= UInt8(ascii: "A") && self <= UInt8(ascii: "Z") ? self | 0x20 : self
+    }
 
     /// The value of a hexadecimal digit.
-    var hexadecimalValue: UInt8? {
+    @inlinable package var hexadecimalValue: UInt8? {
         switch self {
         case UInt8(ascii: "0")...UInt8(ascii: "9"): self - UInt8(ascii: "0")
         case UInt8(ascii: "a")...UInt8(ascii: "f"): self - UInt8(ascii: "a") + 10
@@ -38,7 +40,7 @@ extension UInt8 {
 
 extension Span<UInt8> {
     /// Whether the bytes in `range` equal `text`.
-    func matches(_ range: Range<Int>, _ text: StaticString) -> Bool {
+    @inlinable package func matches(_ range: Range<Int>, _ text: StaticString) -> Bool {
         guard range.count == text.utf8CodeUnitCount else { return false }
         return text.withUTF8Buffer { letters in
             for offset in 0..<letters.count where self[range.lowerBound + offset] != letters[offset] { return false }
@@ -47,7 +49,7 @@ extension Span<UInt8> {
     }
 
     /// Whether the bytes in `range` equal `text`, ignoring ASCII case. `text` must be lowercase.
-    func matchesIgnoringCase(_ range: Range<Int>, _ text: StaticString) -> Bool {
+    @inlinable package func matchesIgnoringCase(_ range: Range<Int>, _ text: StaticString) -> Bool {
         guard range.count == text.utf8CodeUnitCount else { return false }
         return text.withUTF8Buffer { letters in
             for offset in 0..<letters.count
@@ -57,7 +59,7 @@ extension Span<UInt8> {
     }
 
     /// The range without spaces and tabs at its ends.
-    func trimmed(_ range: Range<Int>) -> Range<Int> {
+    @inlinable package func trimmed(_ range: Range<Int>) -> Range<Int> {
         var start = range.lowerBound
         var end = range.upperBound
         while start < end, self[start].isBlank { start += 1 }
@@ -66,7 +68,7 @@ extension Span<UInt8> {
     }
 
     /// The first position of `byte` in `range`.
-    func firstIndex(of byte: UInt8, in range: Range<Int>) -> Int? {
+    @inlinable package func firstIndex(of byte: UInt8, in range: Range<Int>) -> Int? {
         withUnsafeBufferPointer { bytes in
             let part = UnsafeRawBufferPointer(rebasing: UnsafeRawBufferPointer(bytes)[range])
             return part.baseAddress.flatMap { start in
@@ -76,7 +78,7 @@ extension Span<UInt8> {
     }
 
     /// Parses `range` as a decimal number; nil if it is empty, contains a non-digit, or overflows.
-    func decimal(_ range: Range<Int>) -> UInt64? {
+    @inlinable package func decimal(_ range: Range<Int>) -> UInt64? {
         guard !range.isEmpty else { return nil }
         var value: UInt64 = 0
         for index in range {
@@ -90,12 +92,12 @@ extension Span<UInt8> {
     }
 
     /// Decodes `range` as UTF-8, replacing invalid sequences with U+FFFD.
-    func text(_ range: Range<Int>) -> String {
+    @inlinable package func text(_ range: Range<Int>) -> String {
         withUnsafeBufferPointer { String(decoding: $0[range], as: UTF8.self) }
     }
 
     /// The bytes in `range` with everything except visible ASCII percent-encoded, safe for a response header.
-    func percentEncodedText(_ range: Range<Int>) -> String {
+    package func percentEncodedText(_ range: Range<Int>) -> String {
         var encoded: [UInt8] = []
         encoded.reserveCapacity(range.count)
         for index in range {

@@ -1,19 +1,21 @@
 /// Looks up rarely needed headers by rescanning a parsed head, so that requests that don't need them pay nothing.
-struct HeaderLookup {
+package struct HeaderLookup {
     private let end: Int
     private let start: Int
 
     /// `head` must come from the parser, which has validated its lines.
-    init(_ head: RequestHead) { (start, end) = (max(head.path.upperBound, head.query.upperBound), head.length) }
+    package init(_ head: borrowing RequestHead) {
+        (start, end) = (max(head.path.upperBound, head.query.upperBound), head.length)
+    }
 
     /// The value of the header `name`, which must be lowercase; nil if it is missing or repeated.
-    func value(of name: StaticString, in bytes: Span<UInt8>) -> Range<Int>? {
+    package func value(of name: StaticString, in bytes: Span<UInt8>) -> Range<Int>? {
         let found = values(of: name, in: bytes)
         return found.count == 1 ? found[0] : nil
     }
 
     /// All values of a list header, joined with commas (RFC 9110 §5.3); nil if it is missing.
-    func joined(_ name: StaticString, in bytes: Span<UInt8>) -> String? {
+    package func joined(_ name: StaticString, in bytes: Span<UInt8>) -> String? {
         let found = values(of: name, in: bytes)
         if found.isEmpty { return nil }
         var text = ""

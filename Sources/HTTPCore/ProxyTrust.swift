@@ -1,5 +1,5 @@
 /// How far a connection's remote end is trusted to describe the client. Each level includes the previous ones.
-enum ProxyTrust: Comparable, Hashable, Sendable {
+@usableFromInline package enum ProxyTrust: Comparable, Hashable, Sendable {
     /// Forwarding headers are ignored.
     case none
     /// Listed in `trusted_proxies`: may forward the client's address, scheme and host.

@@ -1,13 +1,15 @@
 internal import Glibc
-internal import NIOCore
+package import NIOCore
 
 /// Queries the kernel's send and receive queues of a connection.
-enum SocketQueues {
+package enum SocketQueues {
     /// Whether the kernel still holds output that the client hasn't acknowledged.
-    static func hasUnacknowledgedOutput(_ channel: any Channel) -> Bool { queuedBytes(TIOCOUTQ, of: channel) > 0 }
+    package static func hasUnacknowledgedOutput(_ channel: any Channel) -> Bool {
+        queuedBytes(TIOCOUTQ, of: channel) > 0
+    }
 
     /// Whether the kernel has received bytes that the event loop hasn't read yet. Closing then resets the connection.
-    static func hasUnreadInput(_ channel: any Channel) -> Bool { queuedBytes(FIONREAD, of: channel) > 0 }
+    package static func hasUnreadInput(_ channel: any Channel) -> Bool { queuedBytes(FIONREAD, of: channel) > 0 }
 
     private static func queuedBytes(_ request: CInt, of channel: any Channel) -> CInt {
         guard channel.isActive else { return 0 }

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import WebServer
+@testable import HTTPCore
 
 @Suite("Bodies of requests")
 struct BodyDecoderTests {

@@ -1,5 +1,6 @@
 import Testing
 
+@testable import HTTPCore
 @testable import WebServer
 
 /// A head with these fields, and its bytes.

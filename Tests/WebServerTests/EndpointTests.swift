@@ -2,6 +2,7 @@ import Synchronization
 import Testing
 import Wire
 
+@testable import HTTPCore
 @testable import WebServer
 
 @Suite("Endpoints below /.bramble/")

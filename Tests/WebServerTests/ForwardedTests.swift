@@ -2,6 +2,7 @@ import Synchronization
 import Testing
 import Wire
 
+@testable import HTTPCore
 @testable import WebServer
 
 /// For whom a proxy asks, and who is believed.

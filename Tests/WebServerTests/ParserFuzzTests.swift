@@ -1,6 +1,7 @@
 import Testing
 import Wire
 
+@testable import HTTPCore
 @testable import WebServer
 
 @Suite("Request parser against garbage")

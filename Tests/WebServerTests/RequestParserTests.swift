@@ -1,5 +1,6 @@
 import Testing
 
+@testable import HTTPCore
 @testable import WebServer
 
 /// What a request means, without the offsets.

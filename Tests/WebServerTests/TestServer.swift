@@ -5,6 +5,7 @@ import Releases
 import Synchronization
 import Wire
 
+@testable import HTTPCore
 @testable import WebServer
 
 /// A server on 127.0.0.1 with a site of its own, for one test.

@@ -4,6 +4,7 @@ import Synchronization
 import Testing
 import Wire
 
+@testable import HTTPCore
 @testable import WebServer
 
 /// What a node does with an upload, for tests: it reads all of it, and answers with the size and the sum of the bytes.

@@ -1,7 +1,8 @@
 import NIOCore
 import Testing
 
-@testable import WebServer
+@testable import HTTPCore
+@testable import ReverseProxy
 
 @Suite("What apps answer")
 struct UpstreamResponseTests {

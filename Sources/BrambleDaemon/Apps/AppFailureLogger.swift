@@ -1,8 +1,8 @@
 internal import LinuxPlatform
 internal import Logging
+internal import ReverseProxy
 internal import Settings
 internal import Synchronization
-internal import WebServer
 internal import Wire
 
 /// Logs why proxied requests failed, at most once a minute for each app and reason.

@@ -1,7 +1,7 @@
 internal import Balancing
 internal import Releases
+internal import ReverseProxy
 internal import Synchronization
-internal import WebServer
 internal import Wire
 
 /// The state of published app programs across the cluster, which `ProgramDeployer` needs for a rolling update.

@@ -4,10 +4,10 @@ internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
 internal import Releases
+internal import ReverseProxy
 internal import ServiceLifecycle
 internal import Settings
 internal import Synchronization
-internal import WebServer
 internal import Wire
 
 /// Runs periodic health checks on this node's app instances, and reports the results to the proxy and the other nodes.

@@ -1,6 +1,6 @@
 internal import Balancing
 internal import NodeCore
-internal import WebServer
+internal import ReverseProxy
 internal import Wire
 
 /// The Prometheus metrics of apps.

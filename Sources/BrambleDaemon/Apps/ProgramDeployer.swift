@@ -4,9 +4,9 @@ internal import LinuxPlatform
 internal import Logging
 internal import Publishing
 internal import Releases
+internal import ReverseProxy
 internal import Settings
 internal import Synchronization
-internal import WebServer
 internal import Wire
 
 /// Deploys the published programs of apps on this node, as a rolling update: all nodes get the same release, one node

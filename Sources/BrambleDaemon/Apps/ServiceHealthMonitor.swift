@@ -1,10 +1,10 @@
 internal import Balancing
 internal import LinuxPlatform
 internal import Logging
+internal import ReverseProxy
 internal import ServiceLifecycle
 internal import Settings
 internal import Synchronization
-internal import WebServer
 internal import Wire
 
 /// Periodically checks which configured TCP services are available on this node, and reports them to the node thread.

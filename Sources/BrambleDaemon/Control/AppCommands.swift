@@ -2,8 +2,8 @@ internal import Balancing
 internal import ControlAPI
 internal import Membership
 internal import NodeCore
+internal import ReverseProxy
 internal import Settings
-internal import WebServer
 internal import Wire
 
 /// The commands that drain or resume one app on one node.

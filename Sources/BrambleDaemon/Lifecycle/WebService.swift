@@ -1,5 +1,6 @@
 internal import LinuxPlatform
 internal import Logging
+internal import ReverseProxy
 internal import ServiceLifecycle
 internal import Settings
 internal import Synchronization

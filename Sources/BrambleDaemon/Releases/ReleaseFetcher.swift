@@ -4,9 +4,9 @@ internal import Logging
 internal import NodeCore
 internal import Publishing
 internal import Releases
+internal import ReverseProxy
 internal import ServiceLifecycle
 internal import Synchronization
-internal import WebServer
 internal import Wire
 
 /// Fetches releases from other nodes, and serves this node's releases to them.

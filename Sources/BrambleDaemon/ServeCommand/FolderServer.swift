@@ -1,4 +1,5 @@
 internal import Certificates
+internal import HTTPCore
 internal import LinuxPlatform
 internal import Logging
 internal import Releases

@@ -1,6 +1,6 @@
 internal import Balancing
+internal import ReverseProxy
 internal import Settings
-internal import WebServer
 internal import Wire
 
 /// Checks for `bramble check`: whether each app responds on this node, and what its backup origins resolve to.

@@ -1,7 +1,7 @@
 internal import Balancing
 internal import LinuxPlatform
+internal import ReverseProxy
 internal import Settings
-internal import WebServer
 internal import Wire
 
 /// Checks which of the TCP services behind the floating address run on this node. A missing one is not a problem.

@@ -1,7 +1,7 @@
-internal import NIOCore
+package import NIOCore
 
 /// The client side of a ``ProxyExchange``: an HTTP/1 connection, or an HTTP/2 connection with a stream per exchange.
-protocol Downstream: AnyObject {
+package protocol Downstream: AnyObject {
     /// Writes the response head.
     func writeResponseHead(_ head: UpstreamResponseHead, of exchange: ProxyExchange)
     /// Writes a part of the response body.

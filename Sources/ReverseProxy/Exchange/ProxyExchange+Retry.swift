@@ -1,5 +1,5 @@
 internal import Balancing
-internal import NIOCore
+package import NIOCore
 
 // Retries and timeouts for unresponsive upstreams.
 extension ProxyExchange {
@@ -49,10 +49,10 @@ extension ProxyExchange {
     }
 
     /// Whether the exchange has had no activity for longer than `time`.
-    func isInactive(for time: TimeAmount, at now: NIODeadline) -> Bool { now - lastActivity > time }
+    package func isInactive(for time: TimeAmount, at now: NIODeadline) -> Bool { now - lastActivity > time }
 
     /// Enforces the queue, buffering, response and idle timeouts.
-    func checkDeadlines(_ now: NIODeadline) {
+    package func checkDeadlines(_ now: NIODeadline) {
         if ticket != nil {
             if let queuedSince, now - queuedSince > TimeAmount(app.route.queueTimeout) { fail(.upstreamsOverloaded) }
             return

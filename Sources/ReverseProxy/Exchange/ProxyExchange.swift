@@ -1,13 +1,14 @@
 internal import Balancing
-internal import NIOCore
+internal import HTTPCore
+package import NIOCore
 internal import Wire
 
 /// One proxied request and its response. It selects an upstream, and retries on another if that one fails.
-final class ProxyExchange: UpstreamConnectionDelegate {
+package final class ProxyExchange: UpstreamConnectionDelegate {
     private(set) var app: ProxiedApp
-    let request: UpstreamRequest
+    package let request: UpstreamRequest
     /// The downstream HTTP/2 stream; 0 for HTTP/1.
-    let streamID: UInt32
+    package let streamID: UInt32
     let registry: AppRegistry
     let pool: UpstreamConnectionPool
     private(set) var downstream: (any Downstream)?
@@ -24,13 +25,17 @@ final class ProxyExchange: UpstreamConnectionDelegate {
     var failedAttempts = 0
     /// Whether the upstream may have received part of the request body.
     private(set) var hasSentBody = false
-    private(set) var isRequestComplete: Bool
-    private(set) var hasResponseStarted = false
-    /// Whether the connection has switched protocols after a 101 response.
-    private(set) var isUpgraded = false
+    /// Private, with getters: each access to a variable that other modules see gets a runtime exclusivity check.
+    private var progress = (isRequestComplete: false, hasResponseStarted: false, isUpgraded: false)
     /// When data was last sent to or received from the upstream.
     private(set) var lastActivity: NIODeadline
     private let arrivalTime: NIODeadline
+
+    package var route: AppRoute { app.route }
+    package var isRequestComplete: Bool { progress.isRequestComplete }
+    package var hasResponseStarted: Bool { progress.hasResponseStarted }
+    /// Whether the connection has switched protocols after a 101 response.
+    package var isUpgraded: Bool { progress.isUpgraded }
 
     /// How long a remote host may take to accept a connection or acknowledge data before another upstream is tried.
     static let failoverTimeout = TimeAmount.milliseconds(200)
@@ -43,11 +48,11 @@ final class ProxyExchange: UpstreamConnectionDelegate {
     ) {
         (self.request, self.app, self.registry, self.pool) = (request, app, registry, pool)
         (self.downstream, self.streamID, arrivalTime, lastActivity) = (downstream, streamID, arrival, arrival)
-        isRequestComplete = request.body == .none
+        progress.isRequestComplete = request.body == .none
     }
 
     /// Selects an upstream and sends the request, or queues the request if all upstreams are busy.
-    func start() {
+    package func start() {
         // Don't overtake requests that are already queued.
         if ticket == nil, app.balancer.maxInFlight < .max, !app.state.queue.isEmpty { return enqueue() }
         switch app.selectUpstream(for: request.affinityKey, excluding: triedUpstreams) {
@@ -143,7 +148,7 @@ final class ProxyExchange: UpstreamConnectionDelegate {
     }
 
     /// Cancels the exchange because the downstream is gone.
-    func cancel() {
+    package func cancel() {
         downstream = nil
         if !isUpgraded { upstream?.meter.add(.abandoned) }
         releaseUpstream(isFailure: false)
@@ -197,23 +202,23 @@ extension ProxyExchange {
 // The request body.
 extension ProxyExchange {
     /// Whether the upstream can accept more of the request body now.
-    var isUpstreamWritable: Bool { connection?.isWritable ?? false }
+    package var isUpstreamWritable: Bool { connection?.isWritable ?? false }
     /// The request body bytes in the upstream connection's write buffer.
-    var unsentBytes: Int { hasSentBody ? connection?.unsentBytes ?? 0 : 0 }
+    package var unsentBytes: Int { hasSentBody ? connection?.unsentBytes ?? 0 : 0 }
     /// Whether the request body is incomplete and the upstream is ready for more.
-    var needsRequestBody: Bool { !isRequestComplete && isUpstreamWritable }
+    package var needsRequestBody: Bool { !isRequestComplete && isUpstreamWritable }
 
-    func sendBody(_ content: ByteBuffer) {
+    package func sendBody(_ content: ByteBuffer) {
         hasSentBody = true
         lastActivity = .now()
         upstream?.meter.add(.bytesReceived, content.readableBytes)
         if isUpgraded { connection?.sendRaw(content) } else { connection?.sendBody(content) }
     }
 
-    func flushRequest() { connection?.flush() }
+    package func flushRequest() { connection?.flush() }
 
-    func endRequest() {
-        isRequestComplete = true
+    package func endRequest() {
+        progress.isRequestComplete = true
         lastActivity = .now()
         connection?.endRequest()
     }
@@ -224,10 +229,10 @@ extension ProxyExchange {
     var isDownstreamWritable: Bool { downstream?.canWriteResponse(of: self) ?? false }
 
     /// Resumes reading from the upstream after downstream backpressure has eased.
-    func resumeReading() { connection?.resumeReading() }
+    package func resumeReading() { connection?.resumeReading() }
 
     func didReceiveHead(_ head: UpstreamResponseHead) {
-        (hasResponseStarted, lastActivity, isUpgraded) = (true, .now(), head.status == 101)
+        (progress.hasResponseStarted, lastActivity, progress.isUpgraded) = (true, .now(), head.status == 101)
         upstream?.meter.recordResponse(head.status, after: lastActivity - arrivalTime)
         downstream?.writeResponseHead(request.isPasswordProtected ? head.withPrivateCaching : head, of: self)
     }

@@ -1,15 +1,18 @@
-internal import NIOCore
+package import HTTPCore
+package import NIOCore
 internal import Wire
 
 /// Builds the `Forwarded`, `X-Forwarded-*` and `X-Real-IP` headers of one connection.
 ///
 /// Most connections use a single host, so the lines are cached, unless a trusted proxy supplies them per request.
-struct ForwardedHeaderCache {
+package struct ForwardedHeaderCache {
     private var cachedHost: [UInt8] = []
     private var cachedLines = ByteBuffer()
 
+    package init() {}
+
     /// The header lines for a request. `port` is the local port that the client connected to.
-    mutating func headerLines(
+    package mutating func headerLines(
         for head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, at port: @autoclosure () -> Int?
     ) -> ByteBuffer {
         let isTrusted = client.cameThroughProxy && client.proxyTrust >= .trusted

@@ -1,3 +1,4 @@
+internal import HTTPCore
 internal import Wire
 
 /// Classifies the request headers that apps expect a proxy to set, and that clients must not be able to spoof.

@@ -1,12 +1,13 @@
 internal import Balancing
+internal import HTTPCore
 internal import NIOCore
-internal import SiteRules
+package import SiteRules
 internal import Wire
 
 /// A client's request, rewritten for the upstream.
 ///
 /// Hop-by-hop headers are removed. This server writes the headers that describe the client, so they can't be forged.
-struct UpstreamRequest {
+package struct UpstreamRequest {
     /// The serialized head, including the empty line that ends it.
     let head: ByteBuffer
     /// The ranges in `head` of the request target (path and query) and of the `Host` value.
@@ -15,7 +16,7 @@ struct UpstreamRequest {
     /// The range of the `Authorization` line if it may hold a password for this node. External servers don't get it.
     private let authorizationRange: Range<Int>
     let body: BodyFraming
-    let isHeadRequest: Bool
+    package let isHeadRequest: Bool
     /// Whether the method is idempotent, so that the request is safe to retry (RFC 9110 §9.2.2).
     let isIdempotent: Bool
     /// The protocol that the client wants to upgrade to, such as `websocket`.
@@ -27,7 +28,7 @@ struct UpstreamRequest {
     /// Whether this node required a password for the request.
     let isPasswordProtected: Bool
     /// The fields from `_headers` for this node's own error page, in case the exchange fails.
-    let errorHeaders: [HeaderChanges.Field]
+    package let errorHeaders: [HeaderChanges.Field]
 
     /// At this hop count, the request is assumed to be in a forwarding loop.
     static let maxHopCount = 3

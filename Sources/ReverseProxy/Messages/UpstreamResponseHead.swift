@@ -1,20 +1,21 @@
-internal import NIOCore
+package import HTTPCore
+public import NIOCore
 internal import SiteRules
 
 /// The head of an upstream's response, without its hop-by-hop headers.
-struct UpstreamResponseHead {
+@usableFromInline package struct UpstreamResponseHead {
     /// The status code: any three-digit number.
-    let status: UInt16
+    package let status: UInt16
     /// The status line and the header lines to send downstream, each ending in CR LF.
-    var lines = ByteBuffer()
-    private let statusLineLength: Int
-    var body = BodyFraming.untilEndOfStream
+    @usableFromInline package var lines = ByteBuffer()
+    @usableFromInline let statusLineLength: Int
+    package var body = BodyFraming.untilEndOfStream
     /// Whether the upstream connection can be reused.
     var keepAlive = true
     /// The idle timeout that the upstream announced in `Keep-Alive`, in seconds.
     var keepAliveTimeout: Int?
     /// The protocol named in the `Upgrade` header.
-    var upgrade: String?
+    package var upgrade: String?
 
     /// `line` is the part of the status line after the version. `length` is the size of the whole head.
     fileprivate init(_ status: UInt16, _ line: Range<Int>, of bytes: Span<UInt8>, length: Int) {
@@ -28,7 +29,7 @@ struct UpstreamResponseHead {
     }
 
     /// The header lines without the status line.
-    var headerLines: ByteBuffer {
+    @inlinable package var headerLines: ByteBuffer {
         var fields = lines
         fields.moveReaderIndex(forwardBy: statusLineLength)
         return fields

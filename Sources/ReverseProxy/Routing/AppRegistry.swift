@@ -1,7 +1,7 @@
 public import Balancing
 public import Exchange
 internal import NIOCore
-internal import Synchronization
+public import Synchronization
 public import Wire
 
 /// The apps behind the reverse proxy and the health of their upstreams. Safe to use from any thread.
@@ -22,7 +22,7 @@ public final class AppRegistry: Sendable {
     private let localNode: NodeID
     private let contents = Mutex(Contents())
     /// The routing table that event loops read. Every change rebuilds it, and its lock is only held briefly.
-    private let currentTable = Mutex(AppRoutingTable())
+    @usableFromInline let currentTable = Mutex(AppRoutingTable())
     private let lockedExchange = Mutex<Exchange?>(nil)
     /// The external servers that site rules proxy to.
     private let externalApps = Mutex<[WebOrigin: ProxiedApp]>([:])
@@ -123,10 +123,10 @@ public final class AppRegistry: Sendable {
     // MARK: For event loops
 
     /// The current routing table.
-    var table: AppRoutingTable { currentTable.withLock { $0 } }
+    @inlinable package var table: AppRoutingTable { currentTable.withLock { $0 } }
 
     /// Represents an external server as an app with no upstreams in the cluster and that server as its only backup.
-    func externalApp(_ origin: WebOrigin) -> ProxiedApp {
+    package func externalApp(_ origin: WebOrigin) -> ProxiedApp {
         externalApps.withLock { externalApps in
             if let known = externalApps[origin] { return known }
             if externalApps.count >= Self.maxExternalApps { externalApps = [:] }

@@ -14,7 +14,7 @@ final class SharedAppState: Sendable {
 }
 
 /// An immutable snapshot of an app and its upstreams.
-final class ProxiedApp: Sendable {
+package final class ProxiedApp: Sendable {
     /// The result of selecting an upstream for a request.
     enum Selection {
         case upstream(Upstream)
@@ -22,7 +22,7 @@ final class ProxiedApp: Sendable {
         case unavailable
     }
 
-    let route: AppRoute
+    package let route: AppRoute
     let balancer: LoadBalancer
     /// The upstreams, in the same order as in `balancer`.
     let upstreams: [Upstream]
@@ -76,6 +76,9 @@ final class ProxiedApp: Sendable {
         return state.retryBudget.withLock { $0.acquire(totalRequests: requests, at: Instant(.now())) }
     }
 
+    /// Counts a request that was denied access to the app.
+    package func countUnauthorized() { state.meter.add(.unauthorized) }
+
     /// Wakes queued requests because an upstream has capacity again.
     func wakeQueuedRequests() {
         // Pairs with the fence in `enqueue`: either we see the new entry, or its request sees the free capacity.
@@ -86,11 +89,11 @@ final class ProxiedApp: Sendable {
 }
 
 /// An immutable snapshot of all apps and their routes. Lookups need no lock.
-final class AppRoutingTable: Sendable {
+@usableFromInline package final class AppRoutingTable: Sendable {
     /// A path prefix that routes to an app.
-    struct Mount: Sendable {
-        let app: ProxiedApp
-        let prefix: PathPrefix
+    package struct Mount: Sendable {
+        package let app: ProxiedApp
+        package let prefix: PathPrefix
     }
 
     /// The apps, longest path first.
@@ -100,6 +103,9 @@ final class AppRoutingTable: Sendable {
     /// The mounts for specific hosts and those for all hosts. Each list has the longest prefix first.
     private let byHost: [String: [Mount]]
     private let anyHost: [Mount]
+    package let isEmpty: Bool
+    /// Whether any app is routed by host.
+    package let hasHostRoutes: Bool
 
     init(_ apps: [ProxiedApp] = [], lostNodes: [NodeID: Instant] = [:]) {
         self.lostNodes = lostNodes
@@ -118,11 +124,8 @@ final class AppRoutingTable: Sendable {
         }
         // The sort is stable, so a route wins a tie.
         self.byHost = byHost.mapValues { $0.sorted { $0.prefix.length > $1.prefix.length } }
+        (isEmpty, hasHostRoutes) = (apps.isEmpty, !byHost.isEmpty)
     }
-
-    var isEmpty: Bool { apps.isEmpty }
-    /// Whether any app is routed by host.
-    var hasHostRoutes: Bool { !byHost.isEmpty }
 
     func app(named name: String) -> ProxiedApp? { apps.first { $0.route.name == name } }
 
@@ -133,7 +136,7 @@ final class AppRoutingTable: Sendable {
     }
 
     /// The most specific match for a decoded path: host-specific mounts come first, then the longest prefix wins.
-    func mount(host: String?, path: Range<Int>, of bytes: Span<UInt8>) -> Mount? {
+    package func mount(host: String?, path: Range<Int>, of bytes: Span<UInt8>) -> Mount? {
         if let hostMounts = host.flatMap({ byHost[$0] }) {
             for mount in hostMounts where mount.prefix.contains(path, of: bytes) { return mount }
         }

@@ -1,11 +1,12 @@
+internal import HTTPCore
 internal import SiteRules
 
 /// The path prefix at which an app is mounted.
-struct PathPrefix: Sendable {
+@usableFromInline package struct PathPrefix: Sendable {
     /// The decoded prefix without a trailing slash. Empty for `/`.
-    private let bytes: [UInt8]
+    @usableFromInline let bytes: [UInt8]
     /// The percent-encoded prefix.
-    let encoded: String
+    package let encoded: String
 
     init(_ path: String) {
         bytes = path == "/" ? [] : Array(path.utf8)
@@ -13,10 +14,10 @@ struct PathPrefix: Sendable {
     }
 
     /// The length in bytes. A longer prefix is more specific.
-    var length: Int { bytes.count }
+    @inlinable package var length: Int { bytes.count }
 
     /// The number of path segments.
-    var depth: Int { bytes.count { $0 == UInt8(ascii: "/") } }
+    package var depth: Int { bytes.count { $0 == UInt8(ascii: "/") } }
 
     /// Whether a decoded path equals the prefix or lies below it.
     func contains(_ range: Range<Int>, of path: Span<UInt8>) -> Bool {
@@ -27,7 +28,7 @@ struct PathPrefix: Sendable {
 
     /// What follows the prefix in a path as the client sent it. The prefix may be percent-encoded there, or have doubled slashes.
     /// The rest is not normalized: `/https://example.org` and `%2F` mean something to apps.
-    func remainder(of range: Range<Int>, in raw: Span<UInt8>) -> Range<Int> {
+    package func remainder(of range: Range<Int>, in raw: Span<UInt8>) -> Range<Int> {
         var (index, matched) = (range.lowerBound, 0)
         while matched < bytes.count, index < range.upperBound {
             var (byte, width) = (raw[index], 1)

@@ -1,5 +1,6 @@
 internal import Balancing
 internal import Exchange
+internal import HTTPCore
 internal import NIOCore
 
 /// An HTTP/1.1 connection to an upstream. It carries one request at a time and can be reused for any client.

@@ -1,14 +1,15 @@
 internal import Balancing
 internal import Exchange
 internal import Glibc
-internal import NIOCore
+package import HTTPCore
+package import NIOCore
 internal import Wire
 
 /// One event loop's connection pool: it opens upstream connections and reuses idle ones.
-final class UpstreamConnectionPool {
+package final class UpstreamConnectionPool {
     let eventLoop: any EventLoop
-    let flushBatch = FlushBatch()
-    private let registry: AppRegistry
+    package let flushBatch = FlushBatch()
+    let registry: AppRegistry
     /// The idle connections by ``Upstream``. The connections retain their upstream, so the keys stay valid.
     private var idle: [ObjectIdentifier: IdleConnections] = [:]
     /// The number of open or opening connections. It is limited because each uses a file descriptor.
@@ -26,7 +27,7 @@ final class UpstreamConnectionPool {
     /// The interval between polls: `urgent` while any response has yet to start, `usual` otherwise.
     private static let pollInterval = (urgent: TimeAmount.milliseconds(50), usual: TimeAmount.seconds(1))
 
-    init(
+    package init(
         to registry: AppRegistry, on eventLoop: any EventLoop, atMost maxConnections: Int,
         knowsTime: @escaping () -> Bool
     ) {
@@ -60,10 +61,10 @@ final class UpstreamConnectionPool {
     }
 
     /// Whether the pool holds no idle connections.
-    var isEmpty: Bool { idle.isEmpty }
+    package var isEmpty: Bool { idle.isEmpty }
 
     /// Closes expired idle connections, and those to a draining upstream, whose node waits until all are closed.
-    func evictIdleConnections(_ now: NIODeadline) {
+    package func evictIdleConnections(_ now: NIODeadline) {
         for (key, list) in idle {
             let isDraining = list.connections.first.map { registry.table.isDraining($0.upstream) } ?? false
             let kept = list.connections.filter { !isDraining && $0.isIdle && now - $0.idleSince < $0.idleTimeout }
@@ -75,7 +76,7 @@ final class UpstreamConnectionPool {
         }
     }
 
-    func closeIdleConnections() {
+    package func closeIdleConnections() {
         let all = idle.values.flatMap(\.connections)
         idle = [:]
         for connection in all { connection.close() }

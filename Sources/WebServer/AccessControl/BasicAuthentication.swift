@@ -1,4 +1,5 @@
 internal import FoundationEssentials
+internal import HTTPCore
 
 /// HTTP Basic authentication (RFC 7617).
 enum BasicAuthentication {

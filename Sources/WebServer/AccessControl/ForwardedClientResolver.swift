@@ -1,3 +1,4 @@
+internal import HTTPCore
 internal import Wire
 
 /// Determines the real client behind a proxy from `Forwarded` (RFC 7239), `X-Forwarded-For` and similar headers.

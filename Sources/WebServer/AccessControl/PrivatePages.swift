@@ -1,3 +1,4 @@
+internal import ReverseProxy
 internal import Synchronization
 internal import Wire
 

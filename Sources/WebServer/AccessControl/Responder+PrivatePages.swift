@@ -1,3 +1,4 @@
+internal import HTTPCore
 internal import NIOCore
 internal import SiteRules
 
@@ -32,7 +33,7 @@ extension Responder {
         let check = PasswordCheck(
             password: Array(userAndPassword[(colon + 1)...]), hash: hash ?? decoy, isUnknownUser: hash == nil,
             clientAddress: clientAddress)
-        let completed = client.completedPasswordCheck.flatMap { $0.check == check ? $0.result : nil }
+        let completed = completedPasswordCheck.flatMap { $0.check == check ? $0.result : nil }
         switch completed ?? privatePages.verifier.cachedResult(check) {
         case .correct: return area.users[name] == nil ? unauthorized : nil
         case .incorrect: return unauthorized

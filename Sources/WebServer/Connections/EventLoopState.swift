@@ -1,4 +1,6 @@
+internal import HTTPCore
 internal import NIOCore
+internal import ReverseProxy
 internal import Wire
 
 /// The settings that connections use, shared by all event loops.

@@ -1,3 +1,4 @@
+internal import HTTPCore
 internal import Releases
 
 extension CompressedVariants.Coding {

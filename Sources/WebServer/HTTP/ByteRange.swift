@@ -1,3 +1,5 @@
+internal import HTTPCore
+
 /// A `Range` header, resolved against a representation of known size (RFC 9110 §14.1.2, §14.2).
 enum ByteRange: Equatable {
     /// The whole representation: the header is invalid or has several ranges.

@@ -1,3 +1,5 @@
+internal import HTTPCore
+
 /// The result of evaluating the preconditions of a GET or HEAD against a strong entity tag (RFC 9110 §13).
 ///
 /// Date preconditions are ignored, because files have no modification time here (§13.1.3, §13.1.4).

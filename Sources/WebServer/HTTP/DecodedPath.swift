@@ -1,3 +1,4 @@
+internal import HTTPCore
 internal import SiteRules
 
 /// A request path, percent-decoded once (RFC 3986 §2.1) and without dot segments (§5.2.4).

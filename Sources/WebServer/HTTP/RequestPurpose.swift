@@ -1,3 +1,5 @@
+internal import HTTPCore
+
 /// Whether a request is a page navigation or a subresource fetch, judged by its `Sec-Fetch-*` and `Accept` headers.
 enum RequestPurpose {
     /// A browser will display the response as a page.

@@ -1,4 +1,5 @@
 internal import NIOCore
+internal import ReverseProxy
 internal import SiteRules
 
 /// The status codes that this server sends (RFC 9110 §15).

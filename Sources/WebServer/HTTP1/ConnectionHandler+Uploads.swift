@@ -1,3 +1,4 @@
+internal import HTTPCore
 internal import NIOCore
 
 /// Uploads: streams the request body into a pipe.

@@ -1,4 +1,6 @@
+internal import HTTPCore
 internal import NIOCore
+internal import ReverseProxy
 
 /// Serves one HTTP/1 connection: parses requests from raw bytes and writes responses, without a separate codec.
 ///
@@ -168,11 +170,10 @@ extension ConnectionHandler {
                 hasPartialRequest = false
                 // If one request came through a proxy, the whole connection belongs to that proxy.
                 if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
-                var requester = loop.settings.clientResolver.resolve(
+                let requester = loop.settings.clientResolver.resolve(
                     head, in: bytes.readableBytesUInt8Span, over: client)
-                requester.completedPasswordCheck = completedPasswordCheck
-                completedPasswordCheck = nil
-                let decision = loop.responder.respond(to: head, in: bytes.readableBytesUInt8Span, for: requester)
+                let decision = loop.responder.respond(
+                    to: head, in: bytes.readableBytesUInt8Span, for: requester, after: completedPasswordCheck.take())
                 if case .verifyPassword(let check) = decision {
                     verifyPassword(check, context)
                     return false

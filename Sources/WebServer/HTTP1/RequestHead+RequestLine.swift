@@ -1,3 +1,5 @@
+internal import HTTPCore
+
 extension RequestHead {
     /// Parses `method SP target SP version` (RFC 9112 §3), allowing only single spaces.
     mutating func parseRequestLine(_ line: Range<Int>, of bytes: Span<UInt8>) -> RequestRejection? {

@@ -1,3 +1,5 @@
+internal import HTTPCore
+
 /// Parses request headers line by line, and finally checks that they are consistent (RFC 9112 §5, §6).
 struct RequestHeaderParser {
     var head = RequestHead()
@@ -100,20 +102,3 @@ struct RequestHeaderParser {
 }
 
 extension RequestRejection: Error {}
-
-/// Iterates over a comma-separated header value, trimming whitespace and skipping empty elements (RFC 9110 §5.6.1).
-struct HeaderListIterator {
-    private var remaining: Range<Int>
-
-    init(_ value: Range<Int>) { remaining = value }
-
-    mutating func next(in bytes: Span<UInt8>) -> Range<Int>? {
-        while !remaining.isEmpty {
-            let end = bytes.firstIndex(of: UInt8(ascii: ","), in: remaining) ?? remaining.upperBound
-            let element = bytes.trimmed(remaining.lowerBound..<end)
-            remaining = min(end + 1, remaining.upperBound)..<remaining.upperBound
-            if !element.isEmpty { return element }
-        }
-        return nil
-    }
-}

@@ -3,6 +3,8 @@
 // and writes precomputed response heads served about 1.6 times as many requests per second for small files. That
 // handler needs a parser that works outside the pipeline.
 
+internal import HTTPCore
+
 /// The size limits for a request head.
 struct RequestLimits: Sendable {
     /// The maximum length of the request line in bytes; exceeding it results in 414.

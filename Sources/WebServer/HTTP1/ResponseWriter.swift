@@ -1,4 +1,5 @@
 internal import Glibc
+internal import HTTPCore
 internal import NIOCore
 
 /// Writes HTTP/1 responses to a channel, coalescing small ones into one buffer to save system calls.

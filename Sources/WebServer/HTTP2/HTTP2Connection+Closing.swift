@@ -1,4 +1,6 @@
+internal import HTTPCore
 internal import NIOCore
+internal import ReverseProxy
 
 /// Timeouts and closing.
 extension HTTP2Connection {

@@ -1,3 +1,4 @@
+internal import HTTPCore
 internal import NIOCore
 
 /// Request bodies and uploads.

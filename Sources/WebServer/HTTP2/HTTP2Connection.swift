@@ -1,4 +1,6 @@
+internal import HTTPCore
 internal import NIOCore
+internal import ReverseProxy
 
 /// The channel handler of an HTTP/2 connection. It responds to the requests that its ``HTTP2Session`` decodes.
 final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
@@ -247,10 +249,10 @@ extension HTTP2Connection {
             if case .length(let length) = head.body { session.setContentLength(length, on: request.stream) }
             if !request.endStream, head.body == .none { head.body = .untilEndOfStream }
             if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
-            var effectiveClient = loop.settings.clientResolver.resolve(
+            let effectiveClient = loop.settings.clientResolver.resolve(
                 head, in: text.readableBytesUInt8Span, over: client)
-            effectiveClient.completedPasswordCheck = checked
-            let outcome = loop.responder.respond(to: head, in: text.readableBytesUInt8Span, for: effectiveClient)
+            let outcome = loop.responder.respond(
+                to: head, in: text.readableBytesUInt8Span, for: effectiveClient, after: checked)
             let entry = loop.makeAccessLogEntry(
                 for: head, in: text.readableBytesUInt8Span, of: effectiveClient, isHTTP2: true)
             switch outcome {

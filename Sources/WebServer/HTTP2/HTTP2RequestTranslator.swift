@@ -1,3 +1,4 @@
+internal import HTTPCore
 internal import NIOCore
 
 /// Translates HTTP/2 request headers to an HTTP/1.1 head, so that one parser interprets both protocols.

@@ -1,4 +1,6 @@
+internal import HTTPCore
 internal import NIOCore
+internal import ReverseProxy
 
 /// The downstream state of a proxied HTTP/1 request. A class, because it is accessed often and too large to copy.
 final class HTTP1ProxiedRequest {
@@ -43,11 +45,9 @@ extension ConnectionHandler: Downstream {
     ) {
         let forwardedLines = forwardedHeaderCache.headerLines(
             for: head, in: bytes.readableBytesUInt8Span, of: client, at: context.channel.localAddress?.port)
-        let request = UpstreamRequest(
-            head, in: bytes.readableBytesUInt8Span, of: client, forwardedHeaders: forwardedLines, for: proxyTarget)
-        let exchange = ProxyExchange(
-            request, for: proxyTarget.app, of: loop.settings.apps, over: loop.upstreamPool, to: self,
-            arrival: log.arrival)
+        let exchange = proxyTarget.makeExchange(
+            head, in: bytes.readableBytesUInt8Span, of: client, forwardedHeaders: forwardedLines,
+            over: loop.upstreamPool, to: self, arrival: log.arrival)
         proxiedRequest = HTTP1ProxiedRequest(exchange, head, log)
         waitingSince = .now()
         exchange.start()

@@ -1,4 +1,6 @@
+internal import HTTPCore
 internal import NIOCore
+internal import ReverseProxy
 
 /// The downstream state of a proxied HTTP/2 stream.
 struct HTTP2ProxiedStream {
@@ -26,12 +28,9 @@ extension HTTP2Connection: Downstream {
     ) {
         let forwardedLines = forwardedHeaderCache.headerLines(
             for: head, in: text.readableBytesUInt8Span, of: client, at: context?.channel.localAddress?.port)
-        let upstreamRequest = UpstreamRequest(
-            head, in: text.readableBytesUInt8Span, of: client, forwardedHeaders: forwardedLines, for: proxyTarget)
-        let exchange = ProxyExchange(
-            upstreamRequest, for: proxyTarget.app, of: loop.settings.apps, over: loop.upstreamPool, to: self,
-            streamID: request.stream,
-            arrival: log.arrival)
+        let exchange = proxyTarget.makeExchange(
+            head, in: text.readableBytesUInt8Span, of: client, forwardedHeaders: forwardedLines,
+            over: loop.upstreamPool, to: self, streamID: request.stream, arrival: log.arrival)
         self.proxiedStreams[request.stream] = HTTP2ProxiedStream(
             exchange: exchange, log: log, isRequestComplete: request.endStream)
         if head.expectsContinue {

@@ -1,22 +1,8 @@
-internal import Balancing
+internal import HTTPCore
 internal import NIOCore
+internal import ReverseProxy
 internal import SiteRules
 internal import Wire
-
-/// The routing result for a request that is to be proxied: the app, and how to rewrite the request.
-struct ProxyTarget {
-    let app: ProxiedApp
-    /// The request target to send instead of the client's.
-    var rewrittenTarget: String?
-    /// The prefix to remove from the path.
-    var strippedPrefix: PathPrefix?
-    /// Whether this node required a password for the request.
-    var isPasswordProtected = false
-    /// Whether the request may carry a password for this node, which must not reach external servers.
-    var hidesPassword = false
-    /// The fields from `_headers` for this node's own error page, in case the exchange fails. Empty for apps.
-    var errorHeaders: [HeaderChanges.Field] = []
-}
 
 /// Routing of requests to apps and external servers.
 extension Responder {
@@ -78,7 +64,7 @@ extension Responder {
         for path in interpretations {
             guard let area = privatePages.area(of: path) else { continue }
             if let refusal = accessDeniedResponse(area, head, in: bytes, for: client) {
-                if refusal.pendingPasswordCheck == nil { app.state.meter.add(.unauthorized) }
+                if refusal.pendingPasswordCheck == nil { app.countUnauthorized() }
                 return refusal.pendingPasswordCheck.map { .verifyPassword($0) } ?? .response(refusal)
             }
             (proxyTarget.isPasswordProtected, proxyTarget.hidesPassword) = (true, true)
@@ -164,7 +150,7 @@ extension Responder {
 
     /// The error page for a failed proxied request.
     func respond(to failure: ProxyFailure, of exchange: ProxyExchange) -> Response {
-        let app = exchange.app.route
+        let app = exchange.route
         // Don't reveal to clients which server a rule proxies to.
         let name = app.isExternal ? "The server that answers here" : "The app \(app.name)"
         let (status, text): (ResponseStatus, String) =

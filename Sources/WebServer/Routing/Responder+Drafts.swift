@@ -1,18 +1,6 @@
+internal import HTTPCore
+internal import ReverseProxy
 internal import Synchronization
-
-/// The cookie that records which draft a browser has opened.
-enum DraftCookie {
-    static let name = "bramble-draft"
-
-    /// The `Cookie` value without the draft cookie, whose secret key must not leave this node; nil if the cookie is
-    /// absent.
-    static func removed(from value: Range<Int>, of bytes: Span<UInt8>) -> [UInt8]? {
-        guard bytes.text(value).contains(name) else { return nil }
-        let cookies = bytes.withUnsafeBufferPointer { Array($0[value]) }.split(separator: UInt8(ascii: ";"))
-        let others = cookies.filter { !$0.drop(while: \.isBlank).starts(with: (name + "=").utf8) }
-        return Array(others.joined(separator: ";".utf8))
-    }
-}
 
 /// Draft previews: after opening a draft's URL, a browser gets the draft instead of the site, selected by a cookie.
 extension Responder {

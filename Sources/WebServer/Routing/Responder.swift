@@ -1,6 +1,8 @@
+internal import HTTPCore
 internal import Logging
 internal import NIOCore
 internal import Releases
+internal import ReverseProxy
 internal import SiteRules
 internal import Synchronization
 
@@ -10,6 +12,8 @@ struct Responder: Sendable {
     let endpoints: StatusEndpoints
     /// While serving a draft for a virtual host, the options of that host's site.
     private(set) var draftOptions: SiteOptions?
+    /// While responding to a suspended request, the result of verifying its password.
+    private(set) var completedPasswordCheck: CompletedPasswordCheck?
     var httpsRedirector = HTTPSRedirector(nil)
     var privatePages = PrivatePages()
     /// Nil if only precompressed variants are served.
@@ -28,14 +32,21 @@ struct Responder: Sendable {
         case response(Response)
         /// Stream the request body to this consumer.
         case upload(@Sendable (UploadBody) -> Void)
-        /// Verify the password, then call the responder again with the result in `ClientInfo.completedPasswordCheck`.
+        /// Verify the password, then call the responder again with the result.
         case verifyPassword(PasswordCheck)
         /// Proxy the request to an app.
         case proxy(ProxyTarget)
     }
 
     /// Decides how to handle the request whose head is at the start of `bytes`.
-    func respond(to head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo) -> Decision {
+    func respond(
+        to head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo, after check: CompletedPasswordCheck? = nil
+    ) -> Decision {
+        if let check {
+            var responder = self
+            responder.completedPasswordCheck = check
+            return responder.respond(to: head, in: bytes, for: client)
+        }
         if let decision = routeToApp(head, in: bytes, for: client) { return decision }
         if head.method == .postOrPut, let upload = UploadRequest(head, in: bytes, from: client) {
             switch endpoints.node.decideUpload(upload) {

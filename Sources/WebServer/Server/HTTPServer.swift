@@ -1,6 +1,7 @@
 public import Logging
 internal import NIOCore
 internal import NIOPosix
+public import ReverseProxy
 public import ServiceLifecycle
 internal import Synchronization
 public import Wire

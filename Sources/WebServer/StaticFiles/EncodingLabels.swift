@@ -1,3 +1,5 @@
+internal import HTTPCore
+
 /// Maps character encoding labels to their canonical names, as browsers do (Encoding Standard §4.2).
 enum EncodingLabels {
     /// The canonical encoding for a label declared in a document; nil if browsers don't know the label.

@@ -1,3 +1,5 @@
+internal import HTTPCore
+
 /// Finds the encoding that an HTML page declares in `<meta charset>` or `<meta http-equiv=content-type>`.
 ///
 /// Implements "prescan a byte stream to determine its encoding" from the HTML standard, so it agrees with browsers: it

@@ -1,4 +1,5 @@
 internal import Glibc
+internal import HTTPCore
 public import Wire
 
 /// One request and its outcome, for the access log.

@@ -1,3 +1,4 @@
+public import HTTPCore
 public import Wire
 
 /// The callbacks through which the web server queries its node to serve `/.bramble/`.

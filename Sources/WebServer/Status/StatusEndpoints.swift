@@ -1,3 +1,4 @@
+internal import HTTPCore
 internal import NIOCore
 
 /// Serves the endpoints under `/.bramble/` for load balancers, monitoring and operators.

@@ -1,4 +1,5 @@
 internal import Glibc
+internal import HTTPCore
 internal import NIOCore
 internal import NIOPosix
 

@@ -1,3 +1,4 @@
+public import HTTPCore
 internal import NIOCore
 
 extension UploadRequest {

@@ -1,3 +1,5 @@
+public import HTTPCore
+
 /// The metadata of an upload, from its request head. The node decides on it before any of the body is read.
 public struct UploadRequest: Hashable, Sendable {
     /// The decoded path, which starts with ``basePath``.

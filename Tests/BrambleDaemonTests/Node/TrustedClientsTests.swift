@@ -1,6 +1,6 @@
+import HTTPCore
 import LinuxPlatform
 import Testing
-import WebServer
 import Wire
 
 @testable import BrambleDaemon

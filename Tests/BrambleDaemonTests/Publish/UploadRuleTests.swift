@@ -1,4 +1,5 @@
 import Archives
+import HTTPCore
 import Releases
 import Testing
 import WebServer

@@ -2,6 +2,8 @@ import Balancing
 import NIOCore
 import Wire
 
+@testable import HTTPCore
+@testable import ReverseProxy
 @testable import WebServer
 
 /// What stands between a visitor and an app: both must read the same in what is passed on.
@@ -26,7 +28,8 @@ extension FuzzTarget {
             let app = ProxiedApp(
                 route, LoadBalancer(localNode: NodeID(high: 1, low: 0), policy: .nearest), [], backups: [],
                 SharedAppState())
-            let errand = ProxyTarget(app: app, strippedPrefix: strips ? PathPrefix("/app") : nil)
+            var errand = ProxyTarget(app: app)
+            if strips { errand.strippedPrefix = PathPrefix("/app") }
             let request = UpstreamRequest(
                 head, in: bytes.span, of: visitor, forwardedHeaders: introduction, for: errand)
             var second = RequestParser(

@@ -1,5 +1,6 @@
 import NIOCore
 
+@testable import HTTPCore
 @testable import WebServer
 
 extension FuzzTarget {

@@ -4,6 +4,8 @@ import NIOEmbedded
 import NIOHTTP1
 import Wire
 
+@testable import HTTPCore
+@testable import ReverseProxy
 @testable import WebServer
 
 /// The proxy between two parsers: its own, and llhttp, which Node.js uses. They must agree on where each message ends.

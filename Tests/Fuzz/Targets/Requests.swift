@@ -1,3 +1,4 @@
+@testable import HTTPCore
 @testable import WebServer
 
 extension FuzzTarget {

@@ -1,5 +1,5 @@
 @testable import Archives
-@testable import WebServer
+@testable import HTTPCore
 
 extension FuzzTarget {
     /// The first byte says how the bytes arrive, and whether the body has a length; what is found must not depend on the first.

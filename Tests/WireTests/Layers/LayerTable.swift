@@ -18,10 +18,10 @@ struct Layer: Sendable {
             name: "OperatorTools",
             others: ["Crypto", "FoundationEssentials", "Glibc", "Subprocess", "Synchronization", "SystemPackage"]),
         Layer(
-            name: "ControlAPI", butNot: ["WebServer", "Exchange"],
+            name: "ControlAPI", butNot: ["WebServer", "ReverseProxy", "HTTPCore", "Exchange"],
             others: ["Crypto", "FoundationEssentials", "Glibc", "SystemPackage"]),
         Layer(
-            name: "Settings", butNot: ["WebServer", "Exchange", "Archives"],
+            name: "Settings", butNot: ["WebServer", "ReverseProxy", "HTTPCore", "Exchange", "Archives"],
             others: ["FoundationEssentials", "Glibc", "SystemPackage", "TOMLKit"]),
         Layer(
             name: "WebServer", butNot: ["LinuxPlatform"],
@@ -29,6 +29,10 @@ struct Layer: Sendable {
                 "CCrypt", "Crypto", "FoundationEssentials", "Glibc", "Logging", "NIOCore", "NIOPosix",
                 "NIOSSL", "NIOTLS", "ServiceLifecycle", "Synchronization",
             ]),
+        Layer(
+            name: "ReverseProxy", butNot: ["LinuxPlatform", "Releases"],
+            others: ["Glibc", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "Synchronization"]),
+        Layer(name: "HTTPCore", butNot: ["Exchange", "LinuxPlatform", "Releases"], others: ["Glibc", "NIOCore"]),
         Layer(
             name: "Certificates",
             butNot: [

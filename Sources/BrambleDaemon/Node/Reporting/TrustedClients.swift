@@ -1,6 +1,6 @@
+internal import HTTPCore
 internal import LinuxPlatform
 internal import Settings
-internal import WebServer
 internal import Wire
 
 /// The access policy for the node's status pages. By default, only clients on the local network are trusted.

@@ -1,5 +1,6 @@
 internal import Archives
 internal import ControlAPI
+internal import HTTPCore
 internal import LinuxPlatform
 internal import Releases
 internal import WebServer

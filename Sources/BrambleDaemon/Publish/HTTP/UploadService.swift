@@ -1,6 +1,7 @@
 internal import ClusterState
 internal import ControlAPI
 internal import Glibc
+internal import HTTPCore
 internal import LinuxPlatform
 internal import Logging
 internal import NodeCore
