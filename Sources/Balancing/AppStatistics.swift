@@ -84,7 +84,9 @@ public struct AppStatistics: Sendable {
         for reading in readings {
             var window = previous[reading.key] ?? (.recent, .hour)
             var traffic = UpstreamTraffic(reading.key)
-            (traffic.inFlight, traffic.peak) = (UInt16(clamping: reading.inFlight), UInt16(clamping: reading.peak))
+            (traffic.inFlight, traffic.peakInFlight) = (
+                UInt16(clamping: reading.inFlight), UInt16(clamping: reading.peak)
+            )
             traffic.recent = window.recent.advance(to: reading.metrics, at: now)
             traffic.lastHour = window.hour.advance(to: reading.metrics, at: now)
             windows[reading.key] = window
@@ -101,10 +103,12 @@ public struct AppStatistics: Sendable {
     /// Drops expired peer reports, and returns the parts of the others that are still valid.
     private mutating func validPeerTraffic(at now: Instant) -> [UpstreamTraffic] {
         peerTraffic.removeExpired(at: now)
-        return peerTraffic.all.map { traffic, at in
+        return peerTraffic.all.map { traffic, receivedAt in
             var traffic = traffic
-            if at.advanced(by: Self.reportLifetime.inFlight) <= now { (traffic.inFlight, traffic.peak) = (0, 0) }
-            if at.advanced(by: Self.reportLifetime.recent) <= now { traffic.recent = UpstreamMetrics() }
+            if receivedAt.advanced(by: Self.reportLifetime.inFlight) <= now {
+                (traffic.inFlight, traffic.peakInFlight) = (0, 0)
+            }
+            if receivedAt.advanced(by: Self.reportLifetime.recent) <= now { traffic.recent = UpstreamMetrics() }
             return traffic
         }
     }
@@ -119,8 +123,8 @@ public struct AppStatistics: Sendable {
         var isDown: [UpstreamKey: Bool] = [:]
         for reading in readings {
             isDown[reading.key] = reading.isDown
-            let whole = UpstreamKey.appTotal(reading.key.app)
-            if reading.key != .queue(of: whole.app) { isDown[whole] = reading.isDown && isDown[whole] != false }
+            let appKey = UpstreamKey.appTotal(reading.key.app)
+            if reading.key != .queue(of: appKey.app) { isDown[appKey] = reading.isDown && isDown[appKey] != false }
         }
         (histories, totals) = (histories.filter { isDown[$0.key] != nil }, [:])
         for (key, isDown) in isDown {
@@ -137,13 +141,13 @@ extension AppStatistics.Total {
         guard includesInFlight else { return }
         inFlight += Int(traffic.inFlight)
         // The nodes' peaks need not have been simultaneous, so they are not summed.
-        peakInFlight = max(peakInFlight, inFlight, Int(traffic.peak))
+        peakInFlight = max(peakInFlight, inFlight, Int(traffic.peakInFlight))
     }
 }
 
 /// Tracks peaks and outages, which can't be summed from the nodes' reports.
 private struct PeakAndOutageHistory: Sendable {
-    private var peaks: [(minute: Int64, underWay: Int, rate: Double)] = []
+    private var peaks: [(minute: Int64, inFlight: Int, rate: Double)] = []
     private var last: (isDown: Bool, at: Instant)?
     private var outages = UpstreamMetrics()
     private var recent = SlidingWindow.recent
@@ -157,11 +161,11 @@ private struct PeakAndOutageHistory: Sendable {
         if isDown, last?.isDown != true { outages[.outages] += 1 }
         last = (isDown, now)
         let minute = now.nanoseconds / 60_000_000_000
-        let peak = peaks.last?.minute == minute ? peaks.removeLast() : (minute: minute, underWay: 0, rate: 0)
-        peaks.append((minute, max(peak.underWay, total.peakInFlight), max(peak.rate, total.rate)))
+        let peak = peaks.last?.minute == minute ? peaks.removeLast() : (minute: minute, inFlight: 0, rate: 0)
+        peaks.append((minute, max(peak.inFlight, total.peakInFlight), max(peak.rate, total.rate)))
         peaks.removeAll { $0.minute < minute - 60 }
         var total = total
-        (total.peakInFlight, total.peakRate) = (peaks.map(\.underWay).max() ?? 0, peaks.map(\.rate).max() ?? 0)
+        (total.peakInFlight, total.peakRate) = (peaks.map(\.inFlight).max() ?? 0, peaks.map(\.rate).max() ?? 0)
         total.recent = total.recent + recent.advance(to: outages, at: now)
         total.lastHour = total.lastHour + hour.advance(to: outages, at: now)
         return total

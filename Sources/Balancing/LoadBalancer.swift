@@ -135,13 +135,13 @@ public struct LoadBalancer: Sendable {
             }
             return chosen.flatMap { inFlight($0) < maxInFlight ? .upstream($0) : nil } ?? .allBusy
         }
-        let free = candidates.filter { inFlight($0) < maxInFlight }
-        if free.isEmpty { return .allBusy }
-        guard policy == .nearest else { return Self.selectRoundRobin(free, rotation) }
-        let loads = free.map { max(upstreams[$0].load, inFlight($0)) }
+        let belowLimit = candidates.filter { inFlight($0) < maxInFlight }
+        if belowLimit.isEmpty { return .allBusy }
+        guard policy == .nearest else { return Self.selectRoundRobin(belowLimit, rotation) }
+        let loads = belowLimit.map { max(upstreams[$0].load, inFlight($0)) }
         // Ties are broken round-robin.
         let minLoad = loads.min()
-        return Self.selectRoundRobin(zip(free, loads).filter { $0.1 == minLoad }.map(\.0), rotation)
+        return Self.selectRoundRobin(zip(belowLimit, loads).filter { $0.1 == minLoad }.map(\.0), rotation)
     }
 
     private func isEligible(_ index: Int, _ tried: [NodeID]) -> Bool {

@@ -24,7 +24,7 @@ public struct SharePlan: Hashable, Sendable {
         /// The member's services, identified by their ports at the floating addresses.
         public let services: [UInt16]
         /// Whether the member's daemon is gone. Its services may still be running, and no other node has them.
-        public var isLost = false
+        public var isDaemonDown = false
 
         /// Creates a member with the given weight.
         public init(node: NodeID, weight: UInt8, address: ShareAddress, services: [UInt16] = []) {
@@ -85,9 +85,9 @@ public struct SharePlan: Hashable, Sendable {
         for (index, member) in members.enumerated() {
             // Each unit of weight is one more chance at the best score.
             for chance in 0..<UInt64(weights[index]) {
-                let seed = Self.mix(member.node.high ^ Self.mix(member.node.low &+ chance))
+                let seed = Self.splitMix64(member.node.high ^ Self.splitMix64(member.node.low &+ chance))
                 for slot in best.indices {
-                    let score = Self.mix(seed &+ UInt64(slot) &* 0x9E37_79B9_7F4A_7C15)
+                    let score = Self.splitMix64(seed &+ UInt64(slot) &* 0x9E37_79B9_7F4A_7C15)
                     if score > best[slot].score { best[slot] = (score, index) }
                 }
             }
@@ -96,7 +96,7 @@ public struct SharePlan: Hashable, Sendable {
     }
 
     /// The indices of the members that may have web connections.
-    public var ring: [Int] { members.indices.filter { !members[$0].isLost } }
+    public var ring: [Int] { members.indices.filter { !members[$0].isDaemonDown } }
 
     /// Each member's fraction of new connections, in member order. The fractions sum to 1.
     public func shares() -> [Double] {
@@ -106,7 +106,7 @@ public struct SharePlan: Hashable, Sendable {
     }
 
     /// The last step of SplitMix64 (Steele, Lea and Flood, 2014).
-    private static func mix(_ value: UInt64) -> UInt64 {
+    private static func splitMix64(_ value: UInt64) -> UInt64 {
         var value = (value ^ value >> 30) &* 0xBF58_476D_1CE4_E5B9
         value = (value ^ value >> 27) &* 0x94D0_49BB_1331_11EB
         return value ^ value >> 31
@@ -142,10 +142,10 @@ extension SharePlan {
     /// The member to forward a packet to; nil if it is delivered locally. The kernel rules built from this plan do the
     /// same.
     public func nextHop(_ packet: inout Packet, owners: [Int], socketState: SocketState) -> Member? {
-        guard let own = localIndex else { return nil }
+        guard let localIndex else { return nil }
         if packet.ttl > Self.ownerTTL {
             packet.ttl = Self.ownerTTL
-            if owners[packet.slot] != own { return members[owners[packet.slot]] }
+            if owners[packet.slot] != localIndex { return members[owners[packet.slot]] }
         }
         switch socketState {
         case .established: return nil
@@ -153,7 +153,7 @@ extension SharePlan {
         case .listening, .closed: break
         }
         let ring = ring
-        guard packet.ttl > finalTTL, ring.count > 1, let position = ring.firstIndex(of: own) else { return nil }
+        guard packet.ttl > finalTTL, ring.count > 1, let position = ring.firstIndex(of: localIndex) else { return nil }
         packet.ttl -= 1
         return members[ring[(position + 1) % ring.count]]
     }

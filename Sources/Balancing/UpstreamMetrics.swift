@@ -51,19 +51,19 @@ public struct UpstreamMetrics: Hashable, Sendable {
     public init() {}
 
     /// The value of one counter.
-    public subscript(count: Counter) -> UInt64 {
-        get { counts[count.rawValue] }
-        set { counts[count.rawValue] = newValue }
+    public subscript(counter: Counter) -> UInt64 {
+        get { counts[counter.rawValue] }
+        set { counts[counter.rawValue] = newValue }
     }
 
     /// The sum of two sets of metrics.
-    public static func + (one: UpstreamMetrics, other: UpstreamMetrics) -> UpstreamMetrics {
-        one.combined(with: other, &+)
+    public static func + (left: UpstreamMetrics, right: UpstreamMetrics) -> UpstreamMetrics {
+        left.combined(with: right, &+)
     }
 
     /// The increase since `earlier`; zero for counters that have been reset.
-    public static func - (now: UpstreamMetrics, earlier: UpstreamMetrics) -> UpstreamMetrics {
-        now.combined(with: earlier) { $0 - min($0, $1) }
+    public static func - (current: UpstreamMetrics, earlier: UpstreamMetrics) -> UpstreamMetrics {
+        current.combined(with: earlier) { $0 - min($0, $1) }
     }
 
     private func combined(with other: UpstreamMetrics, _ operation: (UInt64, UInt64) -> UInt64) -> UpstreamMetrics {

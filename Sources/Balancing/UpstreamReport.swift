@@ -20,7 +20,7 @@ public enum UpstreamProblem: Error, Hashable, Sendable {
     case other
 
     /// A human-readable description, for an upstream that listens on `port`.
-    public func text(at port: UInt16) -> String {
+    public func message(port: UInt16) -> String {
         switch self {
         case .connectionRefused: "nothing listens on port \(port)"
         case .timedOut: "it doesn't answer in time"
@@ -33,9 +33,9 @@ public enum UpstreamProblem: Error, Hashable, Sendable {
         }
     }
 
-    /// Like ``text(at:)``, for an `[[app]]`. Adds advice for 400, the usual response to an unknown `Host`.
-    public func appText(at port: UInt16) -> String {
-        text(at: port) + (self == .badStatus(400) ? " (if it allows only certain hosts, set check_host)" : "")
+    /// Like ``message(port:)``, for an `[[app]]`. Adds advice for 400, the usual response to an unknown `Host`.
+    public func appMessage(port: UInt16) -> String {
+        message(port: port) + (self == .badStatus(400) ? " (if it allows only certain hosts, set check_host)" : "")
     }
 
     /// The wire encoding: a problem code, and the HTTP status or 0.
@@ -52,12 +52,12 @@ public enum UpstreamProblem: Error, Hashable, Sendable {
     }
 
     /// Decodes the wire encoding; nil for code 0, which means healthy.
-    init?(wireCode: UInt8, number: UInt16) {
+    init?(wireCode: UInt8, status: UInt16) {
         switch wireCode {
         case 0: return nil
         case 1: self = .connectionRefused
         case 2: self = .timedOut
-        case 3: self = .badStatus(number)
+        case 3: self = .badStatus(status)
         case 4: self = .connectionBroken
         case 5: self = .unknownHost
         case 6: self = .untrustedCertificate
@@ -93,10 +93,10 @@ public struct UpstreamReport: Hashable, Sendable {
         var writer = ByteWriter(capacity: 512)
         writer.writeInteger(UInt8(reports.count))
         for report in reports {
-            let (code, number) = report.problem?.wireCode ?? (0, 0)
+            let (code, status) = report.problem?.wireCode ?? (0, 0)
             writer.writeString(report.app)
             writer.writeInteger(code)
-            writer.writeInteger(number)
+            writer.writeInteger(status)
             writer.writeInteger(UInt8(report.isDraining ? 1 : 0))
             writer.writeInteger(report.load)
         }
@@ -109,12 +109,12 @@ public struct UpstreamReport: Hashable, Sendable {
         var reports: [UpstreamReport] = []
         for _ in 0..<(try reader.readInteger(UInt8.self)) {
             let app = try reader.readString()
-            let (code, number) = (try reader.readInteger(UInt8.self), try reader.readInteger(UInt16.self))
+            let (code, status) = (try reader.readInteger(UInt8.self), try reader.readInteger(UInt16.self))
             let isDraining = try reader.readInteger(UInt8.self) != 0
             guard app.utf8.count <= maxAppNameLength else { throw .badValue }
             reports.append(
                 UpstreamReport(
-                    app: app, problem: UpstreamProblem(wireCode: code, number: number), isDraining: isDraining,
+                    app: app, problem: UpstreamProblem(wireCode: code, status: status), isDraining: isDraining,
                     load: try reader.readInteger()))
         }
         return reports

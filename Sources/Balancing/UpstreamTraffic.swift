@@ -29,7 +29,7 @@ public struct UpstreamTraffic: Hashable, Sendable {
     /// The number of in-flight requests.
     public var inFlight: UInt16 = 0
     /// The most in-flight requests in the last second.
-    public var peak: UInt16 = 0
+    public var peakInFlight: UInt16 = 0
     /// The metrics of the last ten seconds (``SlidingWindow/recent``).
     public var recent = UpstreamMetrics()
     /// The metrics of the last hour.
@@ -57,9 +57,9 @@ public struct UpstreamTraffic: Hashable, Sendable {
         writer.writeString(key.app)
         writer.writeNodeID(key.node)
         writer.writeInteger(inFlight)
-        writer.writeInteger(peak)
+        writer.writeInteger(peakInFlight)
         for list in [recent.counts, recent.latencies.counts, lastHour.counts, lastHour.latencies.counts] {
-            writer.counts(list)
+            writer.writeCounts(list)
         }
         return writer.bytes
     }
@@ -71,11 +71,11 @@ public struct UpstreamTraffic: Hashable, Sendable {
         for _ in 0..<(try reader.readInteger(UInt8.self)) {
             var entry = UpstreamTraffic(UpstreamKey(app: try reader.readString(), node: try reader.readNodeID()))
             guard entry.key.app.utf8.count <= UpstreamReport.maxAppNameLength else { throw .badValue }
-            (entry.inFlight, entry.peak) = (try reader.readInteger(), try reader.readInteger())
-            try reader.counts(into: &entry.recent.counts)
-            try reader.counts(into: &entry.recent.latencies.counts)
-            try reader.counts(into: &entry.lastHour.counts)
-            try reader.counts(into: &entry.lastHour.latencies.counts)
+            (entry.inFlight, entry.peakInFlight) = (try reader.readInteger(), try reader.readInteger())
+            try reader.readCounts(into: &entry.recent.counts)
+            try reader.readCounts(into: &entry.recent.latencies.counts)
+            try reader.readCounts(into: &entry.lastHour.counts)
+            try reader.readCounts(into: &entry.lastHour.latencies.counts)
             traffic.append(entry)
         }
         return traffic
@@ -84,7 +84,7 @@ public struct UpstreamTraffic: Hashable, Sendable {
 
 extension ByteWriter {
     /// Writes the number of counters, then each as a length byte and that many big-endian bytes. Most values are small.
-    fileprivate mutating func counts(_ counts: [UInt64]) {
+    fileprivate mutating func writeCounts(_ counts: [UInt64]) {
         writeInteger(UInt8(counts.count))
         for count in counts {
             let length = 8 - count.leadingZeroBitCount / 8
@@ -98,7 +98,7 @@ extension ByteWriter {
 
 extension ByteReader {
     /// Reads a list of counters, ignoring extra ones from a newer version.
-    fileprivate mutating func counts(into counts: inout [UInt64]) throws(DecodeError) {
+    fileprivate mutating func readCounts(into counts: inout [UInt64]) throws(DecodeError) {
         for index in 0..<Int(try readInteger(UInt8.self)) {
             let length = Int(try readInteger(UInt8.self))
             guard length <= 8 else { throw .badValue }

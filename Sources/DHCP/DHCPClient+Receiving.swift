@@ -67,7 +67,7 @@ extension DHCPClient {
             self.lease = lease
             preferredAddress = lease.address
             rejectionCount = 0
-            enterBound(until: lease.renewAt)
+            enterBound(renewAt: lease.renewAt)
             return [.bound(lease)]
         } catch {
             // A newly requested address is unusable, so back off. A lease that is being renewed stays valid until it
@@ -81,10 +81,10 @@ extension DHCPClient {
     }
 
     private mutating func handleNak(_ message: DHCPMessage, at now: Instant) -> [Action] {
-        let serverMessage = Self.printable(message.options.errorMessage ?? [])
+        let serverMessage = Self.sanitized(message.options.errorMessage ?? [])
         let isRebooting = state == .rebooting
         rejectionCount += 1
-        let actions = lease == nil ? reportNak(serverMessage) : [dropLease(.revoked(serverMessage))]
+        let actions = lease == nil ? actionsReportingNak(serverMessage) : [dropLease(.revoked(serverMessage))]
         preferredAddress = nil
         // Retry at once after the first NAK: a server that has forgotten the client will offer another address.
         if isRebooting || rejectionCount == 1 { return actions + discover(at: now) }
@@ -93,7 +93,7 @@ extension DHCPClient {
     }
 
     /// The actions that report a NAK while there is no lease. One offer lost to a faster client is not worth reporting.
-    private func reportNak(_ serverMessage: String) -> [Action] {
+    private func actionsReportingNak(_ serverMessage: String) -> [Action] {
         if state == .rebooting { return preferredAddress.map { [.rebootRejected($0, serverMessage)] } ?? [] }
         guard rejectionCount > 1, let offer else { return [] }
         return [.unusable(.withdrawn(offer.address))]
@@ -104,7 +104,7 @@ extension DHCPClient {
     private var nakBackoff: Duration { .seconds(4 << min(max(0, rejectionCount - 1), 4)) }
 
     /// Sanitizes a server's message for logging: printable ASCII only, at most 100 bytes.
-    private static func printable(_ bytes: [UInt8]) -> String {
+    private static func sanitized(_ bytes: [UInt8]) -> String {
         String(decoding: bytes.prefix(100).filter { (0x20...0x7E).contains($0) }, as: UTF8.self)
     }
 }

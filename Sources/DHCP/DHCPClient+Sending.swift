@@ -22,7 +22,7 @@ extension DHCPClient {
             var message = makeRequest(.request, at: now)
             message.options.requestedAddress = preferredAddress
             outgoing = message
-        case .renewing, .rebinding, .idle, .bound, .pausing:
+        case .renewing, .rebinding, .idle, .bound, .backingOff:
             var message = makeRequest(.request, at: now)
             message.clientAddress = lease?.address ?? 0
             // The address is configured on the client, so the reply can be unicast.
@@ -93,7 +93,7 @@ extension DHCPClient {
         case .bound: return startTransaction(.renewing, at: now)
         case .renewing where (lease?.rebindAt ?? now) <= now: return enter(.rebinding, at: now)
         case .renewing, .rebinding: return [transmit(at: now)]
-        case .pausing: return discover(at: now)
+        case .backingOff: return discover(at: now)
         case .requesting where transmissionCount >= 3: return recordTimeout() + discover(at: now)
         case .rebooting where transmissionCount >= 2: return recordTimeout() + discover(at: now)
         case .requesting: return [transmit(at: now)]

@@ -6,12 +6,12 @@ public import Wire
 /// |---|---|
 /// | idle | `start`: DISCOVER → selecting, or REQUEST for a remembered address → rebooting; `resume` → bound |
 /// | selecting | first usable OFFER: REQUEST → requesting; timeout: retransmit with backoff, indefinitely |
-/// | requesting | ACK → bound; NAK → selecting, through pausing from the second on; third timeout → selecting |
+/// | requesting | ACK → bound; NAK → selecting, via backingOff from the second on; third timeout → selecting |
 /// | rebooting | ACK → bound; NAK or second timeout → selecting |
 /// | bound | T1: unicast REQUEST → renewing |
 /// | renewing | ACK → bound; NAK: lease lost, then as in requesting; T2: broadcast REQUEST → rebinding |
 /// | rebinding | ACK → bound; NAK: lease lost, then as in requesting; expiry: lease lost → selecting |
-/// | pausing | end of the backoff → selecting |
+/// | backingOff | end of the backoff → selecting |
 public struct DHCPClient: Sendable {
     /// How the client identifies itself to servers.
     public struct Identity: Hashable, Sendable {
@@ -115,9 +115,10 @@ public struct DHCPClient: Sendable {
         }
     }
 
-    /// The client states of RFC 2131 §4.4, plus `pausing`: the backoff before the next DHCPDISCOVER.
+    /// The client states of RFC 2131 §4.4, plus `backingOff`: the delay before the next DHCPDISCOVER.
     public enum State: String, Hashable, Sendable {
-        case idle, selecting, requesting, rebooting, bound, renewing, rebinding, pausing
+        case idle, selecting, requesting, rebooting, bound, renewing, rebinding
+        case backingOff = "pausing"
     }
 
     /// How the client identifies itself to servers.
@@ -164,7 +165,7 @@ public struct DHCPClient: Sendable {
     /// Whether the client is waiting for a server's reply.
     public var isAwaitingReply: Bool {
         switch state {
-        case .idle, .bound, .pausing: false
+        case .idle, .bound, .backingOff: false
         case .selecting, .requesting, .rebooting, .renewing, .rebinding: true
         }
     }
@@ -183,7 +184,7 @@ public struct DHCPClient: Sendable {
     public mutating func resume(_ lease: DHCPLease, at now: Instant) {
         self.lease = lease
         preferredAddress = lease.address
-        enterBound(until: lease.renewAt)
+        enterBound(renewAt: lease.renewAt)
     }
 
     /// Sends a DHCPDECLINE because another host uses the address, and starts over after ten seconds (RFC 2131 §3.1).
@@ -219,16 +220,16 @@ public struct DHCPClient: Sendable {
         return startTransaction(.selecting, at: now)
     }
 
-    /// Enters the bound state, with no timer before `instant`.
-    mutating func enterBound(until instant: Instant) {
+    /// Enters the bound state, and sets the timer to T1.
+    mutating func enterBound(renewAt: Instant) {
         state = .bound
-        timerDeadline = instant
+        timerDeadline = renewAt
         offer = nil
         unansweredCount = 0
     }
 
     mutating func backOff(for duration: Duration, at now: Instant) {
-        state = .pausing
+        state = .backingOff
         timerDeadline = now.advanced(by: duration)
     }
 

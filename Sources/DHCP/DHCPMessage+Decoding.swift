@@ -12,7 +12,7 @@ extension DHCPMessage {
             try reader.readInteger(UInt8.self) == 6
         else { throw .badValue }
         _ = try reader.readInteger(UInt8.self)
-        let transaction = try reader.readInteger(UInt32.self)
+        let transactionID = try reader.readInteger(UInt32.self)
         let seconds = try reader.readInteger(UInt16.self)
         let flags = try reader.readInteger(UInt16.self)
         let clientAddress = try reader.readInteger(UInt32.self)
@@ -22,20 +22,21 @@ extension DHCPMessage {
         let serverName = try reader.readBytes(64)
         let file = try reader.readBytes(128)
         guard try reader.readInteger(UInt32.self) == Self.magicCookie else { throw .badValue }
-        var raw = RawOptions()
-        try raw.read(reader.readRemainingBytes())
-        let overload = raw.values[OptionCode.overload]?.first ?? 0
-        if overload & 1 != 0 { try raw.read(file) }
-        if overload & 2 != 0 { try raw.read(serverName) }
-        guard let messageType = try raw.integer(OptionCode.messageType, UInt8.self).flatMap(MessageType.init) else {
+        var rawOptions = RawOptions()
+        try rawOptions.read(reader.readRemainingBytes())
+        let overload = rawOptions.values[OptionCode.overload]?.first ?? 0
+        if overload & 1 != 0 { try rawOptions.read(file) }
+        if overload & 2 != 0 { try rawOptions.read(serverName) }
+        guard let messageType = try rawOptions.integer(OptionCode.messageType, UInt8.self).flatMap(MessageType.init)
+        else {
             throw .badValue
         }
-        self.init(operation, messageType, transactionID: transaction, hardwareAddress: clientMAC)
+        self.init(operation, messageType, transactionID: transactionID, hardwareAddress: clientMAC)
         self.seconds = seconds
         wantsBroadcast = flags & 0x8000 != 0
         self.clientAddress = clientAddress
         self.yourAddress = yourAddress
-        options = try raw.options
+        options = try rawOptions.options
     }
 }
 

@@ -4,12 +4,12 @@ extension SWIM {
     /// When `deadlineReached` must be called next. May be in the past.
     public var nextDeadline: Instant {
         // A leaving node only keeps gossiping its departure.
-        guard !isLeaving else { return gossipQueue.isEmpty ? .distantFuture : nextGossip }
-        var earliest = min(nextSync, mtuProbeDeadline)
+        guard !isLeaving else { return gossipQueue.isEmpty ? .distantFuture : nextGossipAt }
+        var earliest = min(nextSyncAt, mtuProbeDeadline)
         // With no targets and a health score of 0, no probe round is scheduled; the first new member starts one at
         // once.
-        if probeList.count > 0 || healthMultiplier.score > 0 { earliest = min(earliest, nextProbe) }
-        if !gossipQueue.isEmpty { earliest = min(earliest, nextGossip) }
+        if probeList.count > 0 || healthMultiplier.score > 0 { earliest = min(earliest, nextProbeAt) }
+        if !gossipQueue.isEmpty { earliest = min(earliest, nextGossipAt) }
         for probe in probes { earliest = min(earliest, probe.nextDeadline) }
         for relay in relays { earliest = min(earliest, relay.nextDeadline) }
         for deadline in [suspicionDeadline, helloSchedule.nextDeadline, knownPeerCache.deadline] {
@@ -32,7 +32,7 @@ extension SWIM {
             sendDueHellos(at: now, into: &actions)
         }
         gossip(at: now, into: &actions)
-        if let store = knownPeerCache.deadline, store <= now { storePeers(at: now, into: &actions) }
+        if let storeAt = knownPeerCache.deadline, storeAt <= now { storePeers(at: now, into: &actions) }
         return actions
     }
 
@@ -43,12 +43,12 @@ extension SWIM {
         // Time before the last input is not a stall, even if a deadline was overdue: the process was running then.
         let expected = max(nextDeadline, lastInputAt)
         lastInputAt = max(lastInputAt, now)
-        let late = expected.duration(to: now)
-        guard !isLeaving, late > configuration.probeInterval + configuration.probeInterval else { return }
+        let stallDuration = expected.duration(to: now)
+        guard !isLeaving, stallDuration > configuration.probeInterval + configuration.probeInterval else { return }
         healthMultiplier.increment()
         for var peer in peerTable.peers {
             guard let start = peer.suspicion?.start else { continue }
-            peer.suspicion?.start = start.advanced(by: late)
+            peer.suspicion?.start = start.advanced(by: stallDuration)
             peerTable.set(peer)
         }
         // The MTU probe's ack may have been delayed by the stall too.
@@ -57,7 +57,7 @@ extension SWIM {
         probes = []
         relays = []
         for target in targets { probe(target, at: now, into: &actions) }
-        nextProbe = now.advanced(by: healthMultiplier.scale(configuration.probeInterval))
+        nextProbeAt = now.advanced(by: healthMultiplier.scale(configuration.probeInterval))
     }
 }
 

@@ -24,7 +24,7 @@ extension SWIM {
             }
             actions.append(.ignored(reason))
         case .message(let message):
-            handle(message, from: Origin(sender: sender, source: source), at: now, into: &actions)
+            handleMessage(message, from: Origin(sender: sender, source: source), at: now, into: &actions)
         }
         return actions
     }
@@ -73,7 +73,7 @@ extension SWIM {
         return record.session == sender && record.state.isPresent
     }
 
-    private mutating func handle(
+    private mutating func handleMessage(
         _ message: Message, from origin: Origin, at now: Instant, into actions: inout [Action]
     ) {
         let wasPresent = isPresent(origin.sender)
@@ -97,11 +97,11 @@ extension SWIM {
                 leadingRecords: isSuspected || isLeaving ? [localRecord] : [], into: &actions)
         case .ack(let sequence): handleAck(sequence, by: origin, with: message.records, at: now, into: &actions)
         case .nack(let sequence): handleNack(sequence, by: origin.sender.node, into: &actions)
-        case .pingRequest(let sequence, let target, let patience):
+        case .pingRequest(let sequence, let target, let timeoutMilliseconds):
             let request = RelayedProbe.Request(
                 requester: origin.sender.node, source: origin.source, sequence: sequence,
-                timeout: .milliseconds(patience))
-            handlePingRequest(request, to: target, at: now, into: &actions)
+                timeout: .milliseconds(timeoutMilliseconds))
+            handlePingRequest(request, target: target, at: now, into: &actions)
         case .sync(wantsReply: true):
             sync(with: origin.sender.node, at: origin.source, wantsReply: false, into: &actions)
         case .mtuProbe(let sequence):

@@ -46,14 +46,14 @@ public struct SWIM: Sendable {
     var probes: [Probe] = []
     var relays: [RelayedProbe] = []
     var lastSequence: UInt32 = 0
-    var nextProbe: Instant
+    var nextProbeAt: Instant
     var pathMonitor = PathMonitor()
     var mtuProbe: MTUProbe?
-    var nextMTUProbe: Instant
+    var nextMTUProbeAt: Instant
 
     var gossipQueue = GossipQueue()
-    var nextGossip: Instant
-    var nextSync: Instant
+    var nextGossipAt: Instant
+    var nextSyncAt: Instant
     var syncRateLimiter = SyncRateLimiter()
 
     var lastInputAt: Instant
@@ -82,10 +82,10 @@ public struct SWIM: Sendable {
         knownPeerCache = KnownPeerCache(known, except: session.node, limit: configuration.maxMembers)
         let offset = Duration.nanoseconds(
             Int64.random(in: 0...configuration.probeInterval.wholeNanoseconds, using: &self.random))
-        nextProbe = now.advanced(by: offset)
-        nextGossip = now
-        nextSync = now.advanced(by: configuration.syncInterval)
-        nextMTUProbe = now.advanced(by: configuration.mtuProbeInterval)
+        nextProbeAt = now.advanced(by: offset)
+        nextGossipAt = now
+        nextSyncAt = now.advanced(by: configuration.syncInterval)
+        nextMTUProbeAt = now.advanced(by: configuration.mtuProbeInterval)
         lastInputAt = now
         restoreTombstones(known, at: now)
         startDiscovery(seeds: seeds, at: now)

@@ -5,16 +5,16 @@ public struct Credentials: Hashable, Sendable {
 
     /// Whether `pair` is an accepted `name:password`. The comparison runs in constant time.
     public func accepts(_ pair: [UInt8]) -> Bool {
-        var isKnown = false
-        for known in pairs where !known.isEmpty {
-            if Self.constantTimeEquals(Array(known.utf8), pair) { isKnown = true }
+        var isAccepted = false
+        for expected in pairs where !expected.isEmpty {
+            if Self.constantTimeEquals(Array(expected.utf8), pair) { isAccepted = true }
         }
-        return isKnown
+        return isAccepted
     }
 
-    private static func constantTimeEquals(_ known: [UInt8], _ given: [UInt8]) -> Bool {
-        var difference = known.count ^ given.count
-        for index in given.indices { difference |= Int(given[index] ^ known[index % known.count]) }
+    private static func constantTimeEquals(_ expected: [UInt8], _ actual: [UInt8]) -> Bool {
+        var difference = expected.count ^ actual.count
+        for index in actual.indices { difference |= Int(actual[index] ^ expected[index % expected.count]) }
         return difference == 0
     }
 }

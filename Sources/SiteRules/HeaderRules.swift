@@ -102,8 +102,8 @@ public struct HeaderRules: Sendable {
             guard let found = result else { return nil }
             captures = found
         }
-        if let plain = block.path.literalText {
-            let isSame = RulePath.withoutTrailingSlash(plain.utf8) == RulePath.withoutTrailingSlash(path)
+        if let literalPath = block.path.literalText {
+            let isSame = RulePath.withoutTrailingSlash(literalPath.utf8) == RulePath.withoutTrailingSlash(path)
             return isSame ? captures : nil
         }
         return block.path.match(path).map { captures.merging($0) { $1 } }

@@ -28,8 +28,8 @@ struct RedirectParser {
             throw ParseError(
                 "There is an invisible character (\(character)) in the line. Delete the line and type it again.")
         }
-        let all = line.text.split { $0 == " " || $0 == "\t" }
-        var fields = all.prefix { $0.first != "#" }
+        let allFields = line.text.split { $0 == " " || $0 == "\t" }
+        var fields = allFields.prefix { $0.first != "#" }
         guard let source = fields.popFirst() else { throw ParseError("There is no path.") }
         if let questionMark = source.firstIndex(of: "?") {
             let parameters = source[source.index(after: questionMark)...].replacing("&", with: " ")
@@ -68,7 +68,7 @@ struct RedirectParser {
         for parameter in parameters { if case .placeholder(let name) = parameter.value { names.insert(name) } }
         rule.target = parseTarget(targetField, names: names)
         if RedirectRule.rewriteStatuses.contains(rule.status), rule.target.origin != nil {
-            guard let address = AbsoluteURL(targetField), address.host == sourceOrigin?.host else {
+            guard let url = AbsoluteURL(targetField), url.host == sourceOrigin?.host else {
                 return try makeProxyRule(targetField, rule)
             }
             rule.target.origin = nil
@@ -84,7 +84,7 @@ struct RedirectParser {
                 "A page for \(rule.status) must be one of this site. To send visitors to another one, use 302 instead of \(rule.status)."
             )
         }
-        guard let address = AbsoluteURL(targetField), let origin = WebOrigin(address.origin),
+        guard let url = AbsoluteURL(targetField), let origin = WebOrigin(url.origin),
             rule.target.origin?.isLiteral == true
         else {
             throw ParseError(

@@ -49,13 +49,13 @@ struct RedirectRule: Hashable, Sendable {
             else { return nil }
         }
         if !languages.isEmpty {
-            guard let wanted = request.preferredLanguage,
-                languages.contains(where: { wanted == $0 || wanted.hasPrefix($0 + "-") })
+            guard let preferred = request.preferredLanguage,
+                languages.contains(where: { preferred == $0 || preferred.hasPrefix($0 + "-") })
             else { return nil }
         }
         guard var captures = matchPath(path) else { return nil }
         guard !parameters.isEmpty else { return captures }
-        let query = Query(request.query)
+        let query = QueryParameters(request.query)
         for parameter in parameters {
             guard let value = query[parameter.name] else { return nil }
             switch parameter.value {
@@ -77,13 +77,13 @@ struct RedirectRule: Hashable, Sendable {
         guard let query = request.query, !query.isEmpty else { return nil }
         guard !parameters.isEmpty else { return query }
         let used = Set(parameters.map(\.name))
-        let rest = query.split(separator: "&").filter { !used.contains(Query.name(of: $0)) }
+        let rest = query.split(separator: "&").filter { !used.contains(QueryParameters.name(of: $0)) }
         return rest.isEmpty ? nil : rest.joined(separator: "&")
     }
 }
 
 /// The parameters of a query, not decoded.
-private struct Query {
+private struct QueryParameters {
     private let parameters: [Substring]
 
     init(_ text: String?) { parameters = text?.split(separator: "&") ?? [] }

@@ -189,9 +189,9 @@ public struct RedirectRules: Sendable {
         var isSameOrigin = true
         if let originTemplate = target.origin {
             let origin = originTemplate.render(captures)
-            guard let address = AbsoluteURL(origin), address.remainder.isEmpty else { return nil }
+            guard let url = AbsoluteURL(origin), url.remainder.isEmpty else { return nil }
             location = origin + location
-            isSameOrigin = address.host == request.host && address.isSecure == request.isSecure
+            isSameOrigin = url.host == request.host && url.isSecure == request.isSecure
         }
         let canonical = RulePath.canonical(path.utf8)
         if isSameOrigin, (canonical == request.path && query ?? "" == request.query ?? "") || isLoop(canonical) {

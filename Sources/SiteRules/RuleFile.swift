@@ -41,8 +41,8 @@ struct RuleFile {
                 return
             }
             addLine(rest[..<end], number)
-            let isWindows = rest[end...].starts(with: "\r\n".utf8)
-            rest = rest[end...].dropFirst(isWindows ? 2 : 1)
+            let isCRLF = rest[end...].starts(with: "\r\n".utf8)
+            rest = rest[end...].dropFirst(isCRLF ? 2 : 1)
         }
     }
 

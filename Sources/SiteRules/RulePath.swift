@@ -81,8 +81,8 @@ public enum RulePath {
 
     /// Converts a query value to a single canonical path segment.
     static func segment(fromQueryValue value: Substring) -> String {
-        let spaces = value.utf8.map { $0 == UInt8(ascii: "+") ? UInt8(ascii: " ") : $0 }
-        let pieces = spaces.split(separator: slash, omittingEmptySubsequences: false).map { canonicalSegment($0) }
+        let withSpaces = value.utf8.map { $0 == UInt8(ascii: "+") ? UInt8(ascii: " ") : $0 }
+        let pieces = withSpaces.split(separator: slash, omittingEmptySubsequences: false).map { canonicalSegment($0) }
         return String(decoding: Array(pieces.joined(separator: "%2F".utf8)), as: UTF8.self)
     }
 

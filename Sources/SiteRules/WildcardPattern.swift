@@ -26,17 +26,17 @@ struct WildcardPattern<Element: Hashable & Sendable>: Hashable, Sendable {
     /// Returns the captured values if `path` matches. A placeholder never matches across `separator`.
     func match(_ path: [Element], separator: Element) -> [String: ArraySlice<Element>]? {
         var captures: [String: ArraySlice<Element>] = [:]
-        let blocks = parts.split(separator: .wildcard, omittingEmptySubsequences: false)
-        guard let first = blocks.first, var end = match(first, in: path, from: 0, separator, &captures) else {
+        let runs = parts.split(separator: .wildcard, omittingEmptySubsequences: false)
+        guard let first = runs.first, var end = match(first, in: path, from: 0, separator, &captures) else {
             return nil
         }
-        if blocks.count == 1 { return end == path.count ? captures : nil }
-        for (index, block) in blocks.enumerated().dropFirst() {
-            let isLast = index == blocks.count - 1
+        if runs.count == 1 { return end == path.count ? captures : nil }
+        for (index, run) in runs.enumerated().dropFirst() {
+            let isLast = index == runs.count - 1
             // The earliest match is good enough for a middle block; the last block must match up to the end.
-            var (start, found) = (isLast && block.isEmpty ? path.count : end, Int?.none)
+            var (start, found) = (isLast && run.isEmpty ? path.count : end, Int?.none)
             while start <= path.count {
-                found = match(block, in: path, from: start, separator, &captures)
+                found = match(run, in: path, from: start, separator, &captures)
                 if let found, !isLast || found == path.count { break }
                 found = nil
                 start += 1
@@ -50,11 +50,11 @@ struct WildcardPattern<Element: Hashable & Sendable>: Hashable, Sendable {
 
     /// Matches a run of parts without wildcards at `start`, and returns the end position.
     private func match(
-        _ block: ArraySlice<Part>, in path: [Element], from start: Int, _ separator: Element,
+        _ run: ArraySlice<Part>, in path: [Element], from start: Int, _ separator: Element,
         _ captures: inout [String: ArraySlice<Element>]
     ) -> Int? {
         var position = start
-        for (index, part) in zip(block.indices, block) {
+        for (index, part) in zip(run.indices, run) {
             switch part {
             case .literal(let text):
                 guard path[position...].starts(with: text) else { return nil }
@@ -62,7 +62,7 @@ struct WildcardPattern<Element: Hashable & Sendable>: Hashable, Sendable {
             case .placeholder(let name):
                 var end = position
                 while end < path.count, path[end] != separator {
-                    if end > position, index + 1 < block.endIndex, case .literal(let next) = block[index + 1],
+                    if end > position, index + 1 < run.endIndex, case .literal(let next) = run[index + 1],
                         path[end...].starts(with: next)
                     {
                         break

@@ -55,14 +55,14 @@ public struct Advertisement: Hashable, Sendable {
     }
 
     /// Encodes the message, without an IP header.
-    public func encoded(checksum form: ChecksumMode) -> [UInt8] {
-        let blank = encoded(checksum: 0)
-        guard case .packet(let source, let destination, let coverage) = form else { return blank }
+    public func encoded(checksum mode: ChecksumMode) -> [UInt8] {
+        let withoutChecksum = encoded(checksum: 0)
+        guard case .packet(let source, let destination, let coverage) = mode else { return withoutChecksum }
         let includesPseudoHeader = coverage == .pseudoHeader || !source.isIPv4
         let pseudoHeader =
             includesPseudoHeader
-            ? Checksum.pseudoHeader(source: source, destination: destination, length: blank.count) : []
-        return encoded(checksum: Checksum.compute(blank, pseudoHeader: pseudoHeader))
+            ? Checksum.pseudoHeader(source: source, destination: destination, length: withoutChecksum.count) : []
+        return encoded(checksum: Checksum.compute(withoutChecksum, pseudoHeader: pseudoHeader))
     }
 
     private func encoded(checksum: UInt16) -> [UInt8] {

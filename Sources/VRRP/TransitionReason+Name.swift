@@ -8,7 +8,7 @@ extension TransitionReason {
         case .activeSilent: "active_silent"
         case .activeHung: "active_hung"
         case .activeResigned: "active_resigned"
-        case .activeEnded: "active_ended"
+        case .activeExited: "active_ended"
         case .tookOver: "took_over"
         case .handedOver: "handed_over"
         case .higherPriority: "higher_priority"

@@ -25,7 +25,7 @@ public enum TransitionReason: Hashable, Sendable, CustomStringConvertible {
     /// The Active node resigned, and no Backup with a shorter skew took over first.
     case activeResigned
     /// The Active node's process has exited.
-    case activeEnded
+    case activeExited
     /// The Active node handed over to this node.
     case tookOver
     /// This node handed over to another.
@@ -60,7 +60,7 @@ public enum TransitionReason: Hashable, Sendable, CustomStringConvertible {
         case .activeSilent: "nothing was heard from the leader"
         case .activeHung: "nothing was heard from the leader, whose machine still answers"
         case .activeResigned: "the leader resigned"
-        case .activeEnded: "the leader's process has ended"
+        case .activeExited: "the leader's process has ended"
         case .tookOver: "the leader handed over to this node"
         case .handedOver: "this node handed over to another"
         case .higherPriority(let priority): "another leader has priority \(priority), which is higher"

@@ -17,7 +17,7 @@ extension VirtualRouter {
         /// When the Active_Down timer expires.
         private(set) var activeDownDeadline: Instant
         /// The Active node and the time of its latest advertisement; nil if unknown.
-        private(set) var lastHeard: (node: TieBreaker, at: Instant)?
+        private(set) var lastAdvertisement: (node: TieBreaker, at: Instant)?
         private var probeState = ProbeState.none
         /// How much Active_Down_Interval is shortened because probing is possible: one interval, or zero.
         private var timeoutReduction = Duration.zero
@@ -34,7 +34,7 @@ extension VirtualRouter {
 
         init(
             waitingFrom now: Instant, interval: UInt16, priority: UInt8, rank: Int, resigned: Bool = false,
-            lastHeard node: TieBreaker? = nil, canProbe: Bool = false
+            activeNode node: TieBreaker? = nil, canProbe: Bool = false
         ) {
             let timers = Timers(interval: interval, priority: priority, rank: rank)
             if canProbe, !resigned, node != nil {
@@ -44,7 +44,7 @@ extension VirtualRouter {
                 by: resigned ? timers.skewTime : timers.activeDownInterval - timeoutReduction)
             self.interval = interval
             departure = resigned ? .resigned : .none
-            lastHeard = node.map { ($0, now) }
+            lastAdvertisement = node.map { ($0, now) }
         }
 
         /// When the next liveness probe is due; nil if probing is finished or pointless.
@@ -52,13 +52,14 @@ extension VirtualRouter {
         /// Probing starts one interval before the deadline and repeats four times per interval, because probes get lost
         /// too.
         var nextProbeAt: Instant? {
-            guard departure == .none, let lastHeard else { return nil }
+            guard departure == .none, let lastAdvertisement else { return nil }
             let interval = Timers.duration(of: interval)
             switch probeState {
             // A high priority gives a short skew, so also wait 1.5 intervals: an advertisement may just be late.
             case .none:
                 return max(
-                    activeDownDeadline.advanced(by: .zero - interval), lastHeard.at.advanced(by: interval * 3 / 2))
+                    activeDownDeadline.advanced(by: .zero - interval),
+                    lastAdvertisement.at.advanced(by: interval * 3 / 2))
             case .sent(let last):
                 let next = last.advanced(by: interval / 4)
                 return next < activeDownDeadline ? next : nil
@@ -78,7 +79,7 @@ extension VirtualRouter {
 
         /// Stops tracking the Active node, because the advertisements now come from a node that is being preempted.
         mutating func forgetActive() {
-            lastHeard = nil
+            lastAdvertisement = nil
             disableProbing()
         }
 
@@ -94,8 +95,8 @@ extension VirtualRouter {
         /// How late an advertisement from `node` is. Nil if the previous one came from another node, or if a local
         /// stall may be the cause.
         func advertisementDelay(of node: TieBreaker, at now: Instant) -> Duration? {
-            guard let lastHeard, lastHeard.node == node, lateTimerCount == 0 else { return nil }
-            return lastHeard.at.duration(to: now) - Timers.duration(of: interval)
+            guard let lastAdvertisement, lastAdvertisement.node == node, lateTimerCount == 0 else { return nil }
+            return lastAdvertisement.at.duration(to: now) - Timers.duration(of: interval)
         }
 
         /// Extends the deadline after an answered probe: the machine is up, and its process may only be delayed.
@@ -110,12 +111,12 @@ extension VirtualRouter {
             switch departure {
             case .none: probeState == .answered ? .activeHung : .activeSilent
             case .resigned: .activeResigned
-            case .exited: .activeEnded
+            case .exited: .activeExited
             }
         }
 
-        mutating func changeSkew(from before: Timers, to after: Timers) {
-            activeDownDeadline = activeDownDeadline.advanced(by: after.skewTime - before.skewTime)
+        mutating func changeSkew(from previous: Timers, to current: Timers) {
+            activeDownDeadline = activeDownDeadline.advanced(by: current.skewTime - previous.skewTime)
         }
 
         /// Shortens the wait to a delay that depends only on `rank`.

@@ -37,11 +37,11 @@ extension VirtualRouter {
         return current.filter { !reportedMismatches.contains($0) }.map { .mismatchDetected($0) }
     }
 
-    mutating func handle(
+    mutating func handleAdvertisement(
         _ advertisement: Advertisement, from sender: TieBreaker, as backup: Backup, at now: Instant
     ) -> [Action] {
         let resigned = advertisement.priority == Advertisement.resignationPriority
-        if resigned, let active = backup.lastHeard?.node, active != sender { return [.ignored(.notActive)] }
+        if resigned, let active = backup.lastAdvertisement?.node, active != sender { return [.ignored(.notActive)] }
         if configuration.preempt, now >= preemptionStartsAt, advertisement.priority < priority, !resigned {
             var backup = backup
             backup.forgetActive()
@@ -49,28 +49,30 @@ extension VirtualRouter {
             return [.ignored(.lowerPriority)]
         }
         let interval = resigned ? backup.interval : advertisement.interval
-        if let lastHeard = backup.lastHeard, lastHeard.node != sender { jitter = JitterEstimator() }
-        if let late = backup.advertisementDelay(of: sender, at: now) {
-            jitter.record(late, base: configuration.gracePeriod)
+        if let lastAdvertisement = backup.lastAdvertisement, lastAdvertisement.node != sender {
+            jitter = JitterEstimator()
+        }
+        if let delay = backup.advertisementDelay(of: sender, at: now) {
+            jitter.record(delay, base: configuration.gracePeriod)
         }
         phase = .backup(
             Backup(
                 waitingFrom: now, interval: interval, priority: priority, rank: rank, resigned: resigned,
-                lastHeard: sender,
+                activeNode: sender,
                 canProbe: isProbingEnabled))
         return []
     }
 
-    mutating func handle(
+    mutating func handleAdvertisement(
         _ advertisement: Advertisement, from sender: TieBreaker, as active: Active, at now: Instant
     ) -> [Action] {
-        let isRival = advertisement.priority != Advertisement.resignationPriority
-        if isRival, active.successor == sender {
-            becomeBackup(interval: advertisement.interval, at: now, lastHeard: sender)
+        let claimsAddresses = advertisement.priority != Advertisement.resignationPriority
+        if claimsAddresses, active.successor == sender {
+            becomeBackup(interval: advertisement.interval, at: now, activeNode: sender)
             return [.releaseGracefully, .transition(from: .active, to: .backup, reason: .handedOver)]
         }
         if (advertisement.priority, sender) > (priority, tieBreaker) {
-            becomeBackup(interval: advertisement.interval, at: now, lastHeard: sender)
+            becomeBackup(interval: advertisement.interval, at: now, activeNode: sender)
             let reason: TransitionReason =
                 advertisement.priority > priority ? .higherPriority(advertisement.priority) : .higherTieBreaker
             let finalAdvertisement = self.advertisement(priority: priority)
@@ -78,24 +80,24 @@ extension VirtualRouter {
         }
         var active = active
         active.announcements.restart(at: now)
-        let announce = active.announcements.fireIfDue(at: now)
-        return advertise(active, at: now) + (announce ? [.announce] : [])
+        let shouldAnnounce = active.announcements.fireIfDue(at: now)
+        return advertise(active, at: now) + (shouldAnnounce ? [.announce] : [])
     }
 
-    private mutating func becomeBackup(interval: UInt16, at now: Instant, lastHeard node: TieBreaker? = nil) {
+    private mutating func becomeBackup(interval: UInt16, at now: Instant, activeNode node: TieBreaker? = nil) {
         phase = .backup(
             Backup(
-                waitingFrom: now, interval: interval, priority: priority, rank: rank, lastHeard: node,
+                waitingFrom: now, interval: interval, priority: priority, rank: rank, activeNode: node,
                 canProbe: isProbingEnabled))
     }
 
     mutating func becomeActive(
-        from before: RouterState, because reason: TransitionReason, at now: Instant
+        from previous: RouterState, because reason: TransitionReason, at now: Instant
     ) -> [Action] {
         var announcements = AnnouncementTimer(configuration.announcements, from: now)
         _ = announcements.fireIfDue(at: now)
         return [.claim] + advertise(Active(at: now, announcements), at: now)
-            + [.announce, .transition(from: before, to: .active, reason: reason)]
+            + [.announce, .transition(from: previous, to: .active, reason: reason)]
     }
 
     /// Sends an advertisement as the Active node and restarts the advertisement timer.
@@ -108,20 +110,20 @@ extension VirtualRouter {
 
     /// Runs before every event. An Active router that has stalled queries its peers or steps down (rows 20, 31 and 32
     /// of the state table).
-    mutating func recoverFromStall(at now: Instant, receiving rival: Advertisement? = nil) -> [Action] {
+    mutating func recoverFromStall(at now: Instant, receiving received: Advertisement? = nil) -> [Action] {
         guard case .active(var active) = phase else { return [] }
-        let hearsRival = rival.map { $0.priority != Advertisement.resignationPriority } ?? false
+        let hasCompetingClaim = received.map { $0.priority != Advertisement.resignationPriority } ?? false
         let stallDuration = active.lastAdvertisedAt.duration(to: now)
         // A stall is as long as peers wait before they replace a node that does not even answer probes.
         guard stallDuration >= (isProbingEnabled ? ownTimers.probedDownInterval : ownTimers.activeDownInterval) else {
             // A rival's advertisement is the response to our query.
-            return hearsRival && active.queriedAt != nil
+            return hasCompetingClaim && active.queriedAt != nil
                 ? stepDown(after: stallDuration, resigning: false, at: now) : []
         }
         if stallDuration >= configuration.stallTolerance {
             return stepDown(after: stallDuration, resigning: true, at: now)
         }
-        if hearsRival { return stepDown(after: stallDuration, resigning: false, at: now) }
+        if hasCompetingClaim { return stepDown(after: stallDuration, resigning: false, at: now) }
         active.queriedAt = now
         return advertise(active, at: now)
     }

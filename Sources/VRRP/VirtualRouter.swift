@@ -29,7 +29,7 @@ public import Wire
 /// | 23 | running | advertisement of another router or family | ignored | same |
 /// | 24 | running | advertisement with our own tie-breaker | ignored: echo | same |
 /// | 25 | running, priority 255 | advertisement | ignored: address owner | same |
-/// | 26 | Active | `announceAgain` | announce | Active |
+/// | 26 | Active | `restartAnnouncements` | announce | Active |
 /// | 27 | Backup | the Active node's process has exited | wait only for the Backups ranked ahead | Backup |
 /// | 28 | Backup | the Active node hands over to this node | claim, advertise, announce | Active |
 /// | 29 | Active | the predecessor advertises within Active_Down of 28 | ignored: predecessor | Active |
@@ -142,12 +142,13 @@ public struct VirtualRouter: Sendable {
     /// skew.
     public mutating func shutdown(reason: TransitionReason, at now: Instant) -> [Action] {
         let stallActions = recoverFromStall(at: now)
-        let before = state
-        guard before != .initialize else { return [] }
+        let previous = state
+        guard previous != .initialize else { return [] }
         phase = .initialize
         let resignActions: [Action] =
-            before == .active ? [.advertise(advertisement(priority: Advertisement.resignationPriority)), .release] : []
-        return stallActions + resignActions + [.transition(from: before, to: .initialize, reason: reason)]
+            previous == .active
+            ? [.advertise(advertisement(priority: Advertisement.resignationPriority)), .release] : []
+        return stallActions + resignActions + [.transition(from: previous, to: .initialize, reason: reason)]
     }
 
     /// Handles an advertisement from the peer with the tie-breaker `sender`.
@@ -162,9 +163,11 @@ public struct VirtualRouter: Sendable {
         switch phase {
         case .initialize: return [.ignored(.notRunning)]
         case .backup(let backup):
-            return stallActions + mismatchActions + handle(advertisement, from: sender, as: backup, at: now)
+            return stallActions + mismatchActions
+                + handleAdvertisement(advertisement, from: sender, as: backup, at: now)
         case .active(let active):
-            return stallActions + mismatchActions + handle(advertisement, from: sender, as: active, at: now)
+            return stallActions + mismatchActions
+                + handleAdvertisement(advertisement, from: sender, as: active, at: now)
         }
     }
 
@@ -173,13 +176,13 @@ public struct VirtualRouter: Sendable {
         let stallActions = recoverFromStall(at: now)
         let priority = max(priority, 1)
         guard priority != self.priority else { return stallActions }
-        let before = self.priority
+        let previous = self.priority
         self.priority = priority
         switch phase {
         case .initialize: return []
         case .backup(var backup):
             backup.changeSkew(
-                from: Timers(interval: backup.interval, priority: before, rank: rank),
+                from: Timers(interval: backup.interval, priority: previous, rank: rank),
                 to: Timers(interval: backup.interval, priority: priority, rank: rank))
             phase = .backup(backup)
             return stallActions
@@ -190,11 +193,11 @@ public struct VirtualRouter: Sendable {
     /// Sets this node's position among the Backups of equal priority. Rank is not part of the RFC and is never sent.
     public mutating func setRank(_ rank: Int) {
         guard rank != self.rank else { return }
-        let before = self.rank
+        let previous = self.rank
         self.rank = rank
         guard case .backup(var backup) = phase else { return }
         backup.changeSkew(
-            from: Timers(interval: backup.interval, priority: priority, rank: before),
+            from: Timers(interval: backup.interval, priority: priority, rank: previous),
             to: Timers(interval: backup.interval, priority: priority, rank: rank))
         phase = .backup(backup)
     }
@@ -206,13 +209,13 @@ public struct VirtualRouter: Sendable {
     ///
     /// After a partition, hosts on the other side may still cache the MAC address of a holder that died before the
     /// partition healed, and so never sends a final advertisement.
-    public mutating func announceAgain(at now: Instant) -> [Action] {
+    public mutating func restartAnnouncements(at now: Instant) -> [Action] {
         let stallActions = recoverFromStall(at: now)
         guard case .active(var active) = phase else { return stallActions }
         active.announcements.restart(at: now)
-        let announce = active.announcements.fireIfDue(at: now)
+        let shouldAnnounce = active.announcements.fireIfDue(at: now)
         phase = .active(active)
-        return stallActions + (announce ? [.announce] : [])
+        return stallActions + (shouldAnnounce ? [.announce] : [])
     }
 
     /// Handles the confirmed exit of the Active node's process, without waiting for Active_Down.
@@ -281,10 +284,11 @@ public struct VirtualRouter: Sendable {
             return becomeActive(from: .backup, because: backup.takeoverReason, at: now)
         case .active(var active):
             active.expireQuery(at: now, interval: ownTimers.interval)
-            let announce = active.announcements.fireIfDue(at: now)
+            let shouldAnnounce = active.announcements.fireIfDue(at: now)
             phase = .active(active)
-            let due = now >= active.lastAdvertisedAt.advanced(by: ownTimers.interval)
-            return stallActions + (due ? advertise(active, at: now) : []) + (announce ? [.announce] : [])
+            let isAdvertisementDue = now >= active.lastAdvertisedAt.advanced(by: ownTimers.interval)
+            return stallActions + (isAdvertisementDue ? advertise(active, at: now) : [])
+                + (shouldAnnounce ? [.announce] : [])
         }
     }
 }

@@ -9,21 +9,21 @@ struct LoadBalancerTests {
 
     /// Three copies that are well, and what each has to do. The first is the node's own.
     private struct Desk {
-        var copies: LoadBalancer
-        var underWay = [0, 0, 0]
+        var balancer: LoadBalancer
+        var inFlight = [0, 0, 0]
         var turn = 0
 
         init(_ balance: LoadBalancingPolicy, own: NodeID = nodes[0], limit: Int = .max) {
-            copies = LoadBalancer(localNode: own, policy: balance, maxInFlight: limit)
-            for node in nodes { copies.record(UpstreamReport(app: "a"), of: node, at: start) }
+            balancer = LoadBalancer(localNode: own, policy: balance, maxInFlight: limit)
+            for node in nodes { balancer.record(UpstreamReport(app: "a"), of: node, at: start) }
         }
 
         /// The number of the copy that gets the next request; nil if none does now.
         mutating func next(for visitor: UInt64 = 1, besides tried: [NodeID] = []) -> Int? {
             turn += 1
-            let choice = copies.selectUpstream(for: visitor, rotation: turn, excluding: tried) { underWay[$0] }
+            let choice = balancer.selectUpstream(for: visitor, rotation: turn, excluding: tried) { inFlight[$0] }
             guard case .upstream(let index) = choice else { return nil }
-            underWay[index] += 1
+            inFlight[index] += 1
             return index
         }
     }
@@ -32,11 +32,11 @@ struct LoadBalancerTests {
     func nearest() {
         var desk = Desk(.nearest)
         #expect((1...5).map { _ in desk.next() } == [0, 0, 0, 0, 0])
-        desk.copies.record(UpstreamReport(app: "a", isDraining: true), of: Self.nodes[0], at: Self.start)
+        desk.balancer.record(UpstreamReport(app: "a", isDraining: true), of: Self.nodes[0], at: Self.start)
         let others = (1...4).compactMap { _ in desk.next() }
         #expect(others.filter { $0 == 1 }.count == 2 && others.filter { $0 == 2 }.count == 2)
         for node in Self.nodes[1...] {
-            desk.copies.record(UpstreamReport(app: "a", problem: .connectionRefused), of: node, at: Self.start)
+            desk.balancer.record(UpstreamReport(app: "a", problem: .connectionRefused), of: node, at: Self.start)
         }
         #expect(desk.next() == 0, "out of service is better than nothing")
     }
@@ -44,11 +44,11 @@ struct LoadBalancerTests {
     @Test("the least busy of the others is the one that has least to do in all, whoever gave it that")
     func leastBusy() {
         var desk = Desk(.nearest)
-        desk.copies.record(UpstreamReport(app: "a", problem: .connectionRefused), of: Self.nodes[0], at: Self.start)
-        desk.copies.record(UpstreamReport(app: "a", load: 7), of: Self.nodes[1], at: Self.start)
+        desk.balancer.record(UpstreamReport(app: "a", problem: .connectionRefused), of: Self.nodes[0], at: Self.start)
+        desk.balancer.record(UpstreamReport(app: "a", load: 7), of: Self.nodes[1], at: Self.start)
         #expect((1...7).map { _ in desk.next() } == Array(repeating: 2, count: 7))
-        desk.underWay[2] -= 1
-        desk.copies.record(UpstreamReport(app: "a", load: 3), of: Self.nodes[1], at: Self.start)
+        desk.inFlight[2] -= 1
+        desk.balancer.record(UpstreamReport(app: "a", load: 3), of: Self.nodes[1], at: Self.start)
         #expect(desk.next() == 1)
     }
 
@@ -56,7 +56,7 @@ struct LoadBalancerTests {
     func roundRobin() {
         var desk = Desk(.roundRobin)
         for _ in 0..<30 { _ = desk.next() }
-        #expect(desk.underWay == [10, 10, 10])
+        #expect(desk.inFlight == [10, 10, 10])
     }
 
     @Test("a visitor keeps to a copy, all nodes choose the same one, and only its visitors move when it is gone")
@@ -65,7 +65,7 @@ struct LoadBalancerTests {
         let before = (0..<300).map { here.next(for: $0) }
         #expect(before == (0..<300).map { there.next(for: $0) })
         #expect(Set(before).count == 3)
-        here.copies.markFailed(Self.nodes[1], .connectionRefused, at: Self.start)
+        here.balancer.markFailed(Self.nodes[1], .connectionRefused, at: Self.start)
         let after = (0..<300).map { here.next(for: $0) }
         #expect(zip(before, after).allSatisfy { $0 == 1 || $0 == $1 } && !after.contains(1))
     }
@@ -74,8 +74,8 @@ struct LoadBalancerTests {
     func limit() {
         var desk = Desk(.nearest, limit: 2)
         #expect((1...6).compactMap { _ in desk.next() }.sorted() == [0, 0, 1, 1, 2, 2])
-        #expect(desk.copies.selectUpstream(rotation: 1) { desk.underWay[$0] } == .allBusy)
-        desk.underWay[1] = 1
+        #expect(desk.balancer.selectUpstream(rotation: 1) { desk.inFlight[$0] } == .allBusy)
+        desk.inFlight[1] = 1
         #expect(desk.next() == 1)
         desk = Desk(.sticky, limit: 1)
         let home = desk.next(for: 5)
@@ -84,19 +84,19 @@ struct LoadBalancerTests {
 
     @Test("one that has failed gets nothing until it is found well; what its node says counts again after a while")
     func failures() {
-        var copies = Desk(.roundRobin).copies
-        copies.markFailed(Self.nodes[1], .timedOut, at: Self.start)
-        copies.markFailed(Self.nodes[0], .connectionRefused, at: Self.start)
+        var balancer = Desk(.roundRobin).balancer
+        balancer.markFailed(Self.nodes[1], .timedOut, at: Self.start)
+        balancer.markFailed(Self.nodes[0], .connectionRefused, at: Self.start)
         let soon = Self.start.advanced(by: .milliseconds(500))
-        for node in Self.nodes { copies.record(UpstreamReport(app: "a"), of: node, at: soon) }
-        #expect(copies[Self.nodes[0]]?.problem == nil, "this node has looked itself")
-        #expect(copies[Self.nodes[1]]?.problem == .timedOut)
+        for node in Self.nodes { balancer.record(UpstreamReport(app: "a"), of: node, at: soon) }
+        #expect(balancer[Self.nodes[0]]?.problem == nil, "this node has looked itself")
+        #expect(balancer[Self.nodes[1]]?.problem == .timedOut)
         let later = Self.start.advanced(by: .milliseconds(1500))
-        copies.record(UpstreamReport(app: "a"), of: Self.nodes[1], at: later)
-        #expect(copies[Self.nodes[1]]?.problem == nil && copies[Self.nodes[1]]?.since == later)
-        #expect(copies.selectUpstream(rotation: 1, excluding: Self.nodes) { _ in 0 } == .unavailable)
-        copies.remove(Self.nodes[1])
-        #expect(copies.upstreams.map(\.node) == [Self.nodes[0], Self.nodes[2]])
+        balancer.record(UpstreamReport(app: "a"), of: Self.nodes[1], at: later)
+        #expect(balancer[Self.nodes[1]]?.problem == nil && balancer[Self.nodes[1]]?.since == later)
+        #expect(balancer.selectUpstream(rotation: 1, excluding: Self.nodes) { _ in 0 } == .unavailable)
+        balancer.remove(Self.nodes[1])
+        #expect(balancer.upstreams.map(\.node) == [Self.nodes[0], Self.nodes[2]])
     }
 
     @Test("reports come through as they were, in one datagram")

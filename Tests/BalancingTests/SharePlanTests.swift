@@ -47,10 +47,10 @@ struct SharePlanTests {
     ) -> (end: Int, hops: Int) {
         var (place, packet, hops) = (holder, packet, 0)
         while hops < 200 {
-            let standing: SharePlan.SocketState =
+            let socketState: SharePlan.SocketState =
                 place == known ? .established : absent.contains(place) ? .closed : .listening
             let plan = plans[place - 1]
-            guard let next = plan.nextHop(&packet, owners: plan.slotOwners(), socketState: standing) else { break }
+            guard let next = plan.nextHop(&packet, owners: plan.slotOwners(), socketState: socketState) else { break }
             (place, hops) = (Int(next.node.high), hops + 1)
         }
         return (place, hops)

@@ -46,7 +46,7 @@ struct UpstreamMetricsTests {
         var traffic = (1...40).map { (number: UInt64) in
             var copy = UpstreamTraffic(
                 UpstreamKey(app: String(repeating: "x", count: 32), node: NodeID(high: number, low: .max)))
-            (copy.inFlight, copy.peak, copy.recent, copy.lastHour) = (
+            (copy.inFlight, copy.peakInFlight, copy.recent, copy.lastHour) = (
                 3, 7, Self.numbers(number), Self.numbers(1 << number)
             )
             return copy

@@ -98,7 +98,7 @@ struct ObtainingTests {
         for _ in 0..<20 {
             if try bench.question().messageType == .discover { bench.answer(.offer, try bench.question()) }
             if bench.client.state == .requesting { bench.answer(.nak, try bench.question()) }
-            if bench.client.state == .pausing, let next = bench.client.nextDeadline {
+            if bench.client.state == .backingOff, let next = bench.client.nextDeadline {
                 bench.run(for: bench.now.duration(to: next))
             }
         }

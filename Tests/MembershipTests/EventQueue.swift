@@ -22,13 +22,13 @@ struct EventQueue<Event> {
         let first = items.removeLast()
         var parent = 0
         while true {
-            var least = parent
-            for child in [2 * parent + 1, 2 * parent + 2] where child < items.count && precedes(child, least) {
-                least = child
+            var smallest = parent
+            for child in [2 * parent + 1, 2 * parent + 2] where child < items.count && precedes(child, smallest) {
+                smallest = child
             }
-            guard least != parent else { return first.event }
-            items.swapAt(parent, least)
-            parent = least
+            guard smallest != parent else { return first.event }
+            items.swapAt(parent, smallest)
+            parent = smallest
         }
     }
 

@@ -114,8 +114,8 @@ struct ForgettingTests {
     func comesBack(state: Member.State, counter: UInt32, isBack: Bool) {
         var desk = bereaved()
         _ = desk.swim.forget(RuleTests.session(2).node, at: desk.now)
-        let said = Self.record(2, state, named: "oak", counter: counter)
-        _ = desk.hear(.sync(wantsReply: false), [said], from: RuleTests.session(1))
+        let reported = Self.record(2, state, named: "oak", counter: counter)
+        _ = desk.hear(.sync(wantsReply: false), [reported], from: RuleTests.session(1))
         #expect((desk.member(2)?.state == .alive) == isBack)
         #expect((desk.member(2) == nil) == !isBack)
     }

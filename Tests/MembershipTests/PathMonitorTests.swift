@@ -19,8 +19,8 @@ struct PathMonitorTests {
         network.run(for: .seconds(3))
         network.severed = [[0, 1]]
         network.run(for: .seconds(20))
-        #expect(network.faults(seenBy: 0) == [1: .unheard])
-        #expect(network.faults(seenBy: 1) == [0: .unhearing])
+        #expect(network.faults(seenBy: 0) == [1: .outboundBlocked])
+        #expect(network.faults(seenBy: 1) == [0: .inboundBlocked])
         for other in 2..<count { #expect(network.faults(seenBy: other).isEmpty) }
         #expect(network.deaths.isEmpty)
         network.severed = []
@@ -35,7 +35,7 @@ struct PathMonitorTests {
         network.severed = [[0, 1]]
         network.run(for: .seconds(60))
         #expect(network.state(of: 1, seenBy: 0) == .dead && network.state(of: 0, seenBy: 1) == .dead)
-        #expect(network.faults(seenBy: 0) == [1: .unheard])
+        #expect(network.faults(seenBy: 0) == [1: .outboundBlocked])
         #expect(network.faults(seenBy: 1).isEmpty, "it hears nothing, as from a dead one")
         network.severed = []
         network.run(for: .seconds(60))
@@ -54,15 +54,15 @@ struct PathMonitorTests {
     }
 
     @Test("a way on which only small datagrams pass is found out within a minute a member, at its near end")
-    func narrow() {
+    func mtuTooSmall() {
         var network = TestNetwork(3)
         network.run(for: .seconds(3))
-        network.narrow = [[0, 1]]
+        network.smallMTULinks = [[0, 1]]
         network.run(for: .seconds(180))
-        #expect(network.faults(seenBy: 0) == [1: .narrow])
+        #expect(network.faults(seenBy: 0) == [1: .mtuTooSmall])
         #expect(network.faults(seenBy: 1).isEmpty && network.faults(seenBy: 2).isEmpty)
         #expect(network.deaths.isEmpty)
-        network.narrow = []
+        network.smallMTULinks = []
         network.run(for: .seconds(180))
         #expect(network.faults(seenBy: 0).isEmpty)
     }

@@ -135,10 +135,10 @@ struct RuleTests {
                 switch message.body {
                 case .ping(let sequence, let target) where target.low != 2:
                     _ = desk.hear(.ack(sequence: sequence), from: Self.session(target.low))
-                case .pingRequest(let sequence, let target, let patience):
+                case .pingRequest(let sequence, let target, let timeoutMilliseconds):
                     requests.append((message, address))
                     #expect(target.low == 2)
-                    #expect(patience == 80)
+                    #expect(timeoutMilliseconds == 80)
                     _ = desk.hear(.nack(sequence: sequence), from: Self.session(UInt64(address?.ip.bytes[3] ?? 0)))
                 default: break
                 }

@@ -48,7 +48,7 @@ struct TestNetwork {
     /// Pairs of hosts of which the first does not reach the second.
     var severed: Set<[Int]> = []
     /// Pairs of hosts between which, that way, no payload of more than 1,000 bytes passes.
-    var narrow: Set<[Int]> = []
+    var smallMTULinks: Set<[Int]> = []
     private var queue = EventQueue<Datagram>()
     private var random: SeededGenerator
     private let configuration: SWIM.Configuration
@@ -207,7 +207,7 @@ struct TestNetwork {
         let delay = Int64.random(in: hosts[index].latency, using: &random)
         guard !lost, let target = hosts.firstIndex(where: { $0.address == address }) else { return }
         guard hosts[target].group == hosts[index].group, !severed.contains([index, target]) else { return }
-        if narrow.contains([index, target]), case .payload(let bytes) = content, bytes.count > 1000 { return }
+        if smallMTULinks.contains([index, target]), case .payload(let bytes) = content, bytes.count > 1000 { return }
         queue.add(
             Datagram(
                 content: content, sender: hosts[index].session, source: hosts[index].address, target: target,

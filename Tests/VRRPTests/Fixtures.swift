@@ -17,13 +17,13 @@ enum Fixture {
     static let start = Instant(nanoseconds: 1_000_000_000)
 
     static func initialize(
-        priority: UInt8 = 100, preempt: Bool = false, delay: Duration = .zero, patience: Duration = .zero,
+        priority: UInt8 = 100, preempt: Bool = false, delay: Duration = .zero, stallTolerance: Duration = .zero,
         allowance: Duration = .zero, tie: TieBreaker = own
     ) -> VirtualRouter {
         VirtualRouter(
             VirtualRouter.Configuration(
                 virtualRouterID: 51, addresses: [address], interval: second, preempt: preempt, preemptDelay: delay,
-                stallTolerance: patience, gracePeriod: allowance),
+                stallTolerance: stallTolerance, gracePeriod: allowance),
             priority: priority, tieBreaker: tie)
     }
 
@@ -57,7 +57,7 @@ enum Fixture {
 
     /// Active since `start`, with patience for nearly ten seconds; it may have been late, and asked.
     static func patient(askedAt: Instant? = nil) -> VirtualRouter {
-        var router = initialize(patience: .milliseconds(9900))
+        var router = initialize(stallTolerance: .milliseconds(9900))
         _ = router.startup(at: start.advanced(by: .zero - activeDown))
         _ = router.deadlineReached(at: start)
         if let askedAt { _ = router.deadlineReached(at: askedAt) }

@@ -155,7 +155,7 @@ struct SignOfLifeTests {
 
     @Test("an Active node that slept for as long as Backups wait for an answer asks whether another leads")
     func overslept() {
-        var router = Fixture.initialize(patience: .milliseconds(9900), allowance: Fixture.allowance)
+        var router = Fixture.initialize(stallTolerance: .milliseconds(9900), allowance: Fixture.allowance)
         _ = router.startup(at: start.advanced(by: .zero - Fixture.activeDown))
         _ = router.deadlineReached(at: start)
         #expect(router.state == .active && !router.isConfirmingLeadership)
@@ -196,6 +196,6 @@ struct SignOfLifeTests {
         router.handleProbeAnswer()
         router.handleActiveExit(at: start + down)
         let actions = router.deadlineReached(at: start + down)
-        #expect(actions.last == .transition(from: .backup, to: .active, reason: .activeEnded))
+        #expect(actions.last == .transition(from: .backup, to: .active, reason: .activeExited))
     }
 }

@@ -153,10 +153,10 @@ private let activeRows: [Row] = [
 
 private let anyRows: [Row] = [
     Row(
-        26, "asked to announce again", Fixture.active(), { $0.announceAgain(at: now) },
+        26, "asked to announce again", Fixture.active(), { $0.restartAnnouncements(at: now) },
         does: [.announce], then: .active, until: now + .milliseconds(50)),
     Row(
-        26, "asked to announce again as a Backup", Fixture.backup(), { $0.announceAgain(at: now) },
+        26, "asked to announce again as a Backup", Fixture.backup(), { $0.restartAnnouncements(at: now) },
         then: .backup, until: start + down),
     Row(22, "startup twice", Fixture.backup(), { $0.startup(at: now) }, then: .backup, until: start + down),
     Row(

@@ -11,11 +11,13 @@ public struct UploadToken: Hashable, Sendable {
 
     /// The longest name, in bytes.
     public static let maxNameLength = 64
-    static let digestBytes = 32
+    static let digestByteCount = 32
 
     /// A token; nil if the name or the digest has no valid length.
     public init?(name: String, time: UInt64, digest: [UInt8]) {
-        guard (1...Self.maxNameLength).contains(name.utf8.count), digest.count == Self.digestBytes else { return nil }
+        guard (1...Self.maxNameLength).contains(name.utf8.count), digest.count == Self.digestByteCount else {
+            return nil
+        }
         (self.name, self.time, self.digest) = (name, time, digest)
     }
 }
@@ -33,7 +35,7 @@ extension UploadToken: RecordValue {
     /// Decodes a token.
     public init(from reader: inout ByteReader) throws(DecodeError) {
         let (name, time) = (try reader.readString(), try reader.readInteger(UInt64.self))
-        guard let token = UploadToken(name: name, time: time, digest: Array(try reader.readBytes(Self.digestBytes)))
+        guard let token = UploadToken(name: name, time: time, digest: Array(try reader.readBytes(Self.digestByteCount)))
         else { throw .badValue }
         self = token
     }

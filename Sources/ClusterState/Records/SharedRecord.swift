@@ -50,8 +50,8 @@ public struct SharedRecord: Hashable, Sendable {
     /// converge.
     func supersedes(_ other: SharedRecord) -> Bool {
         if version != other.version { return other.version < version }
-        guard let value, let theirs = other.value else { return value == nil && other.value != nil }
-        return theirs.lexicographicallyPrecedes(value)
+        guard let value, let otherValue = other.value else { return value == nil && other.value != nil }
+        return otherValue.lexicographicallyPrecedes(value)
     }
 
     /// A hash of the whole record. The digest of a set of records is the XOR of these hashes.

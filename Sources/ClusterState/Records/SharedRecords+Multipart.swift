@@ -11,19 +11,19 @@ extension SharedRecords {
     /// The payload of one part, after the header of checksum (8 bytes) and part count (1).
     private static let partPayloadBytes = SharedRecord.maxValueLength - 9
 
-    private static func name(_ name: String, _ index: Int) -> String { "\(name) \(index)" }
+    private static func partName(_ name: String, _ index: Int) -> String { "\(name) \(index)" }
 
     /// Returns the reassembled value; nil if there is none or a part is still missing.
     func multipartValue(_ name: String) -> [UInt8]? {
-        guard let first = self[Self.name(name, 0)], first.count >= 9, (1...Self.maxParts).contains(Int(first[8]))
+        guard let first = self[Self.partName(name, 0)], first.count >= 9, (1...Self.maxParts).contains(Int(first[8]))
         else { return nil }
         var value = Array(first.dropFirst(9))
         for index in 1..<max(1, Int(first[8])) {
-            guard let part = self[Self.name(name, index)], part.starts(with: first.prefix(9)) else { return nil }
+            guard let part = self[Self.partName(name, index)], part.starts(with: first.prefix(9)) else { return nil }
             value += part.dropFirst(9)
         }
-        var sum = ByteReader(first.prefix(8))
-        return (try? sum.readInteger(UInt64.self)) == Checksum64.of(value) ? value : nil
+        var checksumReader = ByteReader(first.prefix(8))
+        return (try? checksumReader.readInteger(UInt64.self)) == Checksum64.of(value) ? value : nil
     }
 
     /// Whether parts of a longer, concurrently written value are left over.
@@ -31,11 +31,11 @@ extension SharedRecords {
     /// Parts that are newer than the current value don't count: they belong to the next value, whose other parts are in
     /// flight.
     func hasOrphanedParts(of name: String) -> Bool {
-        guard multipartValue(name) != nil, let count = self[Self.name(name, 0)]?[8],
-            let current = version(of: Self.name(name, 0))
+        guard multipartValue(name) != nil, let count = self[Self.partName(name, 0)]?[8],
+            let current = version(of: Self.partName(name, 0))
         else { return false }
-        let others = (Int(count)..<Self.maxParts).map { Self.name(name, $0) }.filter { self[$0] != nil }
-        return !others.isEmpty && others.allSatisfy { version(of: $0).map { $0 < current } ?? false }
+        let extraParts = (Int(count)..<Self.maxParts).map { Self.partName(name, $0) }.filter { self[$0] != nil }
+        return !extraParts.isEmpty && extraParts.allSatisfy { version(of: $0).map { $0 < current } ?? false }
     }
 
     /// Writes a multipart value, or deletes it if `value` is nil. No part of the previous value remains.
@@ -44,17 +44,18 @@ extension SharedRecords {
         if value == multipartValue(name), value != nil, !hasOrphanedParts(of: name) { return [] }
         let parts = value.map(Self.parts) ?? []
         guard parts.count <= Self.maxParts else { return [] }
-        let names = (0..<Self.maxParts).map { Self.name(name, $0) }
-        let before = names.map { version(of: $0) }
-        let new = parts.indices.count { before[$0] == nil }
-        guard count + new <= Self.maxCount else { return [] }
+        let names = (0..<Self.maxParts).map { Self.partName(name, $0) }
+        let oldVersions = names.map { version(of: $0) }
+        let newRecordCount = parts.indices.count { oldVersions[$0] == nil }
+        guard count + newRecordCount <= Self.maxCount else { return [] }
         // As in `set(_:to:by:)`: tombstones advance the clock, and new parts must win over purged tombstones.
         let clock = Tombstones.isPurgeable(name) ? tombstones.clock : 0
-        let next = SharedRecord.Version(count: before.reduce(clock) { max($0, $1?.count ?? 0) } + 1, node: node)
+        let nextVersion = SharedRecord.Version(
+            count: oldVersions.reduce(clock) { max($0, $1?.count ?? 0) } + 1, node: node)
         return names.indices.compactMap { index in
             let part = index < parts.count ? parts[index] : nil
             guard part != nil || self[names[index]] != nil,
-                let record = SharedRecord(names[index], next, part), merge(record)
+                let record = SharedRecord(names[index], nextVersion, part), merge(record)
             else { return nil }
             return record
         }
@@ -62,9 +63,9 @@ extension SharedRecords {
 
     private static func parts(of value: [UInt8]) -> [[UInt8]] {
         let count = max(1, (value.count + partPayloadBytes - 1) / partPayloadBytes)
-        var head = ByteWriter(capacity: 9)
-        head.writeInteger(Checksum64.of(value))
-        head.writeInteger(UInt8(clamping: count))
-        return (0..<count).map { head.bytes + value.dropFirst($0 * partPayloadBytes).prefix(partPayloadBytes) }
+        var header = ByteWriter(capacity: 9)
+        header.writeInteger(Checksum64.of(value))
+        header.writeInteger(UInt8(clamping: count))
+        return (0..<count).map { header.bytes + value.dropFirst($0 * partPayloadBytes).prefix(partPayloadBytes) }
     }
 }

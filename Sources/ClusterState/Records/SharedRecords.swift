@@ -43,11 +43,11 @@ public struct SharedRecords: Hashable, Sendable {
     /// Writes a value, or a tombstone if `value` is nil.
     /// - Returns: The record to broadcast; nil if nothing changed or the record does not fit.
     public mutating func set(_ name: String, to value: [UInt8]?, by node: NodeID) -> SharedRecord? {
-        let before = byName[name]
-        guard before?.value != value else { return nil }
+        let existing = byName[name]
+        guard existing?.value != value else { return nil }
         // A name that is new here must also win over its purged tombstone, which an offline node may still have.
-        let usesClock = Tombstones.isTombstone(name, value) || before == nil && Tombstones.isPurgeable(name)
-        let count = max(before?.version.count ?? 0, usesClock ? tombstones.clock : 0) + 1
+        let usesClock = Tombstones.isTombstone(name, value) || existing == nil && Tombstones.isPurgeable(name)
+        let count = max(existing?.version.count ?? 0, usesClock ? tombstones.clock : 0) + 1
         let version = SharedRecord.Version(count: count, node: node)
         guard let record = SharedRecord(name, version, value), merge(record) else { return nil }
         return record
@@ -56,10 +56,10 @@ public struct SharedRecords: Hashable, Sendable {
     /// Merges a record, last writer wins. Returns false if nothing changed.
     @discardableResult
     public mutating func merge(_ record: SharedRecord) -> Bool {
-        let before = byName[record.name]
-        if let before, !record.supersedes(before) { return false }
-        guard before != nil || byName.count < Self.maxCount else { return false }
-        if let before { digest ^= before.digest }
+        let existing = byName[record.name]
+        if let existing, !record.supersedes(existing) { return false }
+        guard existing != nil || byName.count < Self.maxCount else { return false }
+        if let existing { digest ^= existing.digest }
         digest ^= record.digest
         byName[record.name] = record
         return true

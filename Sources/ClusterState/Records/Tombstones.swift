@@ -14,12 +14,12 @@ public struct Tombstones: Sendable {
 
     /// The tombstones of single records, newest first.
     private let entries: [Entry]
-    private let sites: [Entry]
+    private let siteEntries: [Entry]
 
     init(_ records: some Sequence<SharedRecord>) {
         let all = records.filter { Self.isTombstone($0.name, $0.value) }
         entries = all.filter { $0.value == nil }.map { ($0.version.count, $0.name) }.sorted(by: >)
-        sites = all.filter { $0.value != nil }.map { ($0.version.count, $0.name) }.sorted(by: >)
+        siteEntries = all.filter { $0.value != nil }.map { ($0.version.count, $0.name) }.sorted(by: >)
     }
 
     /// Whether tombstones of this name are purged. Tokens and certificates reuse a fixed set of names and need no
@@ -43,7 +43,7 @@ public struct Tombstones: Sendable {
     }
 
     /// The logical clock: the highest version count of any tombstone.
-    var clock: UInt64 { max(latestCount, sites.first?.count ?? 0) }
+    var clock: UInt64 { max(latestCount, siteEntries.first?.count ?? 0) }
 
     /// The version count of the newest tombstone, not counting those of whole sites.
     var latestCount: UInt64 { entries.first?.count ?? 0 }
@@ -52,5 +52,5 @@ public struct Tombstones: Sendable {
     var horizon: UInt64 { entries.count < Self.limit ? 0 : entries[Self.limit - 1].count }
 
     /// The record names of the tombstones beyond the limits.
-    var excess: [String] { (entries.dropFirst(Self.limit) + sites.dropFirst(Self.siteLimit)).map(\.name) }
+    var excess: [String] { (entries.dropFirst(Self.limit) + siteEntries.dropFirst(Self.siteLimit)).map(\.name) }
 }

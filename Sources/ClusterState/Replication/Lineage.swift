@@ -57,8 +57,9 @@ public struct Lineage: Hashable, Sendable {
 
     /// Adopts the absorbed origins of a compatible peer, and its origin if this node has none.
     mutating func adopt(_ other: Lineage) {
-        for one in other.absorbed.reversed() where one != origin && !absorbed.contains(one) {
-            absorbed.insert(one, at: 0)
+        for absorbedOrigin in other.absorbed.reversed()
+        where absorbedOrigin != origin && !absorbed.contains(absorbedOrigin) {
+            absorbed.insert(absorbedOrigin, at: 0)
         }
         absorbed = Array(absorbed.prefix(Self.maxAbsorbed))
         if origin == 0 { origin = other.origin }

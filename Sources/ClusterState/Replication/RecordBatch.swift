@@ -14,13 +14,13 @@ public struct RecordBatch: Hashable, Sendable {
         var batches: [RecordBatch] = []
         var (batch, size): ([SharedRecord], Int) = ([], 0)
         for record in records {
-            let next = record.name.utf8.count + (record.value?.count ?? 0) + 32
-            if !batch.isEmpty, size + next > maxBytes || batch.count == Int(UInt8.max) {
+            let recordSize = record.name.utf8.count + (record.value?.count ?? 0) + 32
+            if !batch.isEmpty, size + recordSize > maxBytes || batch.count == Int(UInt8.max) {
                 batches.append(RecordBatch(lineage: lineage, records: batch))
                 (batch, size) = ([], 0)
             }
             batch.append(record)
-            size += next
+            size += recordSize
         }
         return batch.isEmpty ? batches : batches + [RecordBatch(lineage: lineage, records: batch)]
     }

@@ -17,7 +17,7 @@ public struct RecordReplica: Sendable {
     private var peers: [NodeID: RecordPeer] = [:]
     private var outbox: [(batch: RecordBatch, peer: NodeID)] = []
     /// The tombstones, and the digest of the records that they were collected from.
-    private var cache = (tombstones: Tombstones([]), digest: UInt64(0))
+    private var tombstoneCache = (tombstones: Tombstones([]), digest: UInt64(0))
 
     /// How long a peer's lineage may stay incompatible before this node restores or merges the origin.
     private static let lineageGracePeriod = Duration.seconds(10)
@@ -96,8 +96,8 @@ public struct RecordReplica: Sendable {
         let previous = peers
         peers = [:]
         for (session, isAlive) in present {
-            let known = previous[session.node].flatMap { $0.session == session ? $0 : nil }
-            peers[session.node] = known ?? RecordPeer(session: session, isAlive: isAlive)
+            let existing = previous[session.node].flatMap { $0.session == session ? $0 : nil }
+            peers[session.node] = existing ?? RecordPeer(session: session, isAlive: isAlive)
             peers[session.node]?.isAlive = isAlive
         }
     }
@@ -193,7 +193,9 @@ public struct RecordReplica: Sendable {
 
     // MARK: - Tombstones
 
-    private var tombstones: Tombstones { cache.digest == records.digest ? cache.tombstones : records.tombstones }
+    private var tombstones: Tombstones {
+        tombstoneCache.digest == records.digest ? tombstoneCache.tombstones : records.tombstones
+    }
 
     /// Keeps the number of tombstones bounded. Call it before sending records.
     ///
@@ -201,15 +203,15 @@ public struct RecordReplica: Sendable {
     /// has missed purged tombstones drops the records it could resurrect; anti-entropy restores the valid ones.
     /// - Parameter retained: Returns the names of the records that such a node keeps nevertheless.
     public mutating func purgeTombstones(retained: (SharedRecords) -> Set<String> = { _ in [] }) {
-        cache = (tombstones, records.digest)
+        tombstoneCache = (tombstones, records.digest)
         let horizons = peers.values.compactMap(\.summary).filter { isCompatible(with: $0.lineage) }
             .map(\.tombstoneHorizon)
-        if horizons.contains(where: { ($0 ?? 0) > cache.tombstones.latestCount }) {
+        if horizons.contains(where: { ($0 ?? 0) > tombstoneCache.tombstones.latestCount }) {
             let retained = retained(records)
             purge(records.all.filter { Tombstones.isDroppedWhenStale($0) && !retained.contains($0.name) }.map(\.name))
         } else if !horizons.contains(nil) {
-            purge(cache.tombstones.excess)
+            purge(tombstoneCache.tombstones.excess)
         }
-        cache = (tombstones, records.digest)
+        tombstoneCache = (tombstones, records.digest)
     }
 }

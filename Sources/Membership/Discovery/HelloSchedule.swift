@@ -13,26 +13,26 @@ struct HelloSchedule: Sendable {
 
     private struct Entry: Sendable {
         let target: Target
-        var next: Instant
+        var dueAt: Instant
         var interval: Duration
         var maxInterval: Duration
     }
 
     private var entries: [Entry] = []
 
-    var nextDeadline: Instant? { entries.lazy.map(\.next).min() }
+    var nextDeadline: Instant? { entries.lazy.map(\.dueAt).min() }
 
     /// Schedules hellos to `target`, starting at `first`. Replaces any existing schedule for that target.
     mutating func schedule(_ target: Target, first: Instant, interval: Duration, maxInterval: Duration) {
         cancel(target)
-        entries.append(Entry(target: target, next: first, interval: interval, maxInterval: maxInterval))
+        entries.append(Entry(target: target, dueAt: first, interval: interval, maxInterval: maxInterval))
     }
 
     /// Resets the backoff of all targets to `interval`, and makes each due within half of that.
     mutating func resetBackoff(at now: Instant, interval: Duration, using random: inout SeededGenerator) {
         for index in entries.indices {
             let offset = Int64.random(in: 0...(interval / 2).wholeNanoseconds, using: &random)
-            entries[index].next = min(entries[index].next, now.advanced(by: .nanoseconds(offset)))
+            entries[index].dueAt = min(entries[index].dueAt, now.advanced(by: .nanoseconds(offset)))
             entries[index].interval = min(interval, entries[index].maxInterval)
         }
     }
@@ -43,10 +43,10 @@ struct HelloSchedule: Sendable {
     /// sending in lockstep.
     mutating func takeDue(at now: Instant, using random: inout SeededGenerator) -> [Target] {
         var due: [Target] = []
-        for index in entries.indices where entries[index].next <= now {
+        for index in entries.indices where entries[index].dueAt <= now {
             let interval = entries[index].interval
             let thousandths = Int.random(in: 750...1250, using: &random)
-            entries[index].next = now.advanced(by: interval * thousandths / 1000)
+            entries[index].dueAt = now.advanced(by: interval * thousandths / 1000)
             entries[index].interval = min(interval * 2, entries[index].maxInterval)
             due.append(entries[index].target)
         }

@@ -24,8 +24,8 @@ struct KnownPeerCache: Sendable {
     /// Schedules a write after `delay`, but no earlier than `minInterval` after the previous write.
     mutating func scheduleStore(at now: Instant, delay: Duration, minInterval: Duration) {
         guard deadline == nil else { return }
-        let soon = now.advanced(by: delay)
-        deadline = max(soon, lastStoredAt?.advanced(by: minInterval) ?? soon)
+        let earliest = now.advanced(by: delay)
+        deadline = max(earliest, lastStoredAt?.advanced(by: minInterval) ?? earliest)
     }
 
     /// Clears the deadline and returns the list to write; nil if it equals the list last written.

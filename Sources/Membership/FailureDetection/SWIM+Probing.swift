@@ -20,7 +20,7 @@ struct Probe: Sendable, Equatable {
 extension SWIM {
     /// Starts a probe round if one is due.
     mutating func startProbeRoundIfDue(at now: Instant, into actions: inout [Action]) {
-        guard nextProbe <= now else { return }
+        guard nextProbeAt <= now else { return }
         if probeList.count == 0 {
             // With no member to probe, nothing suggests that the local node is unhealthy.
             healthMultiplier.decrement()
@@ -29,7 +29,7 @@ extension SWIM {
             guard let target = probeList.next(using: &random) else { break }
             probe(target, at: now, into: &actions)
         }
-        nextProbe = now.advanced(by: healthMultiplier.scale(configuration.probeInterval))
+        nextProbeAt = now.advanced(by: healthMultiplier.scale(configuration.probeInterval))
     }
 
     /// Probes a member unless a probe of it is outstanding. `usesBaseTimeout` bypasses the local health multiplier.
@@ -76,11 +76,11 @@ extension SWIM {
     /// Suspects the target of a failed probe. Helpers that sent no nack are probed at once, so simultaneous crashes are
     /// all detected in this round.
     private mutating func handleProbeFailure(_ failed: Probe, at now: Instant, into actions: inout [Action]) {
-        let silent = failed.helpers.filter { !failed.nackedBy.contains($0) }
+        let silentHelpers = failed.helpers.filter { !failed.nackedBy.contains($0) }
         // These follow-up probes keep the base timeouts if the failed probe had them, although the health score now
         // rises.
-        for helper in silent { probe(helper, usesBaseTimeout: failed.usesBaseTimeout, at: now, into: &actions) }
-        healthMultiplier.increment(by: failed.helpers.isEmpty ? 1 : silent.count)
+        for helper in silentHelpers { probe(helper, usesBaseTimeout: failed.usesBaseTimeout, at: now, into: &actions) }
+        healthMultiplier.increment(by: failed.helpers.isEmpty ? 1 : silentHelpers.count)
         suspect(failed.target, at: now, into: &actions)
     }
 
@@ -95,7 +95,9 @@ extension SWIM {
             let target = probes.remove(at: index).target
             pathMonitor.recordAck(target, directly: target == node, at: now)
             healthMultiplier.decrement()
-            if target != node { learnAddressFromHelper(to: target, by: origin, records, at: now, into: &actions) }
+            if target != node {
+                learnAddressFromHelper(of: target, by: origin, records: records, at: now, into: &actions)
+            }
         } else if !forwardAck(sequenceNumber, by: node, into: &actions) {
             actions.append(.ignored(.lateAnswer))
         }

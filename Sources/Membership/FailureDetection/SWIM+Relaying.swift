@@ -29,7 +29,7 @@ extension SWIM {
     /// Only members may ask, and only members are pinged, at their known address. A request cannot direct traffic
     /// elsewhere.
     mutating func handlePingRequest(
-        _ request: RelayedProbe.Request, to target: NodeID, at now: Instant, into actions: inout [Action]
+        _ request: RelayedProbe.Request, target: NodeID, at now: Instant, into actions: inout [Action]
     ) {
         guard !isLeaving else { return actions.append(.ignored(.leaving)) }
         guard let requester = peerTable[request.requester], requester.state.isPresent else {
@@ -66,7 +66,7 @@ extension SWIM {
         }
         let request = relays.remove(at: index).request
         // Include the target's record and address: a requester that needs a helper may have a stale address.
-        let targetRecord = peerTable[node].flatMap { $0.state == .alive && $0.lastHeardAt != nil ? $0.record : nil }
+        let targetRecord = peerTable[node].flatMap { $0.state == .alive && $0.lastReceivedAt != nil ? $0.record : nil }
         respond(request, with: .ack(sequence: request.sequence), about: targetRecord, into: &actions)
         return true
     }

@@ -19,7 +19,7 @@ extension SWIM {
             enqueueGossip(node, at: now)
         }
         guard var suspected = peerTable[node] else { return }
-        suspected.suspicion?.nextPing = now.advanced(by: configuration.suspectPingInterval)
+        suspected.suspicion?.nextPingAt = now.advanced(by: configuration.suspectPingInterval)
         peerTable.set(suspected)
     }
 
@@ -58,7 +58,7 @@ extension SWIM {
             guard let suspicion = peer.suspicion else { continue }
             if deadline(of: suspicion) <= now {
                 declareDead(peer, at: now, into: &actions)
-            } else if let ping = suspicion.nextPing, ping <= now {
+            } else if let pingAt = suspicion.nextPingAt, pingAt <= now {
                 notifySuspect(peer, at: now, into: &actions)
             }
         }
@@ -74,7 +74,7 @@ extension SWIM {
 
     private mutating func notifySuspect(_ peer: Peer, at now: Instant, into actions: inout [Action]) {
         var updated = peer
-        updated.suspicion?.nextPing = now.advanced(by: configuration.suspectPingInterval)
+        updated.suspicion?.nextPingAt = now.advanced(by: configuration.suspectPingInterval)
         peerTable.set(updated)
         send(.ping(sequence: 0, target: peer.node), to: peer, into: &actions)
     }
@@ -87,7 +87,7 @@ extension SWIM {
         for peer in peerTable.peers {
             guard let suspicion = peer.suspicion else { continue }
             let end = suspicion.start.advanced(by: timeouts[min(suspicion.confirmations, timeouts.count - 1)])
-            let next = min(end, suspicion.nextPing ?? end)
+            let next = min(end, suspicion.nextPingAt ?? end)
             earliest = earliest.map { min($0, next) } ?? next
         }
         return earliest

@@ -7,7 +7,7 @@ struct Suspicion: Sendable, Equatable {
     /// The suspecting nodes in order of arrival, without duplicates.
     private(set) var suspectedBy: [NodeID]
     /// When to ping the suspect next, to tell it of the suspicion; nil unless our own probe failed.
-    var nextPing: Instant?
+    var nextPingAt: Instant?
 
     init(start: Instant, suspectedBy: [NodeID]) {
         self.start = start

@@ -8,21 +8,21 @@ struct GossipQueue: Sendable {
         let node: NodeID
         var transmissions: Int
         /// Breaks ties between equal transmission counts: newer updates go first.
-        let order: UInt64
+        let sequence: UInt64
     }
 
     private static let maxConsecutiveSkips = 4
 
     private var items: [Item] = []
-    private var order: UInt64 = 0
+    private var sequence: UInt64 = 0
 
     var isEmpty: Bool { items.isEmpty }
 
     /// Queues an update about `node` and resets its transmission count.
     mutating func add(_ node: NodeID) {
         remove(node)
-        order += 1
-        items.insert(Item(node: node, transmissions: 0, order: order), at: 0)
+        sequence += 1
+        items.insert(Item(node: node, transmissions: 0, sequence: sequence), at: 0)
     }
 
     mutating func remove(_ node: NodeID) { items.removeAll { $0.node == node } }
@@ -43,6 +43,6 @@ struct GossipQueue: Sendable {
             items[index].transmissions += 1
         }
         items.removeAll { $0.transmissions >= maxTransmissions }
-        items.sort { ($0.transmissions, $1.order) < ($1.transmissions, $0.order) }
+        items.sort { ($0.transmissions, $1.sequence) < ($1.transmissions, $0.sequence) }
     }
 }

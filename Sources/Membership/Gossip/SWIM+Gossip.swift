@@ -3,15 +3,15 @@ import Wire
 extension SWIM {
     /// Queues an update about `node`, to be piggybacked on outgoing messages and sent in gossip rounds.
     mutating func enqueueGossip(_ node: NodeID, at now: Instant) {
-        if gossipQueue.isEmpty { nextGossip = max(nextGossip, now) }
+        if gossipQueue.isEmpty { nextGossipAt = max(nextGossipAt, now) }
         gossipQueue.add(node)
     }
 
     /// Sends the queued updates to a few random members, if a gossip round is due.
     mutating func gossip(at now: Instant, into actions: inout [Action]) {
-        guard !gossipQueue.isEmpty, nextGossip <= now else { return }
+        guard !gossipQueue.isEmpty, nextGossipAt <= now else { return }
         let present = peerTable.peers.filter(\.state.isPresent)
-        nextGossip = now.advanced(by: configuration.gossipInterval)
+        nextGossipAt = now.advanced(by: configuration.gossipInterval)
         guard !present.isEmpty else {
             // A member that joins later gets a full sync anyway.
             gossipQueue = GossipQueue()

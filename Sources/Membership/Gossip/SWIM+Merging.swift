@@ -9,7 +9,7 @@ extension SWIM {
             return mergeLocalRecord(received, from: origin, at: now, into: &actions)
         }
         let existing = peerTable[received.node]
-        let needsConfirmation = isFromSync || received.isForgotten || wasRecentlyHeard(existing, at: now)
+        let needsConfirmation = isFromSync || received.isForgotten || hasRecentContact(existing, at: now)
         var record =
             needsConfirmation
             ? downgradedToSuspicion(received, existing: existing, reporter: origin.sender.node) : received
@@ -45,8 +45,8 @@ extension SWIM {
     }
 
     /// Whether we heard from the member within two probe intervals, which outweighs a report of its death.
-    private func wasRecentlyHeard(_ existing: Peer?, at now: Instant) -> Bool {
-        existing?.lastHeardAt.map { $0.duration(to: now) < configuration.probeInterval * 2 } ?? false
+    private func hasRecentContact(_ existing: Peer?, at now: Instant) -> Bool {
+        existing?.lastReceivedAt.map { $0.duration(to: now) < configuration.probeInterval * 2 } ?? false
     }
 
     /// Whether the record's node sent it itself, from the address in the record.
@@ -60,12 +60,12 @@ extension SWIM {
     ) {
         guard record.address != nil else { return actions.append(.ignored(.noAddress)) }
         if peerTable.peers.count >= configuration.maxMembers - 1 {
-            guard let gone = peerTable.oldestDeparted, record.state.isPresent else {
+            guard let departed = peerTable.oldestDeparted, record.state.isPresent else {
                 return actions.append(.ignored(.full))
             }
-            peerTable.remove(gone)
-            gossipQueue.remove(gone)
-            helloSchedule.cancel(.peer(gone))
+            peerTable.remove(departed)
+            gossipQueue.remove(departed)
+            helloSchedule.cancel(.peer(departed))
         }
         apply(record, isFirstHand: isFirstHand(record, from: origin), at: now, into: &actions)
     }
@@ -77,16 +77,16 @@ extension SWIM {
         var peer = existing
         var hasNewSuspecter = false
         for suspecter in record.suspectedBy where peer.suspicion?.add(suspecter) == true { hasNewSuspecter = true }
-        let moved = peer.record.address != record.address
-        if moved {
+        let hasMoved = peer.record.address != record.address
+        if hasMoved {
             peer.record.address = record.address
-            peer.lastHeardAt = nil
+            peer.lastReceivedAt = nil
         }
-        guard hasNewSuspecter || moved else { return }
+        guard hasNewSuspecter || hasMoved else { return }
         peer.record.suspectedBy = peer.suspicion?.suspectedBy ?? []
         peerTable.set(peer)
         if hasNewSuspecter { enqueueGossip(peer.node, at: now) }
-        guard moved else { return }
+        guard hasMoved else { return }
         schedulePeerStore(at: now)
         actions.append(.changed(peer.member, before: peer.state))
     }
@@ -104,7 +104,7 @@ extension SWIM {
             // The sender still holds a record of one of our earlier sessions.
             return enqueueGossip(session.node, at: now)
         }
-        if let seen = received.address { observedAddress = seen }
+        if let reported = received.address { observedAddress = reported }
         if received.state != .alive, received.counter < localRecord.counter {
             pathMonitor.recordStaleSuspicion(by: origin.sender.node, at: now)
         }
@@ -120,7 +120,7 @@ extension SWIM {
             before ?? Peer(record: record, since: now, firstSeenAt: knownPeerCache[record.node] == nil ? now : nil)
         let keepsAddress = before?.record.address == record.address
         peer.record = record
-        peer.lastHeardAt = isFirstHand ? now : (keepsAddress ? before?.lastHeardAt : nil)
+        peer.lastReceivedAt = isFirstHand ? now : (keepsAddress ? before?.lastReceivedAt : nil)
         if before?.state != record.state || before?.record.session != record.session { peer.since = now }
         peer.suspicion = record.state == .suspect ? Suspicion(start: now, suspectedBy: record.suspectedBy) : nil
         peer.record.suspectedBy = peer.suspicion?.suspectedBy ?? []
@@ -131,8 +131,10 @@ extension SWIM {
         enqueueGossip(peer.node, at: now)
         actions.append(.changed(peer.member, before: before?.state))
         if record.state == .suspect { probeSuspect(peer, at: now, into: &actions) }
-        let isUnchanged = before?.state == record.state && before?.record.info.name == record.info.name
-        if !isUnchanged, !record.isForgotten { forgetReplaced(named: record.info.name, at: now, into: &actions) }
+        let hasSameStateAndName = before?.state == record.state && before?.record.info.name == record.info.name
+        if !hasSameStateAndName, !record.isForgotten {
+            forgetReplaced(named: record.info.name, at: now, into: &actions)
+        }
     }
 
     /// Updates the probe list, the hello schedule and the stored peers to match a peer's new state.
@@ -146,7 +148,8 @@ extension SWIM {
             probes.removeAll { $0.target == peer.node }
             if before?.state != peer.state { scheduleReconnect(peer, at: now) }
         }
-        let isSame = before?.record.address == peer.record.address && before?.record.info.name == peer.record.info.name
-        if !isSame || before?.isForgotten != peer.isForgotten { schedulePeerStore(at: now) }
+        let hasSameAddressAndName =
+            before?.record.address == peer.record.address && before?.record.info.name == peer.record.info.name
+        if !hasSameAddressAndName || before?.isForgotten != peer.isForgotten { schedulePeerStore(at: now) }
     }
 }

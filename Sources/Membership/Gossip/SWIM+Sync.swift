@@ -3,9 +3,9 @@ import Wire
 extension SWIM {
     /// Starts a full state sync with a random member if one is due. This anti-entropy step repairs lost gossip.
     mutating func syncIfDue(at now: Instant, into actions: inout [Action]) {
-        guard nextSync <= now else { return }
+        guard nextSyncAt <= now else { return }
         let thousandths = Int.random(in: 750...1250, using: &random)
-        nextSync = now.advanced(by: configuration.syncInterval * thousandths / 1000)
+        nextSyncAt = now.advanced(by: configuration.syncInterval * thousandths / 1000)
         let alive = peerTable.peers.filter { $0.state == .alive }
         guard let peer = alive.randomElement(using: &random), let address = peer.record.address else { return }
         sync(with: peer.node, at: address, wantsReply: true, into: &actions)

@@ -14,7 +14,7 @@ struct SyncRateLimiter: Sendable {
     func allowsSync(
         with node: NodeID, records: Int, at now: Instant, _ configuration: SWIM.Configuration
     ) -> Bool {
-        if let before = lastSyncAt[node], before.duration(to: now) < configuration.minSyncInterval { return false }
+        if let lastSync = lastSyncAt[node], lastSync.duration(to: now) < configuration.minSyncInterval { return false }
         return windowEnd <= now || syncsInWindow * records < configuration.syncRecordsPerInterval
     }
 

@@ -61,45 +61,45 @@ public struct MemberInfo: Sendable, Hashable {
         }
         set {
             let lowest = min(max(newValue.lowerBound, 1), 8)
-            let more = min(max(newValue.upperBound, lowest) - lowest, 7)
-            flags = flags & 0xFF03 | UInt16(lowest - 1) << 2 | UInt16(more) << 5
+            let additionalCount = min(max(newValue.upperBound, lowest) - lowest, 7)
+            flags = flags & 0xFF03 | UInt16(lowest - 1) << 2 | UInt16(additionalCount) << 5
         }
     }
 
     /// Whether the member's daemon answers liveness probes on its TCP port. Older versions never do, so their silence
     /// means nothing.
     public var answersTCPProbes: Bool {
-        get { has(extendedFlag: 1) }
+        get { contains(extendedFlag: 1) }
         set { set(extendedFlag: 1, newValue) }
     }
 
     /// Whether the member was removed from the cluster, by an operator or because another node replaced it. Peers set
     /// this once the member is gone; a newer record from the member itself clears it.
     public internal(set) var isForgotten: Bool {
-        get { has(extendedFlag: 2) }
+        get { contains(extendedFlag: 2) }
         set { set(extendedFlag: 2, newValue) }
     }
 
     /// Whether the member serves the cluster's release and passes its objects on. Older versions serve their own
     /// folder.
     public var replicatesSite: Bool {
-        get { has(extendedFlag: 4) }
+        get { contains(extendedFlag: 4) }
         set { set(extendedFlag: 4, newValue) }
     }
 
     /// Whether the member cannot connect to any other node to download the next release.
     public var cannotFetchReleases: Bool {
-        get { has(extendedFlag: 8) }
+        get { contains(extendedFlag: 8) }
         set { set(extendedFlag: 8, newValue) }
     }
 
     /// Whether the member applies the app drains in the shared records. Older versions need a direct command.
     public var readsAppDrainRecords: Bool {
-        get { has(extendedFlag: 16) }
+        get { contains(extendedFlag: 16) }
         set { set(extendedFlag: 16, newValue) }
     }
 
-    private func has(extendedFlag: UInt8) -> Bool { (extendedFlags ?? 0) & extendedFlag != 0 }
+    private func contains(extendedFlag: UInt8) -> Bool { (extendedFlags ?? 0) & extendedFlag != 0 }
 
     private mutating func set(extendedFlag: UInt8, _ isSet: Bool) {
         let others = (extendedFlags ?? 0) & ~extendedFlag

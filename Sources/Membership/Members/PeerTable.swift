@@ -6,7 +6,7 @@ struct Peer: Sendable, Equatable {
     /// When the peer entered its current state.
     var since: Instant
     /// When a datagram from the peer last arrived from `record.address`; nil if that address is known only from gossip.
-    var lastHeardAt: Instant?
+    var lastReceivedAt: Instant?
     /// Non-nil exactly while the state is suspect.
     var suspicion: Suspicion?
     /// When this node first learned of the peer; nil if an earlier run already knew it.

@@ -6,13 +6,15 @@ extension SWIM {
     mutating func learnAddress(of origin: Origin, isHello: Bool, at now: Instant, into actions: inout [Action]) {
         guard var peer = peerTable[origin.sender.node], peer.record.session == origin.sender else { return }
         guard peer.record.address != origin.source else {
-            peer.lastHeardAt = now
+            peer.lastReceivedAt = now
             return peerTable.set(peer)
         }
-        let hold = isHello ? configuration.addressTrustTime : configuration.addressHoldTime
-        if peer.state == .alive, let heard = peer.lastHeardAt, heard.duration(to: now) < hold { return }
+        let holdTime = isHello ? configuration.addressTrustTime : configuration.addressHoldTime
+        if peer.state == .alive, let receivedAt = peer.lastReceivedAt, receivedAt.duration(to: now) < holdTime {
+            return
+        }
         peer.record.address = origin.source
-        peer.lastHeardAt = now
+        peer.lastReceivedAt = now
         peerTable.set(peer)
         schedulePeerStore(at: now)
         actions.append(.changed(peer.member, before: peer.state))
@@ -21,7 +23,7 @@ extension SWIM {
     /// Adopts the address that a helper reports for a member, after several consecutive probes succeeded only
     /// indirectly. The helper has just reached the member, so our address is probably stale.
     mutating func learnAddressFromHelper(
-        to node: NodeID, by helper: Origin, _ records: [MemberRecord], at now: Instant, into actions: inout [Action]
+        of node: NodeID, by helper: Origin, records: [MemberRecord], at now: Instant, into actions: inout [Action]
     ) {
         guard pathMonitor.mayHaveMoved(node), var peer = peerTable[node],
             let record = records.first(where: { $0.node == node && $0.state == .alive }),
@@ -29,7 +31,7 @@ extension SWIM {
             reported != peer.record.address
         else { return }
         peer.record.address = reported
-        peer.lastHeardAt = nil
+        peer.lastReceivedAt = nil
         peerTable.set(peer)
         schedulePeerStore(at: now)
         actions.append(.changed(peer.member, before: peer.state))
@@ -55,7 +57,9 @@ extension SWIM {
         if record.session == origin.sender { return existing.record.session == origin.sender ? old : reported }
         guard record.state == .alive else { return old }
         let isSameSession = existing.record.session == record.session
-        if isSameSession, let heard = existing.lastHeardAt, heard.duration(to: now) < configuration.addressTrustTime {
+        if isSameSession, let receivedAt = existing.lastReceivedAt,
+            receivedAt.duration(to: now) < configuration.addressTrustTime
+        {
             return old
         }
         return reported ?? old

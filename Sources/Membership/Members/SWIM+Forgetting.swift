@@ -53,8 +53,8 @@ extension SWIM {
     /// several nodes had at the same time, such as a default name, proves nothing.
     mutating func forgetReplaced(named name: String, at now: Instant, into actions: inout [Action]) {
         guard !name.isEmpty, name != localRecord.info.name else { return }
-        let gone = peerTable.peers.filter { $0.record.info.name == name && !$0.state.isPresent && !$0.isForgotten }
-        for peer in gone.sorted(by: { ($0.downSince ?? now, $0.node) < ($1.downSince ?? now, $1.node) }) {
+        let departed = peerTable.peers.filter { $0.record.info.name == name && !$0.state.isPresent && !$0.isForgotten }
+        for peer in departed.sorted(by: { ($0.downSince ?? now, $0.node) < ($1.downSince ?? now, $1.node) }) {
             let others = peerTable.peers.filter {
                 $0.record.info.name == name && $0.node != peer.node && !$0.isForgotten
             }

@@ -52,7 +52,7 @@ extension MemberRecord {
         writer.writeString(info.wireName)
         if let keys = info.keys { writer.writeKeyState(keys) }
         if info.extendedFlags != nil || info.protectedPathsHash != nil { writer.writeInteger(info.extendedFlags ?? 0) }
-        if let privacy = info.protectedPathsHash { writer.writeInteger(privacy) }
+        if let hash = info.protectedPathsHash { writer.writeInteger(hash) }
         if info.unknownFields.count <= Self.maxUnknownFieldsSize { writer.writeBytes(info.unknownFields) }
         return [UInt8(writer.bytes.count)] + writer.bytes
     }

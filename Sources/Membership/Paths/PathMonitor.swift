@@ -26,9 +26,9 @@ struct PathMonitor: Sendable {
 
     /// Records that `node` considers us suspect or dead at an incarnation that we have already superseded.
     mutating func recordStaleSuspicion(by node: NodeID, at now: Instant) {
-        let before = statsByNode[node]?.staleSuspicion
-        let isContinuing = before.map { $0.last.advanced(by: Self.maxStaleSuspicionGap) >= now } ?? false
-        statsByNode[node, default: PathStats()].staleSuspicion = (isContinuing ? before?.since ?? now : now, now)
+        let previous = statsByNode[node]?.staleSuspicion
+        let isContinuing = previous.map { $0.last.advanced(by: Self.maxStaleSuspicionGap) >= now } ?? false
+        statsByNode[node, default: PathStats()].staleSuspicion = (isContinuing ? previous?.since ?? now : now, now)
     }
 
     /// Records that `node` acknowledged a probe, directly or through a helper.
@@ -69,19 +69,19 @@ struct PathMonitor: Sendable {
     mutating func remove(_ node: NodeID) { statsByNode[node] = nil }
 
     /// The fault on the path to `node`; nil if the path is healthy.
-    func fault(with node: NodeID, lastHeardAt: Instant?, at now: Instant) -> PathFault? {
+    func fault(with node: NodeID, lastReceivedAt: Instant?, at now: Instant) -> PathFault? {
         guard let stats = statsByNode[node] else { return nil }
         if let staleSuspicion = stats.staleSuspicion,
             staleSuspicion.since.advanced(by: Self.minStaleSuspicionDuration) <= staleSuspicion.last,
             now <= staleSuspicion.last.advanced(by: Self.maxStaleSuspicionGap)
         {
-            return .unheard
+            return .outboundBlocked
         }
         if stats.indirectAcks >= Self.indirectAckThreshold {
             // That many rounds gave the member enough chances to probe us.
-            let isHeard = lastHeardAt.map { stats.firstIndirectAckAt < $0 } ?? false
-            return isHeard ? .unheard : .unhearing
+            let isReceiving = lastReceivedAt.map { stats.firstIndirectAckAt < $0 } ?? false
+            return isReceiving ? .outboundBlocked : .inboundBlocked
         }
-        return stats.lostMTUProbes >= Self.lostMTUProbeThreshold ? .narrow : nil
+        return stats.lostMTUProbes >= Self.lostMTUProbeThreshold ? .mtuTooSmall : nil
     }
 }

@@ -10,7 +10,7 @@ struct MTUProbe: Sendable, Equatable {
 extension SWIM {
     /// A member marked dead counts as still sending if heard within this time. A running node sends hellos at least
     /// this often.
-    private static var recentlyHeardWindow: Duration { .seconds(40) }
+    private static var recentContactWindow: Duration { .seconds(40) }
     /// Datagrams that arrive this soon after a member is declared dead were already in flight, and do not count.
     private static var inFlightGracePeriod: Duration { .seconds(2) }
 
@@ -19,18 +19,18 @@ extension SWIM {
         peerTable.peers.compactMap { peer in
             switch peer.state {
             case .alive, .suspect:
-                pathMonitor.fault(with: peer.node, lastHeardAt: peer.lastHeardAt, at: now).map { (peer.node, $0) }
+                pathMonitor.fault(with: peer.node, lastReceivedAt: peer.lastReceivedAt, at: now).map { (peer.node, $0) }
             // The member is sending, so it is running. If it could hear us, it would have refuted its death.
-            case .dead: isHeardAfterDeath(peer, at: now) ? (peer.node, .unheard) : nil
+            case .dead: isSendingAfterDeath(peer, at: now) ? (peer.node, .outboundBlocked) : nil
             case .left: nil
             }
         }
     }
 
-    private func isHeardAfterDeath(_ peer: Peer, at now: Instant) -> Bool {
-        guard let heard = peer.lastHeardAt else { return false }
-        return peer.since.advanced(by: Self.inFlightGracePeriod) < heard
-            && heard.duration(to: now) < Self.recentlyHeardWindow
+    private func isSendingAfterDeath(_ peer: Peer, at now: Instant) -> Bool {
+        guard let receivedAt = peer.lastReceivedAt else { return false }
+        return peer.since.advanced(by: Self.inFlightGracePeriod) < receivedAt
+            && receivedAt.duration(to: now) < Self.recentContactWindow
     }
 
     /// Times out the outstanding MTU probe, and sends the next one when due.
@@ -44,10 +44,10 @@ extension SWIM {
                 pathMonitor.recordMTUProbe(to: outstanding.target, acknowledged: false)
             }
             // Retry at once to confirm or rule out a suspected fault.
-            if pathMonitor.isMTUFaultSuspected(outstanding.target) { nextMTUProbe = now }
+            if pathMonitor.isMTUFaultSuspected(outstanding.target) { nextMTUProbeAt = now }
         }
-        guard mtuProbe == nil, nextMTUProbe <= now else { return }
-        nextMTUProbe = now.advanced(by: configuration.mtuProbeInterval)
+        guard mtuProbe == nil, nextMTUProbeAt <= now else { return }
+        nextMTUProbeAt = now.advanced(by: configuration.mtuProbeInterval)
         let alive = peerTable.peers.filter { $0.state == .alive && $0.record.address != nil }
         // Half of the time, prefer a member with a known MTU fault, which may have been fixed.
         let faulty = Bool.random(using: &random) ? alive.first { pathMonitor.hasMTUFault($0.node) } : nil
@@ -73,5 +73,5 @@ extension SWIM {
         return true
     }
 
-    var mtuProbeDeadline: Instant { mtuProbe?.failsAt ?? nextMTUProbe }
+    var mtuProbeDeadline: Instant { mtuProbe?.failsAt ?? nextMTUProbeAt }
 }

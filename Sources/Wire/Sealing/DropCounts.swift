@@ -31,7 +31,7 @@ public struct DropCounts: Hashable, Sendable, Sequence {
 
     /// The drop reasons for which sources are tracked.
     private static let trackedReasons: Set<DropReason> = [
-        .otherCluster, .droppedKey, .forged, .unknownVersion, .unproven,
+        .otherCluster, .droppedKey, .forged, .unknownVersion, .unverified,
     ]
     /// The maximum number of tracked sources. Addresses can be spoofed, so a new source evicts only one that is not
     /// persistent or has been idle for `evictionIdleTime`.

@@ -23,7 +23,7 @@ public enum DropReason: String, Hashable, Sendable, CaseIterable, CustomStringCo
     /// Our own datagram, looped back.
     case ownEcho
     /// From a sender that is not verified at this address yet. The sender was sent a challenge.
-    case unproven
+    case unverified = "unproven"
     /// Authentic, but the plaintext violates the format.
     case malformed
     /// Authentic, but a handshake message of a kind that this version does not know.
@@ -31,9 +31,9 @@ public enum DropReason: String, Hashable, Sendable, CaseIterable, CustomStringCo
     /// A challenge meant for another session.
     case misdirected
     /// A response to a challenge that we did not send to this sender, or that is more than 20 seconds old.
-    case badAnswer
+    case invalidResponse = "badAnswer"
     /// A valid response from a sender that is already verified.
-    case alreadyProven
+    case alreadyVerified = "alreadyProven"
 
     /// A short name in the style of metrics labels, such as `other_cluster`.
     public var name: String {
@@ -56,12 +56,12 @@ public enum DropReason: String, Hashable, Sendable, CaseIterable, CustomStringCo
         case .tooOld: "too old to tell whether it is a copy"
         case .retired: "from before the sender's last restart"
         case .ownEcho: "this node's own broadcast"
-        case .unproven: "from a sender that hasn't answered this node's challenge yet"
+        case .unverified: "from a sender that hasn't answered this node's challenge yet"
         case .malformed: "encrypted with the right key, but its content is broken"
         case .unknownKind: "encrypted with the right key, but of a kind that this version doesn't know"
         case .misdirected: "a challenge for another node, or from before this node's last restart"
-        case .badAnswer: "a wrong or late answer to this node's challenge"
-        case .alreadyProven: "a second correct answer to this node's challenge"
+        case .invalidResponse: "a wrong or late answer to this node's challenge"
+        case .alreadyVerified: "a second correct answer to this node's challenge"
         }
     }
 }

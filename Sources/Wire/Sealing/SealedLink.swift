@@ -3,7 +3,7 @@
 /// A sender's messages are delivered only after it has answered a fresh challenge. Two nodes verify each other in three
 /// datagrams after the first:
 ///
-///     A → B   a message              B has not verified A at this address: counted as unproven
+///     A → B   a message              B has not verified A at this address: counted as unverified
 ///     B → A   challenge              a stateless cookie
 ///     A → B   response + challenge   the cookie is echoed: B has verified A
 ///     B → A   response               A has verified B
@@ -104,17 +104,17 @@ public struct SealedLink: Sendable {
 
     /// Decrypts a datagram, checks it for replay and verifies its sender. Drops are counted in `drops`.
     public mutating func receive(_ datagram: [UInt8], from source: SocketAddress, at now: Instant) -> ReceiveResult {
-        let received =
+        let result =
             switch cipher.open(datagram) {
             case .dropped(let reason): ReceiveResult.dropped(reason)
             case .opened(let opened): receive(opened, from: source, at: now)
             }
-        if case .dropped(let reason) = received {
+        if case .dropped(let reason) = result {
             let isUnknownKey = reason == .otherCluster || reason == .droppedKey
             let header = isUnknownKey ? try? DatagramHeader(decoding: datagram) : nil
             drops.record(reason, from: source, header: header, at: now)
         }
-        return received
+        return result
     }
 
     private mutating func receive(
@@ -135,7 +135,7 @@ public struct SealedLink: Sendable {
         if let kind = opened.payload.first, HandshakeMessage.reservedKinds.contains(kind) {
             return handleHandshake(kind, opened, from: source, at: now, isSenderVerified: isSenderVerified)
         }
-        guard isSenderVerified else { return challenge(opened, at: source, now: now) }
+        guard isSenderVerified else { return challengeSender(of: opened, at: source, now: now) }
         peers.accept(opened.session, at: source, sequence: opened.sequence, now: now)
         recordKey(of: opened, at: source)
         if opened.session.node == session.node { return .duplicateIdentity(opened.session, reply: nil) }
@@ -154,13 +154,13 @@ public struct SealedLink: Sendable {
             let counterChallenge =
                 isSenderVerified ? nil : cookies.makeCookie(for: opened.session, at: source, now: now)
             return sealResponse(cookie, challenge: counterChallenge, under: opened.key).map { .reply($0) }
-                ?? .dropped(.unproven)
+                ?? .dropped(.unverified)
         case .response(let cookie, let challenge):
             guard cookies.isValid(cookie, from: opened.session, at: source, now: now) else {
-                return .dropped(.badAnswer)
+                return .dropped(.invalidResponse)
             }
             peers.markVerified(opened.session, at: source, sequence: opened.sequence, now: now)
-            drops.removeSource(.unproven, from: source.ip)
+            drops.removeSource(.unverified, from: source.ip)
             recordKey(of: opened, at: source)
             let reply = challenge.flatMap { sealResponse($0, challenge: nil, under: opened.key) }
             return handshakeResult(opened.session, wasVerified: isSenderVerified, reply: reply)
@@ -173,19 +173,19 @@ public struct SealedLink: Sendable {
     private func handshakeResult(_ sender: Session, wasVerified: Bool, reply: [UInt8]?) -> ReceiveResult {
         if sender.node == session.node { return .duplicateIdentity(sender, reply: reply) }
         if !wasVerified { return .verified(sender, reply: reply) }
-        return reply.map { .reply($0) } ?? .dropped(.alreadyProven)
+        return reply.map { .reply($0) } ?? .dropped(.alreadyVerified)
     }
 
     /// Challenges an unverified sender. Its datagram counts as dropped, although there is a reply to send.
-    private mutating func challenge(
-        _ opened: DatagramCipher.OpenedDatagram, at source: SocketAddress, now: Instant
+    private mutating func challengeSender(
+        of opened: DatagramCipher.OpenedDatagram, at source: SocketAddress, now: Instant
     ) -> ReceiveResult {
         let cookie = cookies.makeCookie(for: opened.session, at: source, now: now)
         let message = HandshakeMessage.challenge(opened.session, cookie).encoded
         guard let datagram = try? cipher.seal(message, under: opened.key) else {
-            return .dropped(.unproven)
+            return .dropped(.unverified)
         }
-        drops.record(.unproven, from: source, at: now)
+        drops.record(.unverified, from: source, at: now)
         return .reply(datagram)
     }
 
@@ -199,8 +199,8 @@ public struct SealedLink: Sendable {
     private mutating func recordKey(of opened: DatagramCipher.OpenedDatagram, at source: SocketAddress) {
         guard sealingKeys.keys.count > 1 else { return }
         func keyIndex(_ key: ClusterKey) -> Int { sealingKeys.keys.firstIndex(of: key) ?? .max }
-        if let known = observedKeys.peek(source), known.session == opened.session,
-            keyIndex(known.key) <= keyIndex(opened.key)
+        if let observed = observedKeys.peek(source), observed.session == opened.session,
+            keyIndex(observed.key) <= keyIndex(opened.key)
         {
             return
         }

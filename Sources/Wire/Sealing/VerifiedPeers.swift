@@ -28,7 +28,7 @@ struct VerifiedPeers: Sendable {
         let session: Session
         var window: ReplayWindow
         var addresses: [SocketAddress]
-        var lastHeard: Instant
+        var lastReceivedAt: Instant
     }
 
     private let localNode: NodeID
@@ -64,13 +64,13 @@ struct VerifiedPeers: Sendable {
     /// A new session's replay window starts at that number. Sessions of the node with another boot counter are removed.
     mutating func markVerified(_ session: Session, at address: SocketAddress, sequence: UInt64, now: Instant) {
         let isClone = session.node == localNode
-        let known: Void? = nodes.withValue(session.node) { peers in
+        let updated: Void? = nodes.withValue(session.node) { peers in
             if !isClone { peers.removeAll { $0.session.bootCounter != session.bootCounter } }
             if Self.recordDatagram(session, at: address, sequence: sequence, now: now, among: &peers) { return }
             if peers.count >= Self.maxSessionsPerNode { peers.removeFirst() }
             peers.append(Self.makePeer(session, at: address, sequence: sequence, now: now))
         }
-        if known == nil {
+        if updated == nil {
             nodes.insert([Self.makePeer(session, at: address, sequence: sequence, now: now)], for: session.node)
         }
     }
@@ -82,12 +82,12 @@ struct VerifiedPeers: Sendable {
 
     private static func makePeer(_ session: Session, at address: SocketAddress, sequence: UInt64, now: Instant) -> Peer
     {
-        Peer(session: session, window: ReplayWindow(startingAt: sequence), addresses: [address], lastHeard: now)
+        Peer(session: session, window: ReplayWindow(startingAt: sequence), addresses: [address], lastReceivedAt: now)
     }
 
     /// Whether `peer` is a newer, recently active session that makes `session` obsolete.
     private static func supersedes(_ peer: Peer, _ session: Session, _ now: Instant) -> Bool {
-        peer.session.bootCounter > session.bootCounter && peer.lastHeard.duration(to: now) < retirementTimeout
+        peer.session.bootCounter > session.bootCounter && peer.lastReceivedAt.duration(to: now) < retirementTimeout
     }
 
     /// Updates the session's replay window and addresses, keeping both lists in LRU order. Returns false if the session
@@ -100,9 +100,9 @@ struct VerifiedPeers: Sendable {
         moveToEnd(&peers, index)
         let last = peers.count - 1
         guard peers[last].window.accept(sequence) else { return true }
-        peers[last].lastHeard = now
-        if let known = peers[last].addresses.firstIndex(of: address) {
-            moveToEnd(&peers[last].addresses, known)
+        peers[last].lastReceivedAt = now
+        if let addressIndex = peers[last].addresses.firstIndex(of: address) {
+            moveToEnd(&peers[last].addresses, addressIndex)
         } else {
             if peers[last].addresses.count >= maxAddressesPerSession { peers[last].addresses.removeFirst() }
             peers[last].addresses.append(address)

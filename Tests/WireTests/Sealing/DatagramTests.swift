@@ -60,8 +60,8 @@ struct DatagramTests {
         #expect(try DatagramHeader(decoding: last).sequence == .max - 1)
         #expect(throws: SealError.exhausted) { try alice.seal() }
         let challenge = try #require(bob.receive(last, from: alice).datagram)
-        #expect(alice.receive(challenge, from: bob) == .dropped(.unproven))
-        #expect(alice.receive(try bob.seal(), from: bob) == .dropped(.unproven))
+        #expect(alice.receive(challenge, from: bob) == .dropped(.unverified))
+        #expect(alice.receive(try bob.seal(), from: bob) == .dropped(.unverified))
         #expect(throws: SealError.exhausted) { try alice.seal() }
     }
 

@@ -29,11 +29,11 @@ struct DropTests {
     func sources() {
         var drops = DropCounts()
         func at(_ seconds: Int) -> Instant { Bench.start.advanced(by: .seconds(seconds)) }
-        for second in 0...4 { drops.record(.unproven, from: Bench.address(1), at: at(second)) }
+        for second in 0...4 { drops.record(.unverified, from: Bench.address(1), at: at(second)) }
         let found = drops.sources(at: at(4))
         #expect(found.map(\.count) == [5] && found[0].firstSeen == at(0) && found[0].lastSeen == at(4))
         #expect(found[0].isPersistent)
-        drops.removeSource(.unproven, from: Bench.address(1).ip)
+        drops.removeSource(.unverified, from: Bench.address(1).ip)
         #expect(drops.sources(at: at(4)).isEmpty)
         for number in 1...100 { drops.record(.forged, from: Bench.address(UInt32(number)), at: at(5)) }
         #expect(drops.sources(at: at(5)).count == 16)

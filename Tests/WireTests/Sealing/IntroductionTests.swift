@@ -13,7 +13,7 @@ struct IntroductionTests {
         guard case .verified(alice.session, .some) = received[2] else { Issue.record("\(received[2])"); return }
         #expect(received[3] == .verified(bob.session, reply: nil))
         #expect(alice.knows(bob) && bob.knows(alice))
-        #expect(bob.link.drops[.unproven] == 1)
+        #expect(bob.link.drops[.unverified] == 1)
         #expect(bob.receive(try alice.seal(), from: alice) == .message(from: alice.session, payload: Bench.message()))
         #expect(alice.receive(try bob.seal(), from: bob) == .message(from: bob.session, payload: Bench.message()))
     }
@@ -35,7 +35,7 @@ struct IntroductionTests {
         #expect(toBob.isEmpty && toAlice.isEmpty)
         #expect(all.filter { if case .verified = $0 { true } else { false } }.count == 2)
         #expect(alice.knows(bob) && bob.knows(alice))
-        #expect(bob.link.drops[.alreadyProven] == 1)
+        #expect(bob.link.drops[.alreadyVerified] == 1)
     }
 
     @Test("a stranger's message is not passed on, and a challenge changes nothing")
@@ -48,7 +48,7 @@ struct IntroductionTests {
             }
             #expect(!bob.knows(alice))
         }
-        #expect(bob.link.drops[.unproven] == 5)
+        #expect(bob.link.drops[.unverified] == 5)
     }
 
     @Test("a message is taken once, and one from before the answer never")
@@ -72,12 +72,12 @@ struct IntroductionTests {
         let challenge = try #require(bob.receive(try alice.seal(), from: alice).datagram)
         let answer = try #require(alice.receive(challenge, from: bob).datagram)
         let elsewhere = SocketAddress(ip: alice.address.ip, port: 9)
-        #expect(bob.link.receive(answer, from: elsewhere, at: Bench.start) == .dropped(.badAnswer))
+        #expect(bob.link.receive(answer, from: elsewhere, at: Bench.start) == .dropped(.invalidResponse))
         #expect(!bob.knows(alice))
         guard case .verified = bob.receive(answer, from: alice) else { Issue.record("not proven"); return }
         #expect(bob.receive(answer, from: alice) == .dropped(.replayed))
         var reborn = Party(Bench.session(2, boot: 2), at: bob.address)
-        #expect(reborn.receive(answer, from: alice) == .dropped(.badAnswer))
+        #expect(reborn.receive(answer, from: alice) == .dropped(.invalidResponse))
     }
 
     @Test(
@@ -93,7 +93,7 @@ struct IntroductionTests {
         let answer = try #require(alice.receive(challenge, from: bob, at: asking).datagram)
         let answering = Instant(nanoseconds: answered * 1_000_000_000 + 999_999_999)
         let result = bob.receive(answer, from: alice, at: answering)
-        if !expected { #expect(result == .dropped(.badAnswer)) }
+        if !expected { #expect(result == .dropped(.invalidResponse)) }
         #expect(bob.knows(alice) == expected)
     }
 

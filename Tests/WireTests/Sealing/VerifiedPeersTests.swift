@@ -64,19 +64,19 @@ struct VerifiedPeersTests {
     func retirement() {
         var peers = VerifiedPeers(localNode: NodeID(high: 9, low: 9))
         let (old, new) = (Bench.session(1, boot: 1), Bench.session(1, boot: 2))
-        func standing(_ session: Session, after delay: Duration) -> VerifiedPeers.SenderStatus {
+        func status(_ session: Session, after delay: Duration) -> VerifiedPeers.SenderStatus {
             peers.status(
                 of: session, at: Bench.address(1), sequence: 50, now: Bench.start.advanced(by: delay))
         }
         peers.markVerified(old, at: Bench.address(1), sequence: 1, now: Bench.start)
-        #expect(standing(old, after: .zero) == .verified)
+        #expect(status(old, after: .zero) == .verified)
         peers.markVerified(new, at: Bench.address(1), sequence: 1, now: Bench.start)
         #expect(!peers.isVerified(old, at: Bench.address(1)))
-        #expect(standing(old, after: .seconds(59)) == .retired)
-        #expect(standing(new, after: .seconds(59)) == .verified)
-        #expect(standing(old, after: .seconds(60)) == .unverified)
+        #expect(status(old, after: .seconds(59)) == .retired)
+        #expect(status(new, after: .seconds(59)) == .verified)
+        #expect(status(old, after: .seconds(60)) == .unverified)
         peers.accept(new, at: Bench.address(1), sequence: 2, now: Bench.start.advanced(by: .seconds(30)))
-        #expect(standing(old, after: .seconds(89)) == .retired)
+        #expect(status(old, after: .seconds(89)) == .retired)
     }
 
     @Test("a restored card, whose boot counter went back, is heard again after a minute, and replaces the later run")

@@ -24,9 +24,9 @@ extension RecordReplica {
         _ history: IssuanceHistory, issued: Issuance.IssuedCertificate?, endsOrder: Bool
     ) {
         if let issued {
-            let (known, missing) = (records.issuance, issued.spec.names.filter { !issued.names.contains($0) })
-            let previous = [known.issued, known.previous].compactMap { $0 }.first {
-                $0.validity.upperBound > issued.validity.lowerBound && $0.names.contains(where: missing.contains)
+            let (current, missingNames) = (records.issuance, issued.spec.names.filter { !issued.names.contains($0) })
+            let previous = [current.issued, current.previous].compactMap { $0 }.first {
+                $0.validity.upperBound > issued.validity.lowerBound && $0.names.contains(where: missingNames.contains)
             }
             write(previous, to: .acmePreviousCertificate)
             write(issued, to: .acmeCertificate)

@@ -73,7 +73,7 @@ public struct Issuance: Hashable, Sendable {
         public var checksum: UInt64 { Checksum64.of(chain) }
 
         /// Whether it's valid for all these names.
-        public func covers(_ wanted: [String]) -> Bool { wanted.allSatisfy(names.contains) }
+        public func covers(_ requiredNames: [String]) -> Bool { requiredNames.allSatisfy(names.contains) }
     }
 
     private let records: SharedRecords

@@ -85,11 +85,13 @@ extension IssuanceHistory {
     /// `lifetime` is that of the last certificate; if it is under a week, the rate limit's window shrinks to it. A
     /// renewal that became `due` after the last failure doesn't wait for that failure's backoff. One that
     /// `isAdvised` by the CA (ARI) is exempt from the weekly limit.
-    public func nextTry(at time: Int64, lifetime: Int64? = nil, due: Int64? = nil, isAdvised: Bool = false) -> Int64 {
-        let week = min(Self.week, lifetime ?? Self.week)
-        let recent = successes.filter { $0 > time - week && $0 <= time + Self.maxClockSkew }.sorted()
+    public func nextOrderTime(at time: Int64, lifetime: Int64? = nil, due: Int64? = nil, isAdvised: Bool = false)
+        -> Int64
+    {
+        let window = min(Self.week, lifetime ?? Self.week)
+        let recent = successes.filter { $0 > time - window && $0 <= time + Self.maxClockSkew }.sorted()
         let limit = isAdvised ? Self.maxAdvisedBurst : Self.maxIssuancesPerWeek
-        var rateLimitEnd = recent.count < limit ? 0 : recent[recent.count - limit] + week
+        var rateLimitEnd = recent.count < limit ? 0 : recent[recent.count - limit] + window
         if isAdvised, let last = recent.last { rateLimitEnd = min(rateLimitEnd, last + Self.advisedInterval) }
         guard let failure, failure.time <= time + Self.maxClockSkew else { return rateLimitEnd }
         guard let due, due > failure.time else { return max(rateLimitEnd, failure.retryAt) }

@@ -5,9 +5,9 @@ public struct IssuanceSchedule: Sendable {
     private let history: IssuanceHistory
 
     /// The default interval between two ARI queries, and its bounds (RFC 9773 §4.3.2).
-    private static let checkInterval: (usual: Int64, min: Int64, max: Int64) = (6 * 3600, 60, 86400)
+    private static let checkInterval: (standard: Int64, min: Int64, max: Int64) = (6 * 3600, 60, 86400)
     /// How many failed names keep their error text. The history has to fit into the shared records.
-    private static let maxDetails = 20
+    private static let maxDetailedFailures = 20
 
     /// Creates the schedule for `spec`.
     public init(_ issuance: Issuance, for spec: CertificateSpec) {
@@ -30,20 +30,20 @@ public struct IssuanceSchedule: Sendable {
     }
 
     /// When the next order is placed.
-    public func nextTry(at time: Int64) -> Int64 {
+    public func nextOrderTime(at time: Int64) -> Int64 {
         guard history.nextOrder == .whenDue else { return 0 }
         let lifetime = issued.map { $0.validity.upperBound - $0.validity.lowerBound }
-        var allowed = history.nextTry(at: time, lifetime: lifetime, due: renewalTime)
+        var earliest = history.nextOrderTime(at: time, lifetime: lifetime, due: renewalTime)
         // The exemption from the weekly limit starts at the advised time.
         if let advised = renewalInfo?.renewAt {
-            let exempt = history.nextTry(at: time, lifetime: lifetime, due: renewalTime, isAdvised: true)
-            allowed = min(allowed, max(exempt, advised))
+            let exemptEarliest = history.nextOrderTime(at: time, lifetime: lifetime, due: renewalTime, isAdvised: true)
+            earliest = min(earliest, max(exemptEarliest, advised))
         }
         // A renewal that a user requested is retried like any other.
         guard let issued, let renewalTime, issued.spec == spec, issued.covers(spec.names), history.failure == nil else {
-            return allowed
+            return earliest
         }
-        return max(allowed, renewalTime)
+        return max(earliest, renewalTime)
     }
 
     /// Returns when to query the CA for renewal advice; nil if there is nothing to renew.
@@ -58,15 +58,16 @@ public struct IssuanceSchedule: Sendable {
     public func updatedRenewalInfo(window: Range<Int64>?, retryAfter: Int64?, at time: Int64) -> IssuanceHistory
         .RenewalInfo?
     {
-        guard let certificate = issued?.checksum else { return nil }
+        guard let checksum = issued?.checksum else { return nil }
         // The checksum picks a pseudorandom time in the window that is the same at every check.
-        let chosen = window.map { $0.lowerBound + Int64(certificate % UInt64($0.upperBound - $0.lowerBound)) }
-        let interval = min(max(retryAfter ?? Self.checkInterval.usual, Self.checkInterval.min), Self.checkInterval.max)
+        let chosen = window.map { $0.lowerBound + Int64(checksum % UInt64($0.upperBound - $0.lowerBound)) }
+        let interval = min(
+            max(retryAfter ?? Self.checkInterval.standard, Self.checkInterval.min), Self.checkInterval.max)
         // A window in the past means "now". Its time must not move with each check, or it would end every backoff.
-        let known = renewalInfo?.renewAt
-        let due = chosen.map { $0 > time ? $0 : min(known ?? time, time) }
+        let previousRenewAt = renewalInfo?.renewAt
+        let due = chosen.map { $0 > time ? $0 : min(previousRenewAt ?? time, time) }
         return IssuanceHistory.RenewalInfo(
-            certificateChecksum: certificate, renewAt: due ?? known, nextCheck: time + interval)
+            certificateChecksum: checksum, renewAt: due ?? previousRenewAt, nextCheck: time + interval)
     }
 
     /// Returns the history after these names failed.
@@ -77,7 +78,7 @@ public struct IssuanceSchedule: Sendable {
         let earlier = history.nextOrder == .withoutFailedNames ? history.failedNames : []
         next.failedNames = earlier + failed.filter { new in !earlier.contains { $0.name == new.name } }
         next.failedNames.sort { $0.name < $1.name }
-        for index in next.failedNames.indices.dropFirst(Self.maxDetails) {
+        for index in next.failedNames.indices.dropFirst(Self.maxDetailedFailures) {
             next.failedNames[index].detail = next.failedNames[index].name
         }
         let working = next.workingNames
