@@ -43,6 +43,7 @@ public struct AppStatistics: Sendable {
         public var rate: Double { Double(recent[.requests]) / Double(SlidingWindow.recent.seconds) }
     }
 
+    /// The key of one peer's traffic report for one upstream.
     private struct PeerUpstream: Hashable {
         let reporter: NodeID
         let key: UpstreamKey
@@ -55,6 +56,7 @@ public struct AppStatistics: Sendable {
     /// The latest traffic that each other node has reported for each upstream.
     private var peerTraffic = ExpiringStates<PeerUpstream, UpstreamTraffic>(lifetime: Self.reportLifetime.hour)
     private var lastBroadcast: Instant?
+    /// Whether the last broadcast showed traffic. If so, one more follows at once to report that it has stopped.
     private var wasBusy = false
 
     /// The interval between updates.
@@ -113,6 +115,7 @@ public struct AppStatistics: Sendable {
         }
     }
 
+    /// Rebuilds ``totals`` from all nodes' traffic. An app counts as down while all of its upstreams are.
     private mutating func aggregate(_ all: [UpstreamTraffic], _ readings: [Reading], at now: Instant) {
         var sums: [UpstreamKey: Total] = [:]
         for traffic in all {

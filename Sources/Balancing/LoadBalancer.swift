@@ -44,7 +44,7 @@ public struct LoadBalancer: Sendable {
     public let localNode: NodeID
     /// How requests are distributed.
     public var policy: LoadBalancingPolicy
-    /// The most concurrent requests that this node sends to one upstream.
+    /// The maximum number of concurrent requests that this node sends to one upstream.
     public var maxInFlight: Int
     /// The known upstreams, ordered by node ID.
     public private(set) var upstreams: [UpstreamState] = []
@@ -144,6 +144,7 @@ public struct LoadBalancer: Sendable {
         return Self.selectRoundRobin(zip(belowLimit, loads).filter { $0.1 == minLoad }.map(\.0), rotation)
     }
 
+    /// Whether the upstream at `index` is healthy and has not already failed this request.
     private func isEligible(_ index: Int, _ tried: [NodeID]) -> Bool {
         upstreams[index].problem == nil && (tried.isEmpty || !tried.contains(upstreams[index].node))
     }

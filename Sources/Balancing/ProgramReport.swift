@@ -14,7 +14,7 @@ public struct ProgramReport: Hashable, Sendable {
         (self.app, self.release, self.failedRelease) = (app, release, failedRelease)
     }
 
-    /// The most reports that a node can send. They fit into one datagram.
+    /// The maximum number of reports that a node can send. They fit into one datagram.
     public static let maxPerMessage = 16
 
     /// Encodes up to ``maxPerMessage`` reports. The message is the node's complete list of programs.

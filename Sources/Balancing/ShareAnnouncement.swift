@@ -1,6 +1,7 @@
 public import Wire
 
-/// What a node broadcasts about its role in load sharing at the floating addresses.
+/// What a node broadcasts about its role in load sharing, where the node that holds a floating address forwards some
+/// connections to other nodes. See ``SharePlan``.
 public struct ShareAnnouncement: Hashable, Sendable {
     /// Whether the node accepts packets for the floating addresses while another node holds them.
     public var isSharing: Bool
@@ -14,7 +15,7 @@ public struct ShareAnnouncement: Hashable, Sendable {
     public var weight: UInt8
     /// Where other nodes forward packets for this node.
     public var address: ShareAddress
-    /// The node's services, identified by their ports at the floating addresses.
+    /// The ports, at the floating addresses, of the services other than the web server that the node runs.
     public var services: [UInt16]
     /// The other nodes that this node forwards packets to, identified by ``shortID(of:)``.
     public var knownPeers: Set<UInt32> = []
@@ -26,7 +27,7 @@ public struct ShareAnnouncement: Hashable, Sendable {
 
     /// The highest valid weight.
     public static let maxWeight: UInt8 = 100
-    /// The most services that an announcement can list.
+    /// The maximum number of services in an announcement.
     public static let maxServices = 32
 
     /// A compact identifier of a node: the low 32 bits of its ID.

@@ -21,9 +21,10 @@ public struct SharePlan: Hashable, Sendable {
         public let weight: UInt8
         /// Where packets for the member are forwarded.
         public let address: ShareAddress
-        /// The member's services, identified by their ports at the floating addresses.
+        /// The ports, at the floating addresses, of the services other than the web server that the member runs.
         public let services: [UInt16]
-        /// Whether the member's daemon is gone. Its services may still be running, and no other node has them.
+        /// Whether the member's daemon has just died. It stays in the plan for the services that only it has, which may
+        /// still be running.
         public var isDaemonDown = false
 
         /// Creates a member with the given weight.
@@ -51,7 +52,7 @@ public struct SharePlan: Hashable, Sendable {
     ///
     /// Packets from clients arrive with a higher TTL: systems start at 64 or more, and few paths exceed thirty hops.
     public static let ownerTTL: UInt8 = 32
-    /// The most members whose hops fit below ``ownerTTL`` without the lowest two TTLs, which have another meaning.
+    /// The maximum ring size. Each hop uses one TTL value below ``ownerTTL``, and the lowest two values are reserved.
     static let maxMembers = 29
 
     /// The index of the local node in ``members``.
@@ -75,7 +76,7 @@ public struct SharePlan: Hashable, Sendable {
         return slotOwners(by: members.indices.map { providers.contains($0) ? 1 : 0 }, fallback: providers[0])
     }
 
-    /// The indices of the members that have a service.
+    /// The forwarding ring for the service on this port: the indices of the members that run it.
     public func ring(of service: UInt16) -> [Int] {
         members.indices.filter { members[$0].services.contains(service) }
     }
@@ -95,7 +96,7 @@ public struct SharePlan: Hashable, Sendable {
         return best.map(\.index)
     }
 
-    /// The indices of the members that may have web connections.
+    /// The forwarding ring for web connections: the indices of the members whose daemon is running.
     public var ring: [Int] { members.indices.filter { !members[$0].isDaemonDown } }
 
     /// Each member's fraction of new connections, in member order. The fractions sum to 1.

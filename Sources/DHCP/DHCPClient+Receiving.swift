@@ -28,6 +28,7 @@ extension DHCPClient {
         }
     }
 
+    /// Whether a message is a reply to the outstanding transaction of this client.
     private func isForUs(_ message: DHCPMessage) -> Bool {
         message.operation == .reply && message.transactionID == transactionID && isAwaitingReply
             && message.hardwareAddress == identity.hardwareAddress

@@ -101,6 +101,7 @@ extension DHCPClient {
         }
     }
 
+    /// Counts an unanswered request, and returns the action that reports it.
     private mutating func recordTimeout() -> [Action] {
         unansweredCount += 1
         return [.unanswered(unansweredCount)]

@@ -209,12 +209,14 @@ public struct DHCPClient: Sendable {
         return enter(state, at: now)
     }
 
+    /// Enters `state` within the current transaction, and sends its first message.
     mutating func enter(_ state: State, at now: Instant) -> [Action] {
         self.state = state
         transmissionCount = 0
         return [transmit(at: now)]
     }
 
+    /// Starts over with a DHCPDISCOVER.
     mutating func discover(at now: Instant) -> [Action] {
         offer = nil
         return startTransaction(.selecting, at: now)

@@ -73,6 +73,7 @@ extension SWIM {
         return record.session == sender && record.state.isPresent
     }
 
+    /// Merges a message's records, responds to its body, and syncs with the sender if it is new.
     private mutating func handleMessage(
         _ message: Message, from origin: Origin, at now: Instant, into actions: inout [Action]
     ) {
@@ -85,6 +86,7 @@ extension SWIM {
         syncOnFirstContact(origin, wasPresent: wasPresent, body: message.body, at: now, into: &actions)
     }
 
+    /// Acts on the body of a message: answers pings and sync requests, and passes acks and nacks to their probes.
     private mutating func respond(
         _ message: Message, to origin: Origin, at now: Instant, into actions: inout [Action]
     ) {
@@ -110,8 +112,8 @@ extension SWIM {
         }
     }
 
-    /// Starts a full state sync with a sender that was not a present member before this message, unless one is under
-    /// way.
+    /// Starts a full state sync with a sender that was not a present member before this message, unless one is in
+    /// progress.
     private mutating func syncOnFirstContact(
         _ origin: Origin, wasPresent: Bool, body: Message.Body, at now: Instant, into actions: inout [Action]
     ) {

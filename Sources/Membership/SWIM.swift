@@ -32,6 +32,7 @@ public struct SWIM: Sendable {
     /// last.
     public internal(set) var versionMismatches: [VersionMismatch] = []
 
+    /// The record that this node gossips about itself.
     var localRecord: MemberRecord
     var localStateSince: Instant
     /// The local address as peers see it; `localRecord.address` stays nil.
@@ -43,7 +44,9 @@ public struct SWIM: Sendable {
     var helloSchedule = HelloSchedule()
 
     var probeList = ProbeList()
+    /// The outstanding probes that this node has started.
     var probes: [Probe] = []
+    /// The outstanding probes that this node performs for other members.
     var relays: [RelayedProbe] = []
     var lastSequence: UInt32 = 0
     var nextProbeAt: Instant
@@ -56,6 +59,7 @@ public struct SWIM: Sendable {
     var nextSyncAt: Instant
     var syncRateLimiter = SyncRateLimiter()
 
+    /// When the caller last passed in an event. Used to detect a stall of the local process.
     var lastInputAt: Instant
 
     /// Creates the state of a node that has just started.

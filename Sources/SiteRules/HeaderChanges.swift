@@ -34,7 +34,7 @@ public struct HeaderChanges: Hashable, Sendable {
         }
     }
 
-    /// Removes `Content-Encoding`, and returns its value in lower case.
+    /// Removes `Content-Encoding`, and returns its value in lower case; nil if it is not set.
     public mutating func takeContentEncoding() -> String? {
         fields.firstIndex { $0.name.lowercased() == "content-encoding" }.map {
             fields.remove(at: $0).value.lowercased()
@@ -60,6 +60,8 @@ public struct HeaderChanges: Hashable, Sendable {
         }
     }
 
+    /// Adds a field. A repeated name is joined with a comma, except that a later block overrides a single-valued field,
+    /// and `Set-Cookie` stays separate. `isSameBlock` is whether the current block has already set this name.
     mutating func set(_ field: Field, isSameBlock: Bool) {
         let name = field.name.lowercased()
         removed.remove(name)
@@ -73,6 +75,7 @@ public struct HeaderChanges: Hashable, Sendable {
         }
     }
 
+    /// Removes a field, including the server's default for it.
     mutating func remove(_ name: String) {
         fields.removeAll { $0.name.lowercased() == name.lowercased() }
         removed.insert(name.lowercased())

@@ -1,5 +1,6 @@
 /// Parses `_headers` in the format of Cloudflare Pages and Netlify: a path, followed by its header fields.
 struct HeaderParser {
+    /// A path line and the header lines below it.
     struct Block: Hashable, Sendable {
         enum Change: Hashable, Sendable {
             case set(name: String, value: Template)
@@ -51,11 +52,12 @@ struct HeaderParser {
     }
 
     @discardableResult
+    /// Records a problem for a line, which is then ignored.
     private mutating func reject(_ line: RuleFile.Line, _ reason: String) -> RuleProblem {
         file.reject(line.number, reason, discarding: line.text.utf8)
     }
 
-    /// Starts a block for a path line. Returns the problem if the path is invalid.
+    /// Starts a block for a path line. Returns the problem if the path is invalid, and otherwise nil.
     private mutating func startBlock(_ line: RuleFile.Line) -> RuleProblem? {
         let url = AbsoluteURL(line.text)
         let path = PathPattern(RulePath.canonical((url?.remainder ?? line.text).utf8))
@@ -65,6 +67,7 @@ struct HeaderParser {
         return nil
     }
 
+    /// The user-facing reason why a path line is invalid; nil if it is valid.
     private static func validationError(for text: String, _ url: AbsoluteURL?, _ path: PathPattern) -> String? {
         if let character = RuleFile.invisibleCharacter(in: text) {
             return "There is an invisible character (\(character)) in the path. Delete the line and type it again."
@@ -80,6 +83,7 @@ struct HeaderParser {
 
     private static let maxPathLength = 2000
 
+    /// Parses `Name: value`, or `! Name` to remove a header, and adds it to the last block.
     private mutating func parseField(_ line: RuleFile.Line) {
         let index = blocks.count - 1
         if line.text.first == "!" {

@@ -93,6 +93,7 @@ public struct HeaderRules: Sendable {
         return [path, name] + (name.hasSuffix("/index") ? [String(name.dropLast(5))] : [])
     }
 
+    /// Returns the captures if the block's host and path patterns match; otherwise nil.
     private static func match(_ block: HeaderParser.Block, _ path: [UInt8], _ host: String?) -> PathPattern.Captures? {
         var captures: PathPattern.Captures = [:]
         if let pattern = block.host {

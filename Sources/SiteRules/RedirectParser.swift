@@ -106,6 +106,7 @@ struct RedirectParser {
         return (url, canonical(url.remainder[...]))
     }
 
+    /// The canonical form of a source path, without a trailing slash.
     private static func canonical(_ path: Substring) -> String {
         let path = RulePath.canonical(path.utf8)
         return path.hasSuffix("*") ? path : String(decoding: RulePath.withoutTrailingSlash(path.utf8), as: UTF8.self)
@@ -113,6 +114,7 @@ struct RedirectParser {
 
     private static func isTarget(_ field: Substring) -> Bool { field.first == "/" || AbsoluteURL(field) != nil }
 
+    /// Parses `name=value` or `name=:placeholder`; nil for anything else.
     private static func parseParameter(_ field: Substring) -> RedirectRule.Parameter? {
         guard let equals = field.firstIndex(of: "="), equals > field.startIndex else { return nil }
         let value = field[field.index(after: equals)...]
@@ -145,6 +147,7 @@ struct RedirectParser {
         rule.languages += parts[1].split(separator: ",").map { $0.lowercased() }
     }
 
+    /// Splits a target into origin, path, query and fragment. `names` are the placeholders that the source captures.
     private static func parseTarget(_ field: Substring, names: Set<String>) -> RedirectRule.Target {
         let url = AbsoluteURL(field)
         var rest = url.map { $0.remainder[...] } ?? field

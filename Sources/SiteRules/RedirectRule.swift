@@ -39,6 +39,7 @@ struct RedirectRule: Hashable, Sendable {
     var languages: [String] = []
 
     static let redirectStatuses: Set<UInt16> = [301, 302, 303, 307, 308]
+    /// The statuses with which the target is served in place of the requested path, without a redirect.
     static let rewriteStatuses: Set<UInt16> = [200, 404, 410, 451]
 
     /// Returns the captured values if the rule matches the request. `path` is the request's path as bytes.

@@ -165,6 +165,8 @@ public struct RedirectRules: Sendable {
         return String(decoding: rest[..<end], as: UTF8.self)
     }
 
+    /// Renders a matching rule's target. Returns nil, so that the next rule is tried, if the target's origin is invalid
+    /// or the redirect would loop.
     private static func decision(
         of rule: RedirectRule, for request: RuleRequest, _ captures: PathPattern.Captures, _ isLoop: (String) -> Bool
     ) -> Decision? {

@@ -33,7 +33,7 @@ struct WildcardPattern<Element: Hashable & Sendable>: Hashable, Sendable {
         if runs.count == 1 { return end == path.count ? captures : nil }
         for (index, run) in runs.enumerated().dropFirst() {
             let isLast = index == runs.count - 1
-            // The earliest match is good enough for a middle block; the last block must match up to the end.
+            // The earliest match is good enough for a middle run; the last run must match up to the end.
             var (start, found) = (isLast && run.isEmpty ? path.count : end, Int?.none)
             while start <= path.count {
                 found = match(run, in: path, from: start, separator, &captures)
@@ -48,7 +48,7 @@ struct WildcardPattern<Element: Hashable & Sendable>: Hashable, Sendable {
         return captures
     }
 
-    /// Matches a run of parts without wildcards at `start`, and returns the end position.
+    /// Matches a run of parts without wildcards at `start`, and returns the end position; nil if it does not match.
     private func match(
         _ run: ArraySlice<Part>, in path: [Element], from start: Int, _ separator: Element,
         _ captures: inout [String: ArraySlice<Element>]

@@ -53,6 +53,7 @@ extension Advertisement {
         }
     }
 
+    /// The checksum variant under which the message's checksum is correct; nil if it is wrong under both.
     private static func coverage(
         of message: ArraySlice<UInt8>, source: IPAddress, destination: IPAddress
     ) -> IPv4ChecksumCoverage? {

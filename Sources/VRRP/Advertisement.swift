@@ -1,6 +1,6 @@
 public import Wire
 
-/// The message by which the Active node says that it lives (RFC 9568 §5.2).
+/// The Active node's heartbeat, and VRRP's only message (RFC 9568 §5.2).
 ///
 /// ```
 ///  0                   1                   2                   3

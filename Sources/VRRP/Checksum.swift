@@ -55,6 +55,7 @@ enum Checksum {
         return total
     }
 
+    /// Reduces a sum to 16 bits by adding the carries back in (one's complement addition).
     private static func fold(_ total: UInt64) -> UInt16 {
         var folded = total
         while folded > 0xFFFF { folded = (folded & 0xFFFF) + (folded >> 16) }

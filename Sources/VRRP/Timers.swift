@@ -13,13 +13,16 @@ public struct Timers: Hashable, Sendable {
     /// probes replace the third missed advertisement.
     public let probedDownInterval: Duration
 
-    /// Higher ranks are clamped to this one, so that the last Backup does not wait for several intervals.
+    /// The cap on a Backup's rank (its position in the takeover order), so that the last one doesn't wait for several
+    /// intervals.
     public static let maxRank = 8
 
     /// Converts centiseconds to a duration.
     static func duration(of centiseconds: UInt16) -> Duration { .nanoseconds(Int64(centiseconds) * 10_000_000) }
 
     /// The timers of a node with this priority, for advertisements every `interval` centiseconds.
+    ///
+    /// `rank` is the node's position among the Backups of equal priority: 0 takes over first.
     public init(interval centiseconds: UInt16, priority: UInt8, rank: Int = 0) {
         let nanoseconds = Int64(centiseconds) * 10_000_000
         let skew = (256 - Int64(priority)) * nanoseconds / 256 + Int64(min(rank, Self.maxRank)) * nanoseconds / 8

@@ -24,10 +24,11 @@ extension VirtualRouter {
         /// The Active node's interval in centiseconds.
         let interval: UInt16
         private var departure: Departure
+        /// How often the Active_Down timer fired late and was extended since the last advertisement.
         private var lateTimerCount = 0
 
-        /// The minimum takeover delay per rank. With less, Backups that each detect the exit on their own lifeline
-        /// might claim at the same time.
+        /// The minimum takeover delay per rank. With less, Backups that detect the Active node's exit independently
+        /// might claim the addresses at the same time.
         private static let minDelayPerRank = Duration.milliseconds(5)
         /// After this many late timers, even a Backup that is starved of CPU takes over.
         private static let maxLateTimers = 2
@@ -115,6 +116,7 @@ extension VirtualRouter {
             }
         }
 
+        /// Moves the deadline by the difference in Skew_Time, after the local priority or rank has changed.
         mutating func changeSkew(from previous: Timers, to current: Timers) {
             activeDownDeadline = activeDownDeadline.advanced(by: current.skewTime - previous.skewTime)
         }

@@ -2,6 +2,7 @@ internal import Wire
 
 /// Advertisement handling and state transitions.
 extension VirtualRouter {
+    /// The timers for this node's configured interval and priority, without a rank delay.
     var ownTimers: Timers { Timers(interval: configuration.interval, priority: priority) }
 
     func advertisement(priority: UInt8) -> Advertisement {
@@ -10,6 +11,7 @@ extension VirtualRouter {
             addresses: configuration.addresses)
     }
 
+    /// Why an advertisement must be ignored; nil if it must be processed.
     func reasonToIgnore(_ advertisement: Advertisement, from sender: TieBreaker, at now: Instant) -> IgnoreReason? {
         if case .initialize = phase { return .notRunning }
         guard advertisement.virtualRouterID == configuration.virtualRouterID else {
@@ -37,6 +39,7 @@ extension VirtualRouter {
         return current.filter { !reportedMismatches.contains($0) }.map { .mismatchDetected($0) }
     }
 
+    /// Restarts the Active_Down timer, unless the sender is to be preempted (rows 6 to 9 and 36 of the state table).
     mutating func handleAdvertisement(
         _ advertisement: Advertisement, from sender: TieBreaker, as backup: Backup, at now: Instant
     ) -> [Action] {
@@ -63,6 +66,7 @@ extension VirtualRouter {
         return []
     }
 
+    /// Yields to a successor or a higher claim, and otherwise reasserts the addresses (rows 14 to 18 and 30).
     mutating func handleAdvertisement(
         _ advertisement: Advertisement, from sender: TieBreaker, as active: Active, at now: Instant
     ) -> [Action] {
@@ -114,9 +118,9 @@ extension VirtualRouter {
         guard case .active(var active) = phase else { return [] }
         let hasCompetingClaim = received.map { $0.priority != Advertisement.resignationPriority } ?? false
         let stallDuration = active.lastAdvertisedAt.duration(to: now)
-        // A stall is as long as peers wait before they replace a node that does not even answer probes.
+        // A pause counts as a stall once it is as long as the Backups' shortest takeover timeout.
         guard stallDuration >= (isProbingEnabled ? ownTimers.probedDownInterval : ownTimers.activeDownInterval) else {
-            // A rival's advertisement is the response to our query.
+            // Another Active node's advertisement is the response to our query.
             return hasCompetingClaim && active.queriedAt != nil
                 ? stepDown(after: stallDuration, resigning: false, at: now) : []
         }
@@ -128,6 +132,7 @@ extension VirtualRouter {
         return advertise(active, at: now)
     }
 
+    /// Releases the addresses after a stall and becomes Backup. With `resigning`, also advertises priority 0.
     mutating func stepDown(after stallDuration: Duration, resigning: Bool, at now: Instant) -> [Action] {
         becomeBackup(interval: configuration.interval, at: now)
         let resignActions: [Action] =

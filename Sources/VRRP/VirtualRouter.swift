@@ -62,7 +62,8 @@ public import Wire
 /// replaces the third missed advertisement, so two intervals plus the skew suffice, also in rows 7, 8, 15 and 30.
 /// Without probes the full Active_Down applies (37). The grace period adapts to how late earlier advertisements
 /// were, like TCP's retransmission timeout (Jacobson, 1988).
-/// - **Process exits (27)** are detected through the lifeline. The Backups then take over by rank alone.
+/// - **Process exits (27)** are detected through the lifeline, an idle TCP connection to the Active node that closes
+/// with its process. The Backups then take over by rank alone.
 /// - **Handover (28 to 30).** The successor claims before the holder releases, so the address is never unowned.
 /// - **Echoes (24).** Two Active nodes that each consider themselves the winner would answer each other endlessly.
 ///
@@ -76,6 +77,7 @@ public struct VirtualRouter: Sendable {
     public internal(set) var rank = 0
     private(set) var tieBreaker: TieBreaker
     var phase = Phase.initialize
+    /// The mismatches in the latest advertisement, so that each is reported only once.
     var reportedMismatches: [AdvertisementMismatch] = []
     /// The recent delays of the Active node's advertisements.
     var jitter = JitterEstimator()
@@ -235,7 +237,7 @@ public struct VirtualRouter: Sendable {
         phase = .backup(backup)
     }
 
-    /// Falls back to the full Active_Down_Interval because there is no lifeline on which to probe the Active node.
+    /// Falls back to the full Active_Down_Interval because there is no connection on which to probe the Active node.
     public mutating func handleProbeUnavailable() {
         guard case .backup(var backup) = phase else { return }
         backup.disableProbing()

@@ -1,6 +1,6 @@
 public import Wire
 
-/// A record of an operator's last drain or resume command, encoded as one byte.
+/// A record of an operator's last command to drain (take out of service) or resume, encoded as one byte.
 ///
 /// Resuming writes a value instead of removing the record, because a node without a record keeps its local state.
 public protocol DrainRecord: RecordValue {
@@ -55,7 +55,7 @@ extension RecordKey<AppDrain> {
     /// The key of an app's drain state on a node.
     public static func drain(ofApp app: String, on node: NodeID) -> Self { Self("\(node) \(app)") }
 
-    /// Returns the app's name if the key belongs to this node.
+    /// Returns the app's name; nil if the key belongs to another node.
     public func app(on node: NodeID) -> String? {
         let prefix = "\(node) "
         return id.hasPrefix(prefix) ? String(id.dropFirst(prefix.count)) : nil

@@ -4,7 +4,7 @@ public import Wire
 public struct UploadToken: Hashable, Sendable {
     /// The name that the user gave the token.
     public let name: String
-    /// When it was made, in seconds since 1970; 0 if the node did not know the time.
+    /// When the token was created, in seconds since 1970; 0 if the node did not know the time.
     public let time: UInt64
     /// The SHA-256 of the secret.
     public let digest: [UInt8]
@@ -13,7 +13,7 @@ public struct UploadToken: Hashable, Sendable {
     public static let maxNameLength = 64
     static let digestByteCount = 32
 
-    /// A token; nil if the name or the digest has no valid length.
+    /// Creates a token; nil if the name or the digest has an invalid length.
     public init?(name: String, time: UInt64, digest: [UInt8]) {
         guard (1...Self.maxNameLength).contains(name.utf8.count), digest.count == Self.digestByteCount else {
             return nil

@@ -1,7 +1,6 @@
 internal import Wire
 
-/// A non-cryptographic 64-bit checksum (FNV-1a with a final mixing step). Its input is already authenticated by the
-/// seal.
+/// A non-cryptographic 64-bit checksum (FNV-1a with a final mixing step), for data that is already authenticated.
 public enum Checksum64 {
     /// Returns the checksum of these bytes.
     public static func of(_ bytes: some Sequence<UInt8>) -> UInt64 {

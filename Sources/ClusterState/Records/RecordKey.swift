@@ -22,12 +22,13 @@ extension RecordValue {
 
 /// The key of one replicated value, which also fixes the value's type.
 public struct RecordKey<Value: RecordValue>: Hashable, Sendable {
-    /// What tells the value from others of its kind. With the kind, it may have 76 bytes.
+    /// Identifies the value among those of its kind. Kind and ID together may have 76 bytes.
     public let id: String
 
     /// Creates a key.
     public init(_ id: String) { self.id = id }
 
+    /// The name of the underlying record, or the common prefix of its parts.
     var name: String { "\(Value.kind) \(id)" }
 }
 

@@ -14,6 +14,7 @@ public struct Tombstones: Sendable {
 
     /// The tombstones of single records, newest first.
     private let entries: [Entry]
+    /// The tombstones of whole sites, newest first.
     private let siteEntries: [Entry]
 
     init(_ records: some Sequence<SharedRecord>) {
@@ -28,13 +29,15 @@ public struct Tombstones: Sendable {
         !["token ", "acme ", "authority "].contains { name.utf8.starts(with: $0.utf8) }
     }
 
-    /// Whether a record is a purgeable tombstone. That of a whole site has a value: the last release number it covers.
+    /// Whether a record is a purgeable tombstone. A whole site's tombstone is the only one with a value: the last
+    /// release number that it removes.
     static func isTombstone(_ name: String, _ value: [UInt8]?) -> Bool {
         value == nil ? isPurgeable(name) : name.utf8.starts(with: "site ".utf8) && name.hasSuffix(" end")
     }
 
-    /// Whether a node that has missed purged tombstones drops this record. It keeps drains, because its own may be the
-    /// latest, and a removed one belongs to a node that is gone.
+    /// Whether a stale node, one that has missed purged tombstones, must drop this record so as not to resurrect it.
+    ///
+    /// Drains are kept: the node's own may be the latest, and a resurrected one only concerns a node that is gone.
     static func isDroppedWhenStale(_ record: SharedRecord) -> Bool {
         guard isPurgeable(record.name) else { return false }
         guard record.value != nil else { return true }

@@ -25,7 +25,7 @@ struct RecordPeer: Sendable {
     var syncBackoff = Self.minBackoff
     /// Since when the peer's lineage has been incompatible with this node's.
     var incompatibleSince: Instant?
-    /// When to stop waiting for the peer to change its lineage; nil unless that is still to come.
+    /// When to stop waiting for the peer to adopt a compatible lineage; nil if this node is not waiting.
     var gracePeriodEnd: Instant?
 
     static let minBackoff = Duration.milliseconds(60)

@@ -61,7 +61,8 @@ public struct RecordReplica: Sendable {
         if let record = records.set(name, to: value, by: node) { broadcast([record]) }
     }
 
-    /// Adds a record with a fixed version on every node. Returns false if this node has it, or a later one, already.
+    /// Adds a record with a fixed version on every node. Returns false if nothing changed, as when this node already
+    /// has that version or a later one.
     public mutating func insert(_ record: SharedRecord) -> Bool {
         guard records.merge(record) else { return false }
         broadcast([record])
@@ -180,6 +181,7 @@ public struct RecordReplica: Sendable {
         return nil
     }
 
+    /// Queues all records for a peer whose digest differs, with exponential backoff between transfers.
     private mutating func sendAllIfDue(to peer: inout RecordPeer, at now: Instant) {
         // Wait briefly at first, because the missing records may be in flight.
         let due = peer.syncDueAt ?? now.advanced(by: RecordPeer.minBackoff)
@@ -201,7 +203,7 @@ public struct RecordReplica: Sendable {
     ///
     /// Nothing is purged while a peer runs an older version, which would keep sending the tombstones back. A node that
     /// has missed purged tombstones drops the records it could resurrect; anti-entropy restores the valid ones.
-    /// - Parameter retained: Returns the names of the records that such a node keeps nevertheless.
+    /// - Parameter retained: Returns the names of the records that such a node must not drop.
     public mutating func purgeTombstones(retained: (SharedRecords) -> Set<String> = { _ in [] }) {
         tombstoneCache = (tombstones, records.digest)
         let horizons = peers.values.compactMap(\.summary).filter { isCompatible(with: $0.lineage) }

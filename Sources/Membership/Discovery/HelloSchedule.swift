@@ -1,6 +1,8 @@
 import Wire
 
-/// Schedules the hellos for discovery and reconnection. Each target is retried indefinitely, with exponential backoff.
+/// Schedules hellos, the messages with which a node announces itself to undiscovered and lost peers.
+///
+/// Each target is retried indefinitely, with exponential backoff.
 struct HelloSchedule: Sendable {
     enum Target: Hashable, Sendable {
         /// A broadcast on every interface.

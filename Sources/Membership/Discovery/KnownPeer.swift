@@ -8,8 +8,8 @@ public struct KnownPeer: Sendable, Hashable, Identifiable {
     public var lastAddress: SocketAddress
     /// The peer's last known display name.
     public var name: String
-    /// The incarnation at which the peer was forgotten; nil if it is not forgotten. This tombstone stops a node that
-    /// was offline at the time from reintroducing the peer.
+    /// The incarnation at which the peer was forgotten (removed from the cluster); nil if it was not. This tombstone
+    /// stops a node that was offline at the time from reintroducing the peer.
     public var forgottenIncarnation: Incarnation?
 
     /// Creates a known peer.

@@ -4,6 +4,7 @@ import Wire
 struct KnownPeerCache: Sendable {
     /// The peers loaded at startup or last stored. `PeerTable` has newer data for those seen in this run.
     private(set) var known: [KnownPeer]
+    /// The list that is on disk, to skip writes that would change nothing.
     private var stored: [KnownPeer]
     private var lastStoredAt: Instant?
     /// When the next write is due; nil while nothing has changed.

@@ -9,7 +9,7 @@ struct Probe: Sendable, Equatable {
     let failsAt: Instant
     /// Whether the probe uses the base timeouts, not scaled by the local health multiplier.
     let usesBaseTimeout: Bool
-    /// The members that were sent a ping request.
+    /// The helpers: the members that were asked, by a ping request, to probe the target on our behalf.
     var helpers: [NodeID] = []
     /// The helpers that sent a nack: they are reachable, but got no ack from the target either.
     var nackedBy: [NodeID] = []

@@ -2,6 +2,7 @@ import Wire
 
 /// An indirect probe that this node performs for another member, in response to a ping request.
 struct RelayedProbe: Sendable, Equatable {
+    /// A received ping request. `sequence` is the number that the requester expects in the ack or nack.
     struct Request: Sendable, Equatable {
         let requester: NodeID
         let source: SocketAddress

@@ -44,7 +44,7 @@ extension SWIM {
         return downgraded
     }
 
-    /// Whether we heard from the member within two probe intervals, which outweighs a report of its death.
+    /// Whether the member sent us a datagram within two probe intervals, which outweighs a report of its death.
     private func hasRecentContact(_ existing: Peer?, at now: Instant) -> Bool {
         existing?.lastReceivedAt.map { $0.duration(to: now) < configuration.probeInterval * 2 } ?? false
     }

@@ -80,8 +80,8 @@ public struct MemberInfo: Sendable, Hashable {
         set { set(extendedFlag: 2, newValue) }
     }
 
-    /// Whether the member serves the cluster's release and passes its objects on. Older versions serve their own
-    /// folder.
+    /// Whether the member serves the cluster's release, and lets other nodes download it. Older versions serve only a
+    /// local folder.
     public var replicatesSite: Bool {
         get { contains(extendedFlag: 4) }
         set { set(extendedFlag: 4, newValue) }

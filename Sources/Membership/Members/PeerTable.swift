@@ -18,6 +18,7 @@ struct Peer: Sendable, Equatable {
 
     var node: NodeID { record.node }
     var state: Member.State { record.state }
+    /// Whether the peer was removed from the cluster, and only its tombstone remains.
     var isForgotten: Bool { record.isForgotten }
 
     var member: Member {

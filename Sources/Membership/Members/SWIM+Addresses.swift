@@ -48,7 +48,7 @@ extension SWIM {
 
     /// The address to keep when `record` replaces or repeats the existing entry for a peer.
     ///
-    /// Gossip never overrides an address from which we recently heard the same session directly.
+    /// Gossip never overrides an address from which the same session has recently sent us a datagram.
     func preferredAddress(for record: MemberRecord, from origin: Origin, existing: Peer?, at now: Instant)
         -> SocketAddress?
     {

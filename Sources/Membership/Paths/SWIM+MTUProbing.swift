@@ -8,8 +8,8 @@ struct MTUProbe: Sendable, Equatable {
 }
 
 extension SWIM {
-    /// A member marked dead counts as still sending if heard within this time. A running node sends hellos at least
-    /// this often.
+    /// A member marked dead counts as still sending if a datagram arrived within this time. A running node sends hellos
+    /// at least this often.
     private static var recentContactWindow: Duration { .seconds(40) }
     /// Datagrams that arrive this soon after a member is declared dead were already in flight, and do not count.
     private static var inFlightGracePeriod: Duration { .seconds(2) }
@@ -27,6 +27,7 @@ extension SWIM {
         }
     }
 
+    /// Whether a member that was declared dead has sent a datagram since then, and recently.
     private func isSendingAfterDeath(_ peer: Peer, at now: Instant) -> Bool {
         guard let receivedAt = peer.lastReceivedAt else { return false }
         return peer.since.advanced(by: Self.inFlightGracePeriod) < receivedAt

@@ -17,6 +17,7 @@ public struct HostName: Hashable, Comparable, Sendable, CustomStringConvertible 
         description = name
     }
 
+    /// Whether a label has 1 to 63 lowercase letters, digits and hyphens, with no hyphen at either end.
     private static func isValidLabel(_ label: Substring) -> Bool {
         (1...63).contains(label.utf8.count) && label.utf8.first != 45 && label.utf8.last != 45
             && label.utf8.allSatisfy { (97...122).contains($0) || (48...57).contains($0) || $0 == 45 }

@@ -16,7 +16,7 @@ public struct PairingMessage: Hashable, Sendable {
 
     /// The pairing state that a node broadcasts about itself.
     public struct Announcement: Hashable, Sendable {
-        /// The ID of the node's pairing group.
+        /// The ID of the node's pairing group: the nodes that have agreed on one key so far.
         public var group: UInt64
         /// Whether the node pairs automatically, without an operator's approval.
         public var isOpen: Bool

@@ -26,6 +26,7 @@ public struct PairingOffer: Hashable, Sendable {
 
 extension PairingIdentity {
     /// Seals an offer into a datagram that only `receiver` can open, and only in the run that uses `announcedNonce`.
+    /// Returns nil if `receiver` is not a valid public key.
     public func sealOffer(
         _ offer: PairingOffer, to receiver: PairingPublicKey, announcedNonce: PairingNonce, nonce: PairingNonce
     ) -> [UInt8]? {
@@ -62,6 +63,7 @@ extension PairingIdentity {
     }
 
     /// Seals the response to an offer, which proves to `offerer` that this identity has received the offer.
+    /// Returns nil if `offerer` is not a valid public key.
     public func sealAcceptance(
         of group: UInt64, from offerer: PairingPublicKey, offerNonce: PairingNonce, nonce: PairingNonce
     ) -> [UInt8]? {

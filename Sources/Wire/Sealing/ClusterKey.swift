@@ -45,7 +45,8 @@ public struct ClusterKey: Hashable, Sendable, CustomStringConvertible, CustomDeb
         return stride(from: 0, to: digits.count, by: 2).map { digits[$0] + digits[$0 + 1] }.joined(separator: "-")
     }
 
-    /// The salt for hashing visitors: the same on all nodes of the cluster, and unpredictable without the key.
+    /// The salt for hashing clients in the visitor statistics: the same on all nodes, and unpredictable without the
+    /// key.
     public var visitorSalt: UInt64 { Self.derive(bytes, "visitors", count: 8).reduce(0) { $0 << 8 | UInt64($1) } }
 
     /// The fingerprint, never the key.

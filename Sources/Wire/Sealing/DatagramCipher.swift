@@ -66,6 +66,7 @@ struct DatagramCipher: Sendable {
         return header + sealed
     }
 
+    /// Checks the header, and decrypts with the cluster key that matches the header's key hint.
     mutating func open(_ datagram: [UInt8]) -> OpenResult {
         if let reason = DatagramHeader.formatError(in: datagram) { return .dropped(reason) }
         guard let header = try? DatagramHeader(decoding: datagram) else { return .dropped(.tooShort) }

@@ -13,6 +13,7 @@ struct DatagramHeader: Hashable, Sendable {
     /// is never larger than its trigger, which prevents traffic amplification.
     static let minDatagramSize = 128
 
+    /// Identifies the cluster key that sealed the datagram; see `ClusterKey.hint`.
     let hint: UInt32
     let session: Session
     let sequence: UInt64

@@ -1,4 +1,4 @@
-/// Why a payload could not be sealed. Nothing was sent, and the link stays usable except after `exhausted`.
+/// Why a payload could not be sealed (encrypted). Nothing was sent. The link stays usable, except after `exhausted`.
 public enum SealError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The payload is empty, so it has no kind byte.
     case empty

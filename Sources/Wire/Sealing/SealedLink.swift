@@ -1,7 +1,7 @@
 /// The secure datagram layer of one session: encryption, replay protection and sender verification.
 ///
-/// A sender's messages are delivered only after it has answered a fresh challenge. Two nodes verify each other in three
-/// datagrams after the first:
+/// To *seal* is to encrypt and authenticate with the cluster key. A sender's messages are delivered only after it has
+/// answered a fresh challenge. Two nodes verify each other in three datagrams after the first:
 ///
 ///     A → B   a message              B has not verified A at this address: counted as unverified
 ///     B → A   challenge              a stateless cookie

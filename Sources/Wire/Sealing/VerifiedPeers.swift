@@ -13,6 +13,7 @@ struct VerifiedPeers: Sendable {
     /// from a backup. Longer than a cookie's lifetime, so recorded responses of the older session are useless.
     static let retirementTimeout: Duration = .seconds(60)
 
+    /// How far the sender of an authentic datagram can be trusted.
     enum SenderStatus: Hashable, Sendable {
         /// The session is verified at this address and the sequence number is fresh.
         case verified

@@ -2,8 +2,8 @@ internal import Wire
 
 /// The cluster's own certificate authority (CA), replicated so that a browser that trusts one node trusts all.
 ///
-/// An isolated node may create a second CA. The older one must win, because users may already trust it, so each step
-/// in age is a write that raises the record's version.
+/// An isolated node may create a second CA. The older one must win, because users may already trust it. So the
+/// record is rewritten whenever the CA passes an age threshold, which gives an older CA a higher record version.
 struct ClusterAuthority: RecordValue {
     static let kind = "authority"
     static let isMultipart = false

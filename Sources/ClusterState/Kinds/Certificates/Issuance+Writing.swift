@@ -10,6 +10,7 @@ extension RecordKey<Issuance.Order> {
 
 extension RecordKey<Issuance.IssuedCertificate> {
     static var acmeCertificate: Self { Self("certificate") }
+    /// An earlier certificate, kept while it covers names that the current one lacks.
     static var acmePreviousCertificate: Self { Self("former") }
 }
 

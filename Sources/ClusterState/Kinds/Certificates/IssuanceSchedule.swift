@@ -4,7 +4,7 @@ public struct IssuanceSchedule: Sendable {
     private let issued: Issuance.IssuedCertificate?
     private let history: IssuanceHistory
 
-    /// The default interval between two ARI queries, and its bounds (RFC 9773 §4.3.2).
+    /// The default interval between two ACME Renewal Information (ARI) queries, and its bounds (RFC 9773 §4.3.2).
     private static let checkInterval: (standard: Int64, min: Int64, max: Int64) = (6 * 3600, 60, 86400)
     /// How many failed names keep their error text. The history has to fit into the shared records.
     private static let maxDetailedFailures = 20
@@ -20,7 +20,8 @@ public struct IssuanceSchedule: Sendable {
         history.renewalInfo.flatMap { $0.certificateChecksum == issued?.checksum ? $0 : nil }
     }
 
-    /// When to renew: at the time the CA advises, or else when a third of the lifetime is left.
+    /// When to renew: at the time the CA advises, or else when a third of the lifetime is left. Nil without a
+    /// certificate.
     private var renewalTime: Int64? {
         guard let validity = issued?.validity else { return nil }
         let lifetime = validity.upperBound - validity.lowerBound
@@ -29,7 +30,7 @@ public struct IssuanceSchedule: Sendable {
         return min(advised, validity.upperBound - lifetime / 10)
     }
 
-    /// When the next order is placed.
+    /// Returns when to place the next order, given the current `time`. A result that is not in the future means now.
     public func nextOrderTime(at time: Int64) -> Int64 {
         guard history.nextOrder == .whenDue else { return 0 }
         let lifetime = issued.map { $0.validity.upperBound - $0.validity.lowerBound }
@@ -54,7 +55,8 @@ public struct IssuanceSchedule: Sendable {
             ?? issued.validity.lowerBound
     }
 
-    /// Returns the renewal information after an ARI query. `window` is nil if the CA did not respond or has no ARI.
+    /// Returns the renewal information after an ARI query; nil if there is no certificate. `window` is the CA's
+    /// suggested renewal period, or nil if it did not respond or has no ARI.
     public func updatedRenewalInfo(window: Range<Int64>?, retryAfter: Int64?, at time: Int64) -> IssuanceHistory
         .RenewalInfo?
     {
