@@ -16,8 +16,7 @@ extension DHCPClient {
 
     /// Handles a message received on UDP port 68, in an Ethernet frame from `sourceMAC`.
     public mutating func receive(_ bytes: [UInt8], from sourceMAC: [UInt8], at now: Instant) -> [Action] {
-        let message: DHCPMessage
-        do { message = try DHCPMessage(decoding: bytes) } catch { return [.ignored(.malformed)] }
+        guard let message = try? DHCPMessage(decoding: bytes) else { return [.ignored(.malformed)] }
         guard isForUs(message) else { return [.ignored(.notForUs)] }
         switch message.messageType {
         case .offer where state == .selecting: return handle(offer: message, from: sourceMAC, at: now)

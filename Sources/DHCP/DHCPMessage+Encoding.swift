@@ -19,13 +19,13 @@ extension DHCPMessage {
         writer.writeBytes((hardwareAddress + [UInt8](repeating: 0, count: 16)).prefix(16))
         writer.writeBytes([UInt8](repeating: 0, count: 64 + 128))  // sname and file
         writer.writeInteger(Self.magicCookie)
-        write(options, with: &writer)
+        writeOptions(to: &writer)
         writer.writeInteger(OptionCode.end)
         let paddingCount = 300 - writer.bytes.count
         return writer.bytes + [UInt8](repeating: 0, count: max(0, paddingCount))
     }
 
-    private func write(_ options: Options, with writer: inout ByteWriter) {
+    private func writeOptions(to writer: inout ByteWriter) {
         func writeOption(_ code: UInt8, _ value: [UInt8]?) {
             guard let value, !value.isEmpty else { return }
             writer.writeInteger(code)

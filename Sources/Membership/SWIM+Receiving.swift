@@ -17,14 +17,13 @@ extension SWIM {
             notifyStaleSender(sender, at: source, now: now, into: &actions)
             return actions + [.ignored(reason)]
         }
+        let origin = Origin(sender: sender, source: source)
         switch Message.decode(payload, versions: configuration.versions) {
         case .ignored(let reason):
-            if reason == .protocolVersion {
-                recordVersionMismatch(payload[1], of: Origin(sender: sender, source: source), at: now)
-            }
+            if reason == .protocolVersion { recordVersionMismatch(payload[1], of: origin, at: now) }
             actions.append(.ignored(reason))
         case .message(let message):
-            handleMessage(message, from: Origin(sender: sender, source: source), at: now, into: &actions)
+            handleMessage(message, from: origin, at: now, into: &actions)
         }
         return actions
     }

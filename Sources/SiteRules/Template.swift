@@ -23,9 +23,6 @@ struct Template: Hashable, Sendable {
 
     /// Whether the template has no placeholders.
     var isLiteral: Bool { tokens.allSatisfy { if case .literal = $0 { true } else { false } } }
-    var placeholderNames: Set<String> {
-        Set(tokens.compactMap { if case .placeholder(let name) = $0 { name } else { nil } })
-    }
 
     /// The first path segment that looks like a placeholder but has no matching capture; nil if there is none.
     var unboundPlaceholder: String? {

@@ -12,6 +12,8 @@ public struct Lineage: Hashable, Sendable {
     /// The origins of clusters that have joined another one, the latest first.
     private(set) var absorbed: [UInt64] = []
 
+    /// The lineage of a node that has never had a record.
+    public static let none = Lineage()
     /// How many absorbed origins are remembered. Joins are manual and therefore rare.
     static let maxAbsorbed = 8
 
@@ -72,11 +74,6 @@ public struct Lineage: Hashable, Sendable {
         absorbed = Array(absorbed.prefix(Self.maxAbsorbed))
         origin = 0
     }
-}
-
-extension Lineage {
-    /// The lineage of a node that has never had a record.
-    public static let none = Lineage()
 }
 
 extension ByteWriter {

@@ -15,6 +15,10 @@ struct Probe: Sendable, Equatable {
     var nackedBy: [NodeID] = []
 
     var nextDeadline: Instant { indirectProbeAt ?? failsAt }
+
+    fileprivate func matchesAck(_ sequenceNumber: UInt32, from node: NodeID) -> Bool {
+        sequence == sequenceNumber && (target == node || helpers.contains(node))
+    }
 }
 
 extension SWIM {
@@ -116,11 +120,5 @@ extension SWIM {
     mutating func nextSequence() -> UInt32 {
         lastSequence = lastSequence == .max ? 1 : lastSequence + 1
         return lastSequence
-    }
-}
-
-extension Probe {
-    fileprivate func matchesAck(_ sequenceNumber: UInt32, from node: NodeID) -> Bool {
-        sequence == sequenceNumber && (target == node || helpers.contains(node))
     }
 }

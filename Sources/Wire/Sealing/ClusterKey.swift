@@ -49,6 +49,11 @@ public struct ClusterKey: Hashable, Sendable, CustomStringConvertible, CustomDeb
     /// key.
     public var visitorSalt: UInt64 { Self.derive(bytes, "visitors", count: 8).reduce(0) { $0 << 8 | UInt64($1) } }
 
+    /// The 32-byte TLS pre-shared key with which two nodes prove to each other that they hold this cluster key.
+    ///
+    /// It is derived for streams only, so its use in TLS cannot weaken the datagram keys.
+    public var tlsPreSharedKey: [UInt8] { Self.derive(bytes, "stream tls psk", count: 32) }
+
     /// The fingerprint, never the key.
     public var description: String { "cluster key \(fingerprint)" }
 

@@ -18,7 +18,7 @@ struct ClusterAuthority: RecordValue {
 
     init(from reader: inout ByteReader) throws(DecodeError) {
         age = try reader.readInteger()
-        secret = Array(try reader.readBytes(reader.readableBytes))
+        secret = Array(reader.readRemainingBytes())
     }
 
     func write(to writer: inout ByteWriter) {
