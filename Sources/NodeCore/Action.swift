@@ -91,7 +91,7 @@ public enum Action: Sendable {
     /// Start or stop serving the site to clients.
     case setSiteAccess(SiteAccess)
     /// Write the replicated state to disk, then call `SiteReplication.stored` with the number, or report the failure.
-    case storeSite([UInt8], number: UInt32)
+    case storeSite([UInt8], sequence: UInt32)
     /// Replace a node's app upstreams with the ones it reported. `at` is the node's gossip address.
     case setUpstreams([UpstreamReport], of: NodeID, at: SocketAddress)
     /// Remove the app upstreams of a node that is no longer reachable.

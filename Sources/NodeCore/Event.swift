@@ -87,7 +87,7 @@ public enum Event: Equatable, Sendable {
             return "\(address.ip): \(from) → \(to): \(reason)"
         case .holderChanged(let address, let holder):
             return holder.map { "\(address.ip): node \($0.short) has it" } ?? "\(address.ip): no node seems to have it"
-        case .externalHolder(let address, let outsider): return "\(address.ip): the device at \(outsider) has it"
+        case .externalHolder(let address, let source): return "\(address.ip): the device at \(source) has it"
         case .configurationMismatch(let address, let mismatch):
             return "\(address.ip): \(mismatch). Use the same settings on every node"
         case .duplicateIdentity(let other, let keeps):
@@ -100,10 +100,10 @@ public enum Event: Equatable, Sendable {
         case .addressFault(let address, let fault):
             guard let fault else { return "\(address.ip): this node can take it again" }
             return "\(address.ip) is left to other nodes: \(fault.text)"
-        case .addressRemoved(let address, let culprit, let times):
-            let who = culprit.map { "probably by \($0)" } ?? "by an unknown program"
-            let often = times > 1 ? " \(times) times since the last message" : ""
-            return "\(address.ip) was removed from the interface\(often), \(who). This node puts it back"
+        case .addressRemoved(let address, let program, let times):
+            let cause = program.map { "probably by \($0)" } ?? "by an unknown program"
+            let repeats = times > 1 ? " \(times) times since the last message" : ""
+            return "\(address.ip) was removed from the interface\(repeats), \(cause). This node puts it back"
         case .addressDefended(let address, let macAddress):
             return
                 "another device on this network (\(macAddress)) is using \(address.ip) too. This node has announced "
@@ -126,11 +126,12 @@ public enum Event: Equatable, Sendable {
             return isDraining
                 ? "this node is out of service until you run `bramble resume`" : "this node is back in service"
         case .lease(let event): return event.text
-        case .problemDetected(let problem, let name, let evidence): return problem.text(naming: name, by: evidence)
-        case .problemResolved(let problem, let name): return "no longer the case: " + problem.summary(naming: name)
+        case .problemDetected(let problem, let name, let evidence):
+            return problem.text(memberName: name, evidence: evidence)
+        case .problemResolved(let problem, let name): return "no longer the case: " + problem.summary(memberName: name)
         case .keys(let event): return event.text
         case .pairing(let event): return event.text
-        case .site(let event, let name): return event.text(naming: name)
+        case .site(let event, let name): return event.text(memberName: name)
         case .identify:
             return "identify: this node's lights are blinking"
         }

@@ -47,10 +47,10 @@ struct RouterReference: Hashable, Sendable {
     let isIPv4: Bool
 
     /// Encodes a message of the given kind with this reference as its body.
-    func message(_ kind: UInt8) -> [UInt8] { [kind, virtualRouterID, isIPv4 ? 4 : 6] }
+    func encoded(kind: UInt8) -> [UInt8] { [kind, virtualRouterID, isIPv4 ? 4 : 6] }
 
     /// Decodes a message whose kind is known.
-    init(message payload: [UInt8]) throws(DecodeError) {
+    init(decoding payload: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(payload.dropFirst())
         virtualRouterID = try reader.readInteger(UInt8.self)
         isIPv4 = try reader.readInteger(UInt8.self) == 4

@@ -11,8 +11,8 @@ extension Node {
     ) -> [Action] {
         guard !isStopped else { return [] }
         var actions: [Action] = []
-        let isNew = updateFaults(faults, into: &actions)
-        guard isNew || health != self.health || release != self.servedReleasePrefix else { return [] }
+        let didFaultsChange = updateFaults(faults, into: &actions)
+        guard didFaultsChange || health != self.health || release != self.servedReleasePrefix else { return [] }
         if health.reasons != self.health.reasons, !health.reasons.contains(.starting) {
             actions.append(.log(.healthChanged(health)))
         }

@@ -22,8 +22,8 @@ extension Node {
     mutating func perform(_ swimActions: [SWIM.Action], at now: Instant, into actions: inout [Action]) {
         if swimActions.contains(where: { if case .changed = $0 { true } else { false } }) {
             membershipView = MembershipView(of: session.node, among: membership.members)
-            keyNotifications.isStale = true
-            siteNotifications.isStale = true
+            keyChanges.isStale = true
+            siteChanges.isStale = true
             rebalancer.resetTimer()
         }
         for action in swimActions {
@@ -93,9 +93,9 @@ extension Node {
         info.replicatesSite = true
         info.readsAppDrainRecords = true
         info.protectedPathsHash = privatePagesFingerprint
-        info.cannotFetchReleases = siteNotifications.areReleaseSourcesUnreachable
-        siteNotifications.lastGossipedOpen = siteAccess == .open
-        keyNotifications.lastGossiped = keys.summary
+        info.cannotFetchReleases = siteChanges.areReleaseSourcesUnreachable
+        siteChanges.lastGossipedOpen = siteAccess == .open
+        keyChanges.lastGossiped = keys.summary
         perform(membership.update(info, at: now), at: now, into: &actions)
     }
 

@@ -9,7 +9,7 @@ struct StartupInfo: Sendable {
     /// Whether the node started with its pairing window open.
     let isPairing: Bool
     /// The names of the peers stored by a previous run.
-    let formerPeers: [NodeID: String]
+    let storedPeerNames: [NodeID: String]
 }
 
 extension Node {
@@ -28,7 +28,7 @@ extension Node {
         lastTickAt = now
         diagnosis = Diagnosis(at: now)
         keys = KeyRotation(configuration.keyRing ?? KeyRing(configuration.sealingKeys))
-        keyNotifications = KeyNotificationState(keys)
+        keyChanges = KeyChangeTracker(keys)
         pairing = configuration.pairing.map {
             Pairing(
                 identity: $0.identity, record: $0.record, name: configuration.name, isKeyConfigured: $0.isKeyConfigured,
@@ -38,11 +38,11 @@ extension Node {
         pairing?.updateKeyHistory(keys.ring)
         // The previous run may have stored the keys, but not the pairing record that names the newest one.
         for case .store(let record) in pairing?.keyChanged(to: keys.ring.newest.key) ?? [] {
-            pairingStorage.stage(record)
+            pairingWrites.stage(record)
         }
         startup = StartupInfo(
             time: now, isPairing: pairing?.closesAt != nil,
-            formerPeers: Dictionary(known.map { ($0.id, $0.name) }, uniquingKeysWith: { first, _ in first }))
+            storedPeerNames: Dictionary(known.map { ($0.id, $0.name) }, uniquingKeysWith: { first, _ in first }))
         link = SealedLink(session: session, sealingKeys: keys.sealingKeys, secret: linkSecret)
         var info = MemberInfo(
             name: configuration.name, httpPort: configuration.httpPort, isServing: false, isDraining: false, release: 0)
@@ -59,8 +59,8 @@ extension Node {
             session: session, info: info, configuration: configuration.membership, known: known,
             seeds: configuration.seeds, random: random, at: now)
         membershipView = MembershipView(of: session.node, among: membership.members)
-        routers = FloatingRouter.routers(
-            of: configuration.floatingAddresses, configuration: configuration, node: session.node)
+        routers = FloatingRouter.makeRouters(
+            for: configuration.floatingAddresses, configuration: configuration, node: session.node)
         leaseManager = configuration.leasedRouterID.map {
             LeaseManager(
                 virtualRouterID: $0, stored: configuration.storedLease, key: keys.ring.newest.key,

@@ -24,10 +24,10 @@ public struct Node: Sendable {
     var link: SealedLink
     /// The cluster keys, and which member has which.
     var keys: KeyRotation
-    var keyNotifications: KeyNotificationState
+    var keyChanges: KeyChangeTracker
     /// The pairing state machine; nil if pairing is disabled.
     var pairing: Pairing?
-    var pairingStorage = PairingStorage()
+    var pairingWrites = PairingWriteTracker()
     var pairingCompleteLimiter = PairingCompleteLimiter()
     var membership: SWIM
     /// A cached summary of `membership`, for the election and the lights.
@@ -57,7 +57,7 @@ public struct Node: Sendable {
 
     /// The replication state: which release the cluster serves, and this node's progress towards it.
     public internal(set) var site: SiteReplication
-    var siteNotifications = SiteNotificationState()
+    var siteChanges = SiteChangeTracker()
     /// Whether this node serves the site to clients; nil until first decided.
     public internal(set) var siteAccess: SiteAccess?
     /// A fingerprint of this node's private pages and their access rules.
@@ -137,7 +137,7 @@ public struct Node: Sendable {
         case MessageKind.apps: receiveApps(payload, from: source, sender: sender, at: now, into: &actions)
         case MessageKind.programs: receivePrograms(payload, sender: sender, into: &actions)
         case MessageKind.appTraffic: receiveTraffic(payload, sender: sender, into: &actions)
-        case MessageKind.shareAnnouncement: receiveShare(payload, sender: sender, at: now)
+        case MessageKind.shareAnnouncement: receiveShareAnnouncement(payload, sender: sender, at: now)
         case MessageKind.shareProbe: respondToShareProbe(from: sender, into: &actions)
         case MessageKind.shareProbeAck: receiveShareProbeAck(at: now, into: &actions)
         case MessageKind.command:
@@ -199,7 +199,7 @@ public struct Node: Sendable {
         consider(leaseManager?.nextDeadline)
         consider(keys.nextDeadline)
         consider(pairing?.nextDeadline)
-        consider(pairingStorage.retryAt)
+        consider(pairingWrites.retryAt)
         consider(identifyTracker.nextDeadline)
         consider(duplicateIdentity?.expiresAt)
         consider(conflicts.nextDeadline)

@@ -61,7 +61,7 @@ public struct NodeSnapshot: Sendable {
         /// The MAC address of a foreign host that uses the address, if any.
         public let conflictingMAC: String?
         /// The greatest recent delay of the leader's advertisements.
-        public let lateness: Duration
+        public let peakJitter: Duration
         /// The total number of state transitions.
         public let transitionCount: UInt64
         /// Transition counts by target state and reason, in a stable order.
@@ -148,7 +148,7 @@ extension Node {
                     .init(
                         address: $0, state: router.vrrp.state, priority: router.vrrp.priority,
                         holder: router.holder, externalHolder: router.externalHolder, fault: router.fault,
-                        conflictingMAC: conflicts[$0.ip], lateness: router.vrrp.peakJitter,
+                        conflictingMAC: conflicts[$0.ip], peakJitter: router.vrrp.peakJitter,
                         transitionCount: router.transitionCount,
                         transitionCountsByKind: router.transitionCountsByKind.map {
                             NodeSnapshot.TransitionCount(kind: $0.key, count: $0.value)

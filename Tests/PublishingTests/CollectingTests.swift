@@ -26,7 +26,7 @@ struct CollectingTests {
         network.run(for: .seconds(3600))
         #expect(network.wishes.isEmpty && network.collections == 2)
         let report = network.nodes[node(1)]?.report
-        #expect(report?.nodes.allSatisfy { $0.holds(release(1)) && $0.holds(release(2)) } == true)
+        #expect(report?.nodes.allSatisfy { $0.hasOnDisk(release(1)) && $0.hasOnDisk(release(2)) } == true)
     }
 
     @Test("nothing is fetched where all have everything")

@@ -70,7 +70,7 @@ struct AddressConflictDetector: Sendable {
 
     /// Records that a foreign host uses the address, until the given time.
     /// - Returns: Whether the conflict is new.
-    mutating func recordConflict(_ macAddress: String, has ip: IPAddress, until: Instant) -> Bool {
+    mutating func recordConflict(for ip: IPAddress, macAddress: String, until: Instant) -> Bool {
         defer { conflicts[ip] = Conflict(mac: macAddress, expiresAt: until) }
         return conflicts[ip] == nil
     }
@@ -89,8 +89,8 @@ struct AddressConflictDetector: Sendable {
     }
 
     /// Queues a claim to an address that this node holds, for evaluation after at least `delay`.
-    mutating func receive(
-        claimOf ip: IPAddress, by macAddress: String, heldSince: Instant?, delay: Duration, at now: Instant
+    mutating func queueClaim(
+        to ip: IPAddress, by macAddress: String, heldSince: Instant?, delay: Duration, at now: Instant
     ) {
         guard defences[ip]?.claim == nil else { return }
         if let heldSince, heldSince.advanced(by: Self.memberGracePeriod) > now { return }

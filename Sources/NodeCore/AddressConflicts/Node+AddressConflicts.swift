@@ -15,7 +15,7 @@ extension Node {
         guard !isStopped, let router = routers.first(where: { $0.contains(ip) }) else { return [] }
         guard !router.isHeld, router.vrrp.state != .active else { return [] }
         var actions: [Action] = []
-        recordConflict(macAddress, has: ip, at: now, into: &actions)
+        recordConflict(for: ip, macAddress: macAddress, at: now, into: &actions)
         reconcile(at: now, into: &actions)
         return actions
     }
@@ -28,8 +28,8 @@ extension Node {
         guard !isStopped, let router = routers.first(where: { $0.contains(ip) }), router.vrrp.state == .active else {
             return []
         }
-        conflicts.receive(
-            claimOf: ip, by: macAddress, heldSince: router.history.last?.at,
+        conflicts.queueClaim(
+            to: ip, by: macAddress, heldSince: router.history.last?.at,
             delay: .milliseconds(30 * Int(configuration.interval)), at: now)
         return []
     }
@@ -50,17 +50,17 @@ extension Node {
                 actions += [.log(.addressDefended(address, macAddress: claim.macAddress)), .announce(address)]
             case .release:
                 // `reconcile` then releases the address: see `isEligible`.
-                sendConflictReport(claim.macAddress, has: address.ip, into: &actions)
-                recordConflict(claim.macAddress, has: address.ip, at: now, into: &actions)
+                sendConflictReport(for: address.ip, macAddress: claim.macAddress, into: &actions)
+                recordConflict(for: address.ip, macAddress: claim.macAddress, at: now, into: &actions)
             }
         }
     }
 
     private mutating func recordConflict(
-        _ macAddress: String, has ip: IPAddress, at now: Instant, into actions: inout [Action]
+        for ip: IPAddress, macAddress: String, at now: Instant, into actions: inout [Action]
     ) {
-        guard conflicts.recordConflict(macAddress, has: ip, until: now.advanced(by: configuration.conflictTimeout))
-        else { return }
+        let expiresAt = now.advanced(by: configuration.conflictTimeout)
+        guard conflicts.recordConflict(for: ip, macAddress: macAddress, until: expiresAt) else { return }
         for address in addresses where address.ip == ip {
             actions.append(.log(.addressConflict(address, macAddress: macAddress)))
         }
@@ -69,7 +69,7 @@ extension Node {
     // MARK: Conflict reports between members
 
     /// Sends a conflict report to all members three times, because it is not acknowledged.
-    private mutating func sendConflictReport(_ macAddress: String, has ip: IPAddress, into actions: inout [Action]) {
+    private mutating func sendConflictReport(for ip: IPAddress, macAddress: String, into actions: inout [Action]) {
         let report = AddressConflictReport(ip: ip, macAddress: macAddress).encoded
         for _ in 0..<3 {
             send(report, to: .multicast, into: &actions)
@@ -87,6 +87,6 @@ extension Node {
         guard routers.contains(where: { $0.contains(report.ip) }) else {
             return ignored.increment("report of a stranger with an address that is not configured here")
         }
-        recordConflict(report.macAddress, has: report.ip, at: now, into: &actions)
+        recordConflict(for: report.ip, macAddress: report.macAddress, at: now, into: &actions)
     }
 }

@@ -15,7 +15,7 @@ struct FloatingRouter: Sendable {
     /// When the holder is forgotten unless it advertises again.
     var holderExpiresAt: Instant?
     /// When another Active node was first and last seen while this node is also Active.
-    private var rival: (since: Instant, last: Instant)?
+    private var otherActive: (since: Instant, last: Instant)?
     /// When the last advertisement from another node arrived.
     var lastPeerAdvertisementAt: Instant?
     /// When to extend the address lifetime in the kernel. Set only while Active.
@@ -58,8 +58,8 @@ struct FloatingRouter: Sendable {
     }
 
     /// Groups addresses into virtual routers, one per VRID and IP version, preserving their order.
-    static func routers(
-        of addresses: [FloatingAddress], configuration: Node.Configuration, node: NodeID
+    static func makeRouters(
+        for addresses: [FloatingAddress], configuration: Node.Configuration, node: NodeID
     ) -> [FloatingRouter] {
         var groups: [[FloatingAddress]] = []
         for address in addresses {
@@ -116,8 +116,8 @@ struct FloatingRouter: Sendable {
     var fault: Health.Reason? { addresses.lazy.compactMap { self.faults[$0.ip] }.first }
 
     /// Sets or clears the fault for one address.
-    /// - Returns: Whether the fault changed (`isNew`), and whether to log it (`isNews`). `.starting` is never logged.
-    mutating func setFault(_ fault: Health.Reason?, for ip: IPAddress) -> (isNew: Bool, isNews: Bool) {
+    /// - Returns: Whether the fault changed, and whether to log it. `.starting` is never logged.
+    mutating func setFault(_ fault: Health.Reason?, for ip: IPAddress) -> (didChange: Bool, shouldLog: Bool) {
         guard fault != faults[ip] else { return (false, false) }
         faults[ip] = fault
         guard fault != .starting, fault != loggedFaults[ip] else { return (true, false) }
@@ -141,28 +141,28 @@ struct FloatingRouter: Sendable {
         consider(handover?.retryAt)
         consider(incomingHandover?.deadline)
         consider(holderExpiresAt)
-        consider(rival?.last.advanced(by: rivalTimeout))
+        consider(otherActive?.last.advanced(by: otherActiveTimeout))
         return earliest
     }
 
     /// Whether two nodes have both been Active for longer than an election needs to resolve it (split brain).
-    var isContested: Bool {
-        guard let rival else { return false }
-        return rival.since.duration(to: rival.last) > rivalTimeout
+    var isSplitBrain: Bool {
+        guard let otherActive else { return false }
+        return otherActive.since.duration(to: otherActive.last) > otherActiveTimeout
     }
 
-    private var rivalTimeout: Duration { Self.holderTimeout(vrrp.configuration.interval) }
+    private var otherActiveTimeout: Duration { Self.holderTimeout(vrrp.configuration.interval) }
 
     /// Records that another node advertised while this node is Active.
-    mutating func recordRival(at now: Instant) { rival = (rival?.since ?? now, now) }
+    mutating func recordOtherActive(at now: Instant) { otherActive = (otherActive?.since ?? now, now) }
 
-    /// Forgets the rival if it has gone silent or this node has stepped down.
-    mutating func expireRival(at now: Instant) {
-        guard let last = rival?.last else { return }
-        if vrrp.state != .active || last.advanced(by: rivalTimeout) <= now { rival = nil }
+    /// Forgets the other Active node if it has gone silent or this node has stepped down.
+    mutating func expireOtherActive(at now: Instant) {
+        guard let last = otherActive?.last else { return }
+        if vrrp.state != .active || last.advanced(by: otherActiveTimeout) <= now { otherActive = nil }
     }
 
-    mutating func record(_ transition: NodeSnapshot.Transition) {
+    mutating func recordTransition(_ transition: NodeSnapshot.Transition) {
         transitionCount += 1
         transitionCountsByKind[.init(to: transition.to, reason: transition.reason.name), default: 0] += 1
         if history.count == Self.maxHistoryCount { history.removeFirst() }

@@ -42,8 +42,8 @@ struct LifelineMonitor: Sendable {
 
     /// Removes and returns the nodes whose processes count as exited.
     mutating func takeExited(at now: Instant) -> [NodeID] {
-        let ended = suspects.filter { $0.confirmAt.map { $0 <= now } ?? false }.map(\.node)
-        suspects.removeAll { ended.contains($0.node) }
-        return ended
+        let exited = suspects.filter { $0.confirmAt.map { $0 <= now } ?? false }.map(\.node)
+        suspects.removeAll { exited.contains($0.node) }
+        return exited
     }
 }

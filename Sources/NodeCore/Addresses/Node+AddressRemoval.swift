@@ -16,7 +16,7 @@ struct AddressRemovalLimiter: Sendable {
 
     /// Records one removal.
     /// - Returns: Whether to restore the address now, and the number of removals to log (nil for no log message).
-    mutating func recordRemoval(at now: Instant) -> (isPutBack: Bool, toldTimes: Int?) {
+    mutating func recordRemoval(at now: Instant) -> (shouldRestore: Bool, countToLog: Int?) {
         recentRestores.removeAll { $0.advanced(by: .seconds(1)) <= now }
         let shouldRestore = recentRestores.count < Self.maxImmediateRestores
         if shouldRestore { recentRestores.append(now) }
@@ -30,25 +30,25 @@ struct AddressRemovalLimiter: Sendable {
 extension Node {
     /// Reports that a floating address disappeared from its interface although this node did not release it.
     ///
-    /// `culprit` names the program that removed it, if known. The address may instead have expired while this process
+    /// `program` names the program that removed it, if known. The address may instead have expired while this process
     /// was stalled, and another node may have taken over. So the virtual router's timers run first, which lets it
     /// detect the stall and step down.
-    public mutating func addressRemoved(_ ip: IPAddress, by culprit: String? = nil, at now: Instant) -> [Action] {
+    public mutating func addressRemoved(_ ip: IPAddress, by program: String? = nil, at now: Instant) -> [Action] {
         guard !isStopped, let index = routers.firstIndex(where: { $0.contains(ip) }) else { return [] }
         var actions: [Action] = []
         handleRouterDeadline(index, at: now, into: &actions)
         perform(routers[index].vrrp.handleAddressesLost(at: now), of: index, at: now, into: &actions)
         guard routers[index].vrrp.state == .active else { return actions }
         for address in routers[index].addresses where address.ip == ip {
-            let verdict = removalLimiters[ip, default: AddressRemovalLimiter()].recordRemoval(at: now)
-            if let times = verdict.toldTimes {
-                actions.append(.log(.addressRemoved(address, by: culprit, times: times)))
+            let decision = removalLimiters[ip, default: AddressRemovalLimiter()].recordRemoval(at: now)
+            if let times = decision.countToLog {
+                actions.append(.log(.addressRemoved(address, by: program, times: times)))
             }
-            if verdict.isPutBack {
+            if decision.shouldRestore {
                 actions += [.claim(address), .announce(address)]
             } else {
-                let soon = now.advanced(by: AddressRemovalLimiter.restoreDelay)
-                routers[index].renewAt = min(routers[index].renewAt ?? soon, soon)
+                let restoreAt = now.advanced(by: AddressRemovalLimiter.restoreDelay)
+                routers[index].renewAt = min(routers[index].renewAt ?? restoreAt, restoreAt)
             }
         }
         return actions

@@ -43,15 +43,15 @@ extension Node {
     /// Updates the per-address faults and logs the changes.
     /// - Returns: Whether any fault changed.
     mutating func updateFaults(_ faults: [IPAddress: Health.Reason], into actions: inout [Action]) -> Bool {
-        var isNew = false
+        var didChange = false
         for index in routers.indices {
             for address in routers[index].addresses {
                 let change = routers[index].setFault(faults[address.ip], for: address.ip)
-                if change.isNew { isNew = true }
-                if change.isNews { actions.append(.log(.addressFault(address, faults[address.ip]))) }
+                if change.didChange { didChange = true }
+                if change.shouldLog { actions.append(.log(.addressFault(address, faults[address.ip]))) }
             }
         }
-        return isNew
+        return didChange
     }
 
     private func reasonToResign(_ router: FloatingRouter) -> TransitionReason {
@@ -82,7 +82,7 @@ extension Node {
             routers[index].vrrp.receive(advertisement, from: TieBreaker(sender.node), at: now), of: index, at: now,
             into: &actions)
         updateHolder(index, advertisement, sender: sender.node, at: now, into: &actions)
-        sendShareHeartbeat(sender.node, at: now, into: &actions)
+        sendShareHeartbeat(to: sender.node, at: now, into: &actions)
     }
 
     mutating func handleRouterDeadline(_ index: Int, at now: Instant, into actions: inout [Action]) {
@@ -94,7 +94,7 @@ extension Node {
             routers[index].renewAt = now.advanced(by: configuration.addressRenewalInterval)
         }
         if let due = routers[index].holderExpiresAt, due <= now { setHolder(index, nil, until: nil, into: &actions) }
-        routers[index].expireRival(at: now)
+        routers[index].expireOtherActive(at: now)
         retryHandoverIfDue(index, at: now, into: &actions)
         if let due = routers[index].incomingHandover?.deadline, due <= now {
             completeTakeover(index, at: now, into: &actions)
@@ -127,7 +127,7 @@ extension Node {
                 actions.append(.probeLiveness(holder))
             case .announce: actions += addresses.map { .announce($0) }
             case .transition(let from, let to, let reason):
-                routers[index].record(.init(from: from, to: to, reason: reason, at: now))
+                routers[index].recordTransition(.init(from: from, to: to, reason: reason, at: now))
                 actions += addresses.map { .log(.transition($0, from: from, to: to, reason)) }
                 routers[index].hasHandoverFailed = false
                 routers[index].incomingHandover = nil
@@ -136,8 +136,8 @@ extension Node {
                 if to == .active { sharing.didBecomeHolder(after: routers[index].holder, at: now) }
                 if to == .active { setHolder(index, session.node, until: nil, into: &actions) }
                 if from == .active { setHolder(index, nil, until: nil, into: &actions) }
-            case .mismatchDetected(let disagreement):
-                actions += addresses.prefix(1).map { .log(.configurationMismatch($0, disagreement)) }
+            case .mismatchDetected(let mismatch):
+                actions += addresses.prefix(1).map { .log(.configurationMismatch($0, mismatch)) }
             case .ignored(let reason): ignored.increment("advertisement: \(reason)")
             }
         }
@@ -161,10 +161,10 @@ extension Node {
             destinations += membershipView.deadAddresses.map { .address($0) }
         }
         advertisementCount += 1
-        send(Self.message(of: advertisement), to: destinations, into: &actions)
+        send(Self.encodeMessage(of: advertisement), to: destinations, into: &actions)
     }
 
-    static func message(of advertisement: Advertisement) -> [UInt8] {
+    static func encodeMessage(of advertisement: Advertisement) -> [UInt8] {
         [MessageKind.advertisement] + advertisement.encoded(checksum: .none)
     }
 
@@ -173,7 +173,7 @@ extension Node {
     ) {
         routers[index].lastPeerAdvertisementAt = now
         guard routers[index].vrrp.state != .active else {
-            if advertisement.priority != 0 { routers[index].recordRival(at: now) }
+            if advertisement.priority != 0 { routers[index].recordOtherActive(at: now) }
             return
         }
         if advertisement.priority == 0 {
@@ -191,7 +191,7 @@ extension Node {
         routers[index].holderExpiresAt = until
         guard routers[index].holder != holder || routers[index].externalHolder != nil else { return }
         routers[index].holder = holder
-        siteNotifications.isStale = true
+        siteChanges.isStale = true
         rebalancer.resetTimer()
         routers[index].externalHolder = nil
         actions += routers[index].addresses.map { .log(.holderChanged($0, holder)) }

@@ -27,16 +27,16 @@ extension Node {
         perform(routers[index].vrrp.shutdown(reason: reason, at: now), of: index, at: now, into: &actions)
     }
 
-    /// Offers the addresses to the best successor not tried yet, or to the node given in `only`.
+    /// Offers the addresses to the best successor not tried yet, or to `target` if it is given.
     /// - Returns: False if there is no such successor.
     @discardableResult
     mutating func startHandover(
-        _ index: Int, _ purpose: Handover.Purpose, only: NodeID? = nil, after unresponsive: [NodeID] = [],
+        _ index: Int, _ purpose: Handover.Purpose, onlyTo target: NodeID? = nil, after unresponsive: [NodeID] = [],
         at now: Instant, into actions: inout [Action]
     ) -> Bool {
         guard configuration.mode == .sealed, unresponsive.count < Handover.maxSuccessors else { return false }
         let successors = routers[index].successors(in: membershipView).filter {
-            $0.address != nil && !unresponsive.contains($0.node) && (only ?? $0.node) == $0.node
+            $0.address != nil && !unresponsive.contains($0.node) && (target ?? $0.node) == $0.node
         }
         guard let successor = successors.first else { return false }
         routers[index].handover = Handover(
@@ -49,7 +49,9 @@ extension Node {
 
     private mutating func sendHandoverOffer(_ index: Int, into actions: inout [Action]) {
         guard let address = routers[index].handover?.successor.address else { return }
-        send(RouterReference(routers[index]).message(MessageKind.handoverOffer), to: .address(address), into: &actions)
+        send(
+            RouterReference(routers[index]).encoded(kind: MessageKind.handoverOffer), to: .address(address),
+            into: &actions)
     }
 
     /// Repeats the offer, or tries the next successor, if the current one has not advertised in time.
@@ -87,10 +89,10 @@ extension Node {
         _ payload: [UInt8], from source: SocketAddress, sender: Session, at now: Instant, into actions: inout [Action]
     ) {
         guard let index = routerIndex(of: payload) else { return }
-        let mayTake = isEligible(for: routers[index], at: now) && configuration.mode == .sealed
+        let canTakeOver = isEligible(for: routers[index], at: now) && configuration.mode == .sealed
         switch routers[index].vrrp.state {
         case .active: respondToLivenessQuery(from: source, into: &actions)
-        case .backup where mayTake && [nil, sender.node].contains(routers[index].holder):
+        case .backup where canTakeOver && [nil, sender.node].contains(routers[index].holder):
             guard routers[index].incomingHandover == nil else { return }
             routers[index].incomingHandover = IncomingHandover(
                 sender.node, routers[index].addresses, step: routers[index].handoverStep, at: now)
@@ -112,14 +114,14 @@ extension Node {
 
     /// Completes an incoming handover, unless this node has become ineligible or the holder has changed.
     mutating func completeTakeover(_ index: Int, at now: Instant, into actions: inout [Action]) {
-        guard let succession = routers[index].incomingHandover else { return }
+        guard let incoming = routers[index].incomingHandover else { return }
         routers[index].incomingHandover = nil
-        guard isEligible(for: routers[index], at: now), [nil, succession.predecessor].contains(routers[index].holder)
+        guard isEligible(for: routers[index], at: now), [nil, incoming.predecessor].contains(routers[index].holder)
         else {
             return
         }
         perform(
-            routers[index].vrrp.acceptHandover(TieBreaker(succession.predecessor), at: now), of: index, at: now,
+            routers[index].vrrp.acceptHandover(TieBreaker(incoming.predecessor), at: now), of: index, at: now,
             into: &actions)
     }
 
@@ -131,7 +133,7 @@ extension Node {
         else { return [] }
         var actions: [Action] = []
         send(
-            RouterReference(routers[index]).message(MessageKind.handoverComplete), to: .address(successor),
+            RouterReference(routers[index]).encoded(kind: MessageKind.handoverComplete), to: .address(successor),
             into: &actions)
         return actions
     }
@@ -142,7 +144,7 @@ extension Node {
     }
 
     private mutating func routerIndex(of payload: [UInt8]) -> Int? {
-        guard let reference = try? RouterReference(message: payload) else {
+        guard let reference = try? RouterReference(decoding: payload) else {
             ignored.increment("malformed hand-over")
             return nil
         }

@@ -62,7 +62,7 @@ extension Node {
             return ignored.increment("question, but this node's mode is standard")
         }
         for router in routers where router.vrrp.state == .active {
-            send(Self.message(of: router.vrrp.ownAdvertisement), to: .address(source), into: &actions)
+            send(Self.encodeMessage(of: router.vrrp.ownAdvertisement), to: .address(source), into: &actions)
         }
     }
 }

@@ -43,26 +43,26 @@ extension Node {
             let move = health.lacksData ? nextEvacuation(at: now) : nextMove(at: now)
         else { return rebalancer.resetTimer() }
         guard rebalancer.pollTimer(at: now) else { return }
-        startHandover(move.router, .rebalancing, only: move.successor, at: now, into: &actions)
+        startHandover(move.router, .rebalancing, onlyTo: move.successor, at: now, into: &actions)
     }
 
     /// The next address that a node without its data should hand over, and to which successor.
     private func nextEvacuation(at now: Instant) -> (router: Int, successor: NodeID)? {
-        let own = routers.indices.first { routers[$0].vrrp.state == .active && routers[$0].handover == nil }
-        let successors = own.map { routers[$0].successors(in: membershipView) } ?? []
-        guard let own,
+        let held = routers.indices.first { routers[$0].vrrp.state == .active && routers[$0].handover == nil }
+        let successors = held.map { routers[$0].successors(in: membershipView) } ?? []
+        guard let held,
             let successor = successors.first(where: {
                 $0.priority > Self.lastResortPriority && rebalancer.canOffer($0.node, at: now)
             })
         else { return nil }
-        return (own, successor.node)
+        return (held, successor.node)
     }
 
     /// The next address to move and its successor; nil if the addresses are balanced or their holders are unsettled.
     private func nextMove(at now: Instant) -> (router: Int, successor: NodeID)? {
         guard configuration.rebalancesAddresses, routers.count > 1 else { return nil }
-        let own = routers.indices.filter { routers[$0].vrrp.state == .active }
-        guard own.count > 1, routers.allSatisfy({ $0.holder != nil && $0.handover == nil }) else { return nil }
+        let held = routers.indices.filter { routers[$0].vrrp.state == .active }
+        guard held.count > 1, routers.allSatisfy({ $0.holder != nil && $0.handover == nil }) else { return nil }
         // Skip last-resort nodes, unless this node is one too: all nodes may be configured with that priority.
         let priorityThreshold = priority == Self.lastResortPriority ? 0 : Self.lastResortPriority
         let available = membershipView.candidates.filter {
@@ -71,10 +71,10 @@ extension Node {
         let loads = available.map { candidate in
             (node: candidate.node, count: routers.count { $0.holder == candidate.node })
         }
-        guard let least = loads.map(\.count).min(), own.count >= least + 2 else { return nil }
-        let idle = loads.filter { $0.count == least }.map(\.node)
-        let moves = own.flatMap { index in
-            idle.map { (router: index, successor: $0, weight: routers[index].weight(of: $0)) }
+        guard let minLoad = loads.map(\.count).min(), held.count >= minLoad + 2 else { return nil }
+        let leastLoaded = loads.filter { $0.count == minLoad }.map(\.node)
+        let moves = held.flatMap { index in
+            leastLoaded.map { (router: index, successor: $0, weight: routers[index].weight(of: $0)) }
         }
         return moves.max { $0.weight < $1.weight }.map { ($0.router, $0.successor) }
     }

@@ -81,8 +81,8 @@ extension Node {
         }
         var actions: [Action] = []
         let routerActions = routers[index].vrrp.receive(advertisement, from: TieBreaker(source), at: now).filter {
-            guard case .mismatchDetected(let disagreement) = $0 else { return true }
-            return standardMode.mismatchLimiter.record(disagreement, in: advertisement.virtualRouterID, from: source)
+            guard case .mismatchDetected(let mismatch) = $0 else { return true }
+            return standardMode.mismatchLimiter.record(mismatch, in: advertisement.virtualRouterID, from: source)
         }
         perform(routerActions, of: index, at: now, into: &actions)
         if source != standardMode.primary[isIPv4: source.isIPv4] {
@@ -122,7 +122,7 @@ extension Node {
     ) {
         routers[index].lastPeerAdvertisementAt = now
         guard routers[index].vrrp.state != .active else {
-            if advertisement.priority != Advertisement.resignationPriority { routers[index].recordRival(at: now) }
+            if advertisement.priority != Advertisement.resignationPriority { routers[index].recordOtherActive(at: now) }
             return
         }
         let member = membershipView.nodesByIP[source]

@@ -129,19 +129,19 @@ extension ClusterProblem {
     }
 
     /// The message for the operator: what happened and what to do. `name` is the affected member's name.
-    public func text(naming name: String = "", by evidence: Evidence = Evidence()) -> String {
-        let advice = advice(naming: name)
-        return summary(naming: name, by: evidence) + (advice.isEmpty ? "" : ". " + advice)
+    public func text(memberName name: String = "", evidence: Evidence = Evidence()) -> String {
+        let advice = advice(memberName: name)
+        return summary(memberName: name, evidence: evidence) + (advice.isEmpty ? "" : ". " + advice)
     }
 
     /// The message for `unreadable(.otherKey)` on a node that requests admission, where a different key is expected.
-    static func admissionText(fingerprint: String, by evidence: Evidence) -> String {
+    static func admissionText(fingerprint: String, evidence: Evidence) -> String {
         "this node waits to be admitted to the cluster\(evidence.locationPhrase). If that cluster is yours, run "
             + "`sudo bramble admit \(fingerprint)` on one of its nodes"
     }
 
     /// What happened, without advice. `name` is the affected member's name.
-    func summary(naming name: String = "", by evidence: Evidence = Evidence()) -> String {
+    func summary(memberName name: String = "", evidence: Evidence = Evidence()) -> String {
         switch self {
         case .isolated: "this node can't reach any other node, and not the router either"
         case .duplicateIdentity:
@@ -194,7 +194,7 @@ extension ClusterProblem {
     }
 
     /// What still works and what to do: whole sentences, the last without its full stop.
-    private func advice(naming name: String) -> String {
+    private func advice(memberName name: String) -> String {
         switch self {
         case .isolated:
             "This node still serves the site to everyone who can reach it. Check its network cable, its switch port or "

@@ -101,8 +101,8 @@ struct Diagnosis: Sendable {
     /// Replaces the findings with the current problems.
     /// - Returns: The new findings, and the problems that are resolved.
     mutating func replaceFindings(
-        with current: [(trouble: ClusterProblem, evidence: ClusterProblem.Evidence)], at now: Instant
-    ) -> (new: [Finding], over: [ClusterProblem]) {
+        with current: [(problem: ClusterProblem, evidence: ClusterProblem.Evidence)], at now: Instant
+    ) -> (new: [Finding], resolved: [ClusterProblem]) {
         nextCheckAt = now.advanced(by: Self.checkInterval)
         let before = findings
         findings = current.map { problem, evidence in

@@ -16,9 +16,9 @@ extension Node {
     mutating func diagnose(at now: Instant, into actions: inout [Action]) {
         guard diagnosis.nextCheckAt <= now else { return }
         // Skip addresses that a present member uses now: the machine may have a new SD card, and so a new node ID.
-        let taken = Set(membership.members.filter(\.state.isPresent).compactMap(\.address))
+        let addressesInUse = Set(membership.members.filter(\.state.isPresent).compactMap(\.address))
         let dead = membership.members.filter { $0.state == .dead }.compactMap { member in
-            member.address.flatMap { taken.contains($0) ? nil : LifelinePeer(node: member.id, address: $0) }
+            member.address.flatMap { addressesInUse.contains($0) ? nil : LifelinePeer(node: member.id, address: $0) }
         }
         let isAlone = !membershipView.hasPresentPeers && membershipView.hasDeadPeers
         actions += diagnosis.takeDueProbes(for: dead, isAlone: isAlone, now: now).map { .probeTCP($0) }
@@ -33,8 +33,8 @@ extension Node {
     }
 
     /// All current problems except release mismatches, most harmful first.
-    private func detectProblems(at now: Instant) -> [(trouble: ClusterProblem, evidence: ClusterProblem.Evidence)] {
-        var found: [(trouble: ClusterProblem, evidence: ClusterProblem.Evidence)] = []
+    private func detectProblems(at now: Instant) -> [(problem: ClusterProblem, evidence: ClusterProblem.Evidence)] {
+        var found: [(problem: ClusterProblem, evidence: ClusterProblem.Evidence)] = []
         // With the link down no peer is reachable, and `Health` already reports why.
         if health.reasons.contains(where: \.isLinkDown) {
             if let duplicateIdentity {
@@ -58,7 +58,7 @@ extension Node {
             let result = diagnosis.probeResult(of: member.id)
             // Undecryptable datagrams do not prove their sender, so a key mismatch is reported in addition, not
             // instead.
-            let hasKeyMismatch = keyMismatches.contains { $0.trouble.node == member.id }
+            let hasKeyMismatch = keyMismatches.contains { $0.problem.node == member.id }
             let problem: ClusterProblem =
                 switch result {
                 case .answered where !hasKeyMismatch: .udpBlocked(member.id, hasAnswered: true)
@@ -70,7 +70,7 @@ extension Node {
         }
         found += versionMismatches(at: now).map { ($0, .init()) }
         for problem in [ClusterProblem.unanswered] + ClusterProblem.UnreadableReason.allCases.map({ .unreadable($0) }) {
-            let matching = sources.filter { self.problem(of: $0) == problem }.sorted { $0.count > $1.count }
+            let matching = sources.filter { self.problem(indicatedBy: $0) == problem }.sorted { $0.count > $1.count }
             guard !matching.isEmpty else { continue }
             let topSources = matching.prefix(ClusterProblem.Evidence.maxSources).map(\.ip)
             found.append((problem, .init(count: matching.reduce(0) { $0 &+ $1.count }, sources: topSources)))
@@ -81,7 +81,7 @@ extension Node {
     /// A problem for each in-service node that serves a different release than the rest.
     private mutating func detectReleaseMismatches(
         at now: Instant
-    ) -> [(trouble: ClusterProblem, evidence: ClusterProblem.Evidence)] {
+    ) -> [(problem: ClusterProblem, evidence: ClusterProblem.Evidence)] {
         let own = session.node
         var releases = [own: health.isServing && !isDraining ? servedReleasePrefix : 0]
         for member in membershipView.presentMembers
@@ -111,7 +111,7 @@ extension Node {
             + others.map { .versionMismatch($0.sender.node, isNewer: $0.isNewer) }
     }
 
-    private func problem(of source: DropCounts.Source) -> ClusterProblem? {
+    private func problem(indicatedBy source: DropCounts.Source) -> ClusterProblem? {
         if source.node.map(isKnownNode) == true { return nil }
         return switch source.reason {
         case .unproven: source.isPersistent ? .unanswered : nil
@@ -132,17 +132,17 @@ extension Node {
 
     /// Whether the node ID belongs to a current or former member, as opposed to a neighbouring cluster.
     private func isKnownNode(_ node: NodeID) -> Bool {
-        startup.formerPeers[node] != nil || membership.members.contains { $0.id == node }
+        startup.storedPeerNames[node] != nil || membership.members.contains { $0.id == node }
     }
 
     /// One problem per known node that a key change has separated from this node, merged over its source addresses.
     private func keyMismatchProblems(
         among sources: [DropCounts.Source]
-    ) -> [(trouble: ClusterProblem, evidence: ClusterProblem.Evidence)] {
-        var found: [(trouble: ClusterProblem, evidence: ClusterProblem.Evidence)] = []
+    ) -> [(problem: ClusterProblem, evidence: ClusterProblem.Evidence)] {
+        var found: [(problem: ClusterProblem, evidence: ClusterProblem.Evidence)] = []
         for source in sources {
             guard let problem = keyMismatchProblem(from: source) else { continue }
-            if let index = found.firstIndex(where: { $0.trouble.node == problem.node }) {
+            if let index = found.firstIndex(where: { $0.problem.node == problem.node }) {
                 found[index].evidence.add(source.count, from: source.ip)
             } else {
                 found.append((problem, .init(count: source.count, sources: [source.ip])))
@@ -173,9 +173,10 @@ extension Node {
             start = end
         }
         return named.map { finding, name in
-            var text = finding.problem.text(naming: name, by: finding.evidence)
+            var text = finding.problem.text(memberName: name, evidence: finding.evidence)
             if finding.problem == .unreadable(.otherKey), let pairing, pairing.acceptsAdmission {
-                text = ClusterProblem.admissionText(fingerprint: pairing.publicKey.fingerprint, by: finding.evidence)
+                text = ClusterProblem.admissionText(
+                    fingerprint: pairing.publicKey.fingerprint, evidence: finding.evidence)
             }
             return .init(problem: finding.problem, text: text, since: finding.since)
         }
@@ -184,7 +185,7 @@ extension Node {
     private func memberName(of problem: ClusterProblem) -> String {
         guard let node = problem.node else { return "" }
         let members = membership.members
-        let name = members.first { $0.id == node }?.info.name ?? startup.formerPeers[node] ?? ""
+        let name = members.first { $0.id == node }?.info.name ?? startup.storedPeerNames[node] ?? ""
         if name.isEmpty { return node.short }
         // Append the node ID if the name is ambiguous.
         return members.contains { $0.id != node && $0.info.name == name } ? "\(name) (\(node.short))" : name

@@ -50,12 +50,12 @@ extension KeyRing {
         /// Returns the most recent records, without duplicates or keys still in `keys`, in the same order on every
         /// node.
         static func normalized(_ all: [DroppedKey], without keys: [ClusterKey]) -> [DroppedKey] {
-            let gone = all.filter { one in !keys.contains(where: one.isRecord) }
-            let sorted = gone.sorted {
+            let notInRing = all.filter { record in !keys.contains(where: record.isRecord) }
+            let sorted = notInRing.sorted {
                 ($0.generation, $0.hint, $0.fingerprintValue) > ($1.generation, $1.hint, $1.fingerprintValue)
             }
-            let unique = sorted.reduce(into: [DroppedKey]()) { list, one in
-                if !list.contains(where: one.isSame) { list.append(one) }
+            let unique = sorted.reduce(into: [DroppedKey]()) { list, record in
+                if !list.contains(where: record.isSame) { list.append(record) }
             }
             return unique.prefix(KeyRing.maxDroppedKeys).reversed()
         }

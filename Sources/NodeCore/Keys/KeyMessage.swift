@@ -30,8 +30,8 @@ struct KeyMessage: Hashable, Sendable {
     init(decoding payload: [UInt8]) throws(DecodeError) {
         var reader = ByteReader(payload.dropFirst())
         let dropGeneration = try reader.readInteger(UInt32.self)
-        let entries = try reader.keyEntries()
-        let dropped = try reader.droppedKeys()
+        let entries = try reader.readKeyEntries()
+        let dropped = try reader.readDroppedKeys()
         // Reject a ring that was never rotated: such keys come only from each node's own configuration file.
         guard let ring = KeyRing(entries, dropGeneration: dropGeneration, dropped: dropped), ring.isRotated,
             ring.entries.count == entries.count, ring.newest.generation >= dropGeneration
@@ -41,7 +41,7 @@ struct KeyMessage: Hashable, Sendable {
 }
 
 extension ByteReader {
-    fileprivate mutating func keyEntries() throws(DecodeError) -> [KeyRing.Entry] {
+    fileprivate mutating func readKeyEntries() throws(DecodeError) -> [KeyRing.Entry] {
         let count = try readInteger(UInt8.self)
         guard (1...KeyRing.maxKeys).contains(Int(count)) else { throw .badValue }
         var entries: [KeyRing.Entry] = []
@@ -55,7 +55,7 @@ extension ByteReader {
         return entries
     }
 
-    fileprivate mutating func droppedKeys() throws(DecodeError) -> [KeyRing.DroppedKey] {
+    fileprivate mutating func readDroppedKeys() throws(DecodeError) -> [KeyRing.DroppedKey] {
         let count = try readInteger(UInt8.self)
         guard count <= KeyRing.maxDroppedKeys else { throw .badValue }
         var dropped: [KeyRing.DroppedKey] = []

@@ -16,10 +16,10 @@ extension KeyRing {
     ///
     /// A file that names a current or dropped key belongs to this cluster. If its first key is unknown, that key is
     /// added as the newest. Other unknown keys are taken to be old, forgotten ones.
-    public func applying(file: SealingKeys?) -> (ring: KeyRing, standing: FileStatus) {
+    public func applying(file: SealingKeys?) -> (ring: KeyRing, status: FileStatus) {
         guard let file else { return (self, .current) }
         guard isRotated else { return (KeyRing(file), .current) }
-        guard file.keys.contains(where: knows) else { return (KeyRing(file), .foreign) }
+        guard file.keys.contains(where: containsOrHasDropped) else { return (KeyRing(file), .foreign) }
         let ring = adding(file.newest) ?? self
         return (ring, file.newest == ring.newest.key ? .current : .behind)
     }

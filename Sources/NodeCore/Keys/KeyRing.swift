@@ -74,7 +74,7 @@ public struct KeyRing: Hashable, Sendable {
     public var isRotated: Bool { newest.generation > 0 }
 
     /// Whether the key is in the ring or was dropped from it.
-    func knows(_ key: ClusterKey) -> Bool { entries.contains { $0.key == key } || hasDropped(key) }
+    func containsOrHasDropped(_ key: ClusterKey) -> Bool { entries.contains { $0.key == key } || hasDropped(key) }
 
     /// Whether the key has been revoked.
     func hasDropped(_ key: ClusterKey) -> Bool { dropped.contains { $0.isRecord(of: key) } }
@@ -95,7 +95,9 @@ public struct KeyRing: Hashable, Sendable {
 
     /// Returns the ring with a new newest key; nil if the ring is full or already knows the key.
     func adding(_ key: ClusterKey, limit: Int = Self.maxKeys) -> KeyRing? {
-        guard entries.count < limit, newest.generation < Self.maxGeneration, !knows(key) else { return nil }
+        guard entries.count < limit, newest.generation < Self.maxGeneration, !containsOrHasDropped(key) else {
+            return nil
+        }
         return KeyRing(
             [Entry(key, generation: newest.generation + 1)] + entries, dropGeneration: dropGeneration, dropped: dropped)
     }

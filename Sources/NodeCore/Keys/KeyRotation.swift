@@ -160,11 +160,11 @@ struct KeyRotation: Sendable {
     /// Puts the pending ring into effect now that it is on disk. Returns false if `stored` is not the pending ring.
     mutating func commit(_ stored: KeyRing, at now: Instant) -> Bool {
         guard stored == pending else { return false }
-        let gone = ring.entries.map(\.key).filter { key in !stored.entries.contains { $0.key == key } }
+        let removed = ring.entries.map(\.key).filter { key in !stored.entries.contains { $0.key == key } }
         // A node that was moved to another cluster stops accepting its old keys at once.
         let isSameCluster = stored.entries.contains { entry in ring.entries.contains { $0.key == entry.key } }
         retiringKeys =
-            isSameCluster ? (retiringKeys + gone).filter { key in !stored.entries.contains { $0.key == key } } : []
+            isSameCluster ? (retiringKeys + removed).filter { key in !stored.entries.contains { $0.key == key } } : []
         retiringUntil = retiringKeys.isEmpty ? nil : now.advanced(by: Self.retirementGracePeriod)
         ring = stored
         pending = nil

@@ -120,9 +120,9 @@ extension Node {
         keys.discardPending(ring)
         guard !isStopped else { return [] }
         // Retry locally: no peer will resend the key of the cluster being joined.
-        if pairingStorage.awaitedOffer != nil, keys.pending == nil { pairingStorage.scheduleRetry(at: now) }
-        guard !keyNotifications.hasLoggedStoreFailure else { return [] }
-        keyNotifications.hasLoggedStoreFailure = true
+        if pairingWrites.awaitedOffer != nil, keys.pending == nil { pairingWrites.scheduleRetry(at: now) }
+        guard !keyChanges.hasLoggedStoreFailure else { return [] }
+        keyChanges.hasLoggedStoreFailure = true
         return [.log(.keys(.notStored))]
     }
 
@@ -143,7 +143,7 @@ extension Node {
     }
 
     /// Applies the keys from the configuration. The first one seals, and all are accepted.
-    public mutating func rotate(to sealingKeys: SealingKeys, at now: Instant) -> [Action] {
+    public mutating func applyConfiguredKeys(_ sealingKeys: SealingKeys, at now: Instant) -> [Action] {
         setKeyRing(keys.ring.applying(file: sealingKeys).ring, at: now)
     }
 
@@ -163,17 +163,17 @@ extension Node {
 
     /// Updates key selection and distribution from the members' key summaries, if anything has changed.
     mutating func reconcileKeys(at now: Instant, into actions: inout [Action]) {
-        guard keyNotifications.isStale else { return }
-        keyNotifications.isStale = false
+        guard keyChanges.isStale else { return }
+        keyChanges.isStale = false
         keys.update(membership.members, localNode: session.node, at: now)
-        if keys.summary != keyNotifications.lastGossiped { updateMemberInfo(at: now, into: &actions) }
+        if keys.summary != keyChanges.lastGossiped { updateMemberInfo(at: now, into: &actions) }
         let newest = keys.ring.newest.key
-        if keys.ring.isRotated, keys.summary.sealsWithNewest, keyNotifications.lastLoggedActiveKey != newest {
-            keyNotifications.lastLoggedActiveKey = newest
+        if keys.ring.isRotated, keys.summary.sealsWithNewest, keyChanges.lastLoggedActiveKey != newest {
+            keyChanges.lastLoggedActiveKey = newest
             actions.append(.log(.keys(.activated(newest.fingerprint))))
         }
         // Gossiping this node's own update sets the flag again, but changes nothing.
-        keyNotifications.isStale = false
+        keyChanges.isStale = false
         for address in keys.takeDueRecipients(at: now) { sendKeyRing(to: address, into: &actions) }
     }
 
@@ -182,8 +182,8 @@ extension Node {
     }
 
     mutating func applyKeyChange(replacing before: KeyRing, at now: Instant, into actions: inout [Action]) {
-        keyNotifications.hasLoggedStoreFailure = false
-        keyNotifications.isStale = true
+        keyChanges.hasLoggedStoreFailure = false
+        keyChanges.isStale = true
         link.replaceKeys(keys.sealingKeys)
         updatePairingKeys(into: &actions)
         updateSiteKeys(replacing: before, at: now, into: &actions)
@@ -191,9 +191,9 @@ extension Node {
         if newest != before.newest.key, keys.ring.isRotated {
             actions.append(.log(.keys(.received(newest.fingerprint))))
         }
-        let gone = before.entries.map(\.key).filter { key in !keys.ring.entries.contains { $0.key == key } }
-        if !gone.isEmpty, keys.ring.isRotated {
-            actions.append(.log(.keys(.dropped(gone.map(\.fingerprint)))))
+        let removed = before.entries.map(\.key).filter { key in !keys.ring.entries.contains { $0.key == key } }
+        if !removed.isEmpty, keys.ring.isRotated {
+            actions.append(.log(.keys(.dropped(removed.map(\.fingerprint)))))
         }
     }
 

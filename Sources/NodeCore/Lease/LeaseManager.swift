@@ -129,10 +129,10 @@ struct LeaseManager: Sendable {
             hardwareAddress: link.ownHardwareAddress ?? record.identity.hardwareAddress,
             wantsBroadcast: link.ownHardwareAddress != nil, hostName: "bramble")
         return DHCPClient(
-            identity, constraints: Self.networkContext(link, members), random: SeededGenerator(seed: random.next()))
+            identity, constraints: Self.addressConstraints(link, members), random: SeededGenerator(seed: random.next()))
     }
 
-    static func networkContext(_ link: LeaseLink, _ members: [SocketAddress]) -> DHCPClient.AddressConstraints {
+    static func addressConstraints(_ link: LeaseLink, _ members: [SocketAddress]) -> DHCPClient.AddressConstraints {
         var taken = link.localAddresses
         for case .v4(let address) in members.map(\.ip) { taken.insert(address) }
         return DHCPClient.AddressConstraints(networks: link.networks, nodeAddresses: taken)

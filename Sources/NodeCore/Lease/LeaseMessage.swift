@@ -81,7 +81,7 @@ struct LeaseMessage: Hashable, Sendable {
         let prefix = try reader.readInteger(UInt8.self)
         let router = try reader.readInteger(UInt32.self)
         let server = try reader.readInteger(UInt32.self)
-        let hardware = Array(try reader.readBytes(6))
+        let serverMAC = Array(try reader.readBytes(6))
         func duration() throws(DecodeError) -> Duration {
             let milliseconds = try reader.readInteger(UInt64.self)
             guard milliseconds <= maxMilliseconds else { throw .badValue }
@@ -92,7 +92,7 @@ struct LeaseMessage: Hashable, Sendable {
         guard renewal <= rebinding, rebinding <= total, prefix <= 32 || prefix == .max else { throw .badValue }
         return DHCPLease(
             address: address, prefix: prefix <= 32 ? prefix : nil, router: router == 0 ? nil : router, server: server,
-            serverHardwareAddress: hardware.allSatisfy { $0 == 0 } ? [] : hardware, duration: total,
+            serverHardwareAddress: serverMAC.allSatisfy { $0 == 0 } ? [] : serverMAC, duration: total,
             renewalTime: renewal,
             rebindingTime: rebinding, obtainedAt: now.advanced(by: .zero - age))
     }

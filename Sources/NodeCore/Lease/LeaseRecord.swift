@@ -64,7 +64,7 @@ extension LeaseRecord {
             if words.count == 2 { values[words[0]] = words[1] }
         }
         guard let version = values["version"].flatMap({ UInt64($0) }),
-            let seed = values["identity"].flatMap(Self.bytes), let identity = LANIdentity(seed: seed)
+            let seed = values["identity"].flatMap(Self.decodeHex), let identity = LANIdentity(seed: seed)
         else { return nil }
         self.init(version: version, identity: identity, lease: nil, isLive: false)
         func address(_ key: Substring) -> UInt32? {
@@ -74,7 +74,8 @@ extension LeaseRecord {
         guard let leased = address("address"), let server = address("server") else { return }
         lease = DHCPLease(
             address: leased, prefix: nil, router: address("router"), server: server,
-            serverHardwareAddress: values["hardware"].flatMap(Self.bytes) ?? [], duration: .zero, renewalTime: .zero,
+            serverHardwareAddress: values["hardware"].flatMap(Self.decodeHex) ?? [], duration: .zero,
+            renewalTime: .zero,
             rebindingTime: .zero, obtainedAt: .zero)
     }
 
@@ -96,19 +97,21 @@ extension LeaseRecord {
     }
 
     /// Decodes lowercase hexadecimal text; nil if it is malformed.
-    private static func bytes(_ text: Substring) -> [UInt8]? {
+    private static func decodeHex(_ text: Substring) -> [UInt8]? {
         let digits = Array(text.utf8)
         guard digits.count.isMultiple(of: 2) else { return nil }
         var bytes: [UInt8] = []
         for index in stride(from: 0, to: digits.count, by: 2) {
-            guard let high = digit(digits[index]), let low = digit(digits[index + 1]) else { return nil }
+            guard let high = hexDigitValue(digits[index]), let low = hexDigitValue(digits[index + 1]) else {
+                return nil
+            }
             bytes.append(high << 4 | low)
         }
         return bytes
     }
 
     /// Returns the value of a lowercase hexadecimal ASCII digit; nil for any other byte.
-    private static func digit(_ character: UInt8) -> UInt8? {
+    private static func hexDigitValue(_ character: UInt8) -> UInt8? {
         switch character {
         case 48...57: character - 48
         case 97...102: character - 87

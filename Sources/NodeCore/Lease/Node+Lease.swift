@@ -20,10 +20,10 @@ extension Node {
         return actions
     }
 
-    /// Handles a DHCP message. `hardware` is the source MAC address of its frame.
-    public mutating func receiveDHCP(_ message: [UInt8], from hardware: [UInt8], at now: Instant) -> [Action] {
+    /// Handles a DHCP message. `macAddress` is the source MAC address of its frame.
+    public mutating func receiveDHCP(_ message: [UInt8], from macAddress: [UInt8], at now: Instant) -> [Action] {
         guard !isStopped, var client = leaseManager?.client else { return [] }
-        let clientActions = client.receive(message, from: hardware, at: now)
+        let clientActions = client.receive(message, from: macAddress, at: now)
         leaseManager?.client = client
         var actions: [Action] = []
         perform(clientActions, at: now, into: &actions)
@@ -126,7 +126,7 @@ extension Node {
     private mutating func addLeasedRouter(_ address: FloatingAddress, into actions: inout [Action]) {
         guard leaseManager?.installedAddress != address else { return }
         leaseManager?.installedAddress = address
-        for var router in FloatingRouter.routers(of: [address], configuration: configuration, node: session.node) {
+        for var router in FloatingRouter.makeRouters(for: [address], configuration: configuration, node: session.node) {
             _ = router.setFault(.starting, for: address.ip)
             routers.append(router)
         }
@@ -181,7 +181,7 @@ extension Node {
         }
         guard leaseManager?.client == nil else {
             leaseManager?.searchAt = nil
-            leaseManager?.client?.constraints = LeaseManager.networkContext(link, membershipView.presentAddresses)
+            leaseManager?.client?.constraints = LeaseManager.addressConstraints(link, membershipView.presentAddresses)
             return
         }
         let due = leaseManager?.searchAt ?? now.advanced(by: leaseSearchDelay)
@@ -213,9 +213,9 @@ extension Node {
         for action in clientActions {
             switch action {
             case .send(let message, let destination):
-                let hardware = leaseManager?.client?.identity.hardwareAddress ?? []
+                let macAddress = leaseManager?.client?.identity.hardwareAddress ?? []
                 actions.append(
-                    .sendDHCP(DHCPRequest(message: message, destination: destination, hardwareAddress: hardware)))
+                    .sendDHCP(DHCPRequest(message: message, destination: destination, hardwareAddress: macAddress)))
             case .bound(let lease): recordLease(lease, at: now, into: &actions)
             case .lost(.expired): leaseManager?.replica.expire(into: &actions)
             case .lost(let loss):
@@ -230,8 +230,8 @@ extension Node {
                 guard offerProblem != leaseManager?.offerProblem else { continue }
                 leaseManager?.offerProblem = offerProblem
                 actions.append(.log(.lease(.unusable(offerProblem))))
-            case .rebootRejected(let address, let words):
-                actions.append(.log(.lease(.rejected(.v4(address), message: words))))
+            case .rebootRejected(let address, let serverMessage):
+                actions.append(.log(.lease(.rejected(.v4(address), message: serverMessage))))
             case .ignored(let reason): ignored.increment("\(reason)")
             }
         }

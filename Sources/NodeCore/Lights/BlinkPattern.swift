@@ -15,9 +15,9 @@ public struct BlinkPattern: Hashable, Sendable {
     /// The steps of one cycle, which repeats forever. A single step means a constant level.
     public let steps: [Step]
 
-    private init(_ name: String, on steps: Int64...) {
+    private init(_ name: String, onOff durations: Int64...) {
         self.name = name
-        self.steps = steps.enumerated().map { Step(isOn: $0.offset.isMultiple(of: 2), milliseconds: $0.element) }
+        self.steps = durations.enumerated().map { Step(isOn: $0.offset.isMultiple(of: 2), milliseconds: $0.element) }
     }
 
     private init(_ name: String, steps: [Step]) {
@@ -28,33 +28,33 @@ public struct BlinkPattern: Hashable, Sendable {
     /// Always off.
     public static let off = BlinkPattern("off", steps: [Step(isOn: false, milliseconds: 1000)])
     /// Always on.
-    public static let steady = BlinkPattern("steady", on: 1000)
+    public static let steady = BlinkPattern("steady", onOff: 1000)
     /// Blinks once per second, for normal activity.
-    public static let slow = BlinkPattern("slow blink", on: 500, 500)
+    public static let slow = BlinkPattern("slow blink", onOff: 500, 500)
     /// Blinks four times per second, to draw attention.
-    public static let fast = BlinkPattern("fast blink", on: 125, 125)
+    public static let fast = BlinkPattern("fast blink", onOff: 125, 125)
     /// Two short flashes and a long pause.
-    public static let heartbeat = BlinkPattern("heartbeat", on: 100, 150, 100, 1050)
+    public static let heartbeat = BlinkPattern("heartbeat", onOff: 100, 150, 100, 1050)
     /// Three short flashes and a long pause.
-    public static let tripleHeartbeat = BlinkPattern("limping heartbeat", on: 100, 150, 100, 150, 100, 1050)
+    public static let tripleHeartbeat = BlinkPattern("limping heartbeat", onOff: 100, 150, 100, 150, 100, 1050)
     /// Lit for two seconds, dark for two.
-    public static let long = BlinkPattern("long blink", on: 2000, 2000)
+    public static let long = BlinkPattern("long blink", onOff: 2000, 2000)
     /// Lit, with a short dark moment every two seconds.
-    public static let wink = BlinkPattern("wink", on: 1800, 200)
+    public static let wink = BlinkPattern("wink", onOff: 1800, 200)
 
     /// Lit, with two short dark moments every two seconds.
-    public static let doubleWink = BlinkPattern("double wink", on: 1400, 200, 200, 200)
+    public static let doubleWink = BlinkPattern("double wink", onOff: 1400, 200, 200, 200)
 
     /// A blink code: `count` flashes, then a pause that is clearly longer than the gaps between them.
     public static func flashes(_ count: Int) -> BlinkPattern {
         let flash = [Step(isOn: true, milliseconds: 200), Step(isOn: false, milliseconds: 300)]
-        let row = Array(repeating: flash, count: max(count, 1)).flatMap { $0 }.dropLast()
+        let burst = Array(repeating: flash, count: max(count, 1)).flatMap { $0 }.dropLast()
         let name = count == 1 ? "1 flash" : "\(count) flashes"
-        return BlinkPattern(name, steps: row + [Step(isOn: false, milliseconds: 1800)])
+        return BlinkPattern(name, steps: burst + [Step(isOn: false, milliseconds: 1800)])
     }
 
     /// Whether the light is on at `time` after the start of the signal.
-    public func level(at time: Duration) -> Bool { position(at: time).step.isOn }
+    public func isOn(at time: Duration) -> Bool { position(at: time).step.isOn }
 
     /// The time of the next change, measured from the start of the signal; nil if the level is constant.
     public func nextChange(after time: Duration) -> Duration? {

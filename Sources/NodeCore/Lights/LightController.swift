@@ -7,12 +7,12 @@ public struct LightController: Hashable, Sendable {
     /// Which lights are lit.
     public struct Levels: Hashable, Sendable {
         /// The three lights of the default wiring.
-        public let lamps: Lamps<Bool>
+        public let leds: StatusLEDs<Bool>
         /// The ACT light, for a board with nothing wired.
         public let act: Bool
 
         /// All lights off.
-        public static let dark = Levels(lamps: Lamps(green: false, yellow: false, red: false), act: false)
+        public static let dark = Levels(leds: StatusLEDs(green: false, yellow: false, red: false), act: false)
     }
 
     /// The current signal.
@@ -69,12 +69,12 @@ public struct LightController: Hashable, Sendable {
         }
         let row = SignalTable.row(signal)
         let time = since.duration(to: now)
-        let patterns = [row.lamps.green, row.lamps.yellow, row.lamps.red, row.act]
+        let patterns = [row.leds.green, row.leds.yellow, row.leds.red, row.act]
         nextDeadline = patterns.compactMap { $0.nextChange(after: time) }.min().map { since.advanced(by: $0) }
         return Levels(
-            lamps: Lamps(
-                green: row.lamps.green.level(at: time), yellow: row.lamps.yellow.level(at: time),
-                red: row.lamps.red.level(at: time)),
-            act: row.act.level(at: time))
+            leds: StatusLEDs(
+                green: row.leds.green.isOn(at: time), yellow: row.leds.yellow.isOn(at: time),
+                red: row.leds.red.isOn(at: time)),
+            act: row.act.isOn(at: time))
     }
 }

@@ -28,7 +28,7 @@ extension Node {
         case .duplicateIdentity: duplicateIdentity != nil
         // The foreign host may be the very cluster that this node has not joined yet, or has lost.
         case .addressConflict: !conflicts.isEmpty && !isOutsideCluster
-        case .split: routers.contains { $0.isContested }
+        case .split: routers.contains { $0.isSplitBrain }
         case .cannotServe:
             (!health.isServing || site.isBehind || cannotHoldAnyAddress) && !isStarting(at: now) && !isOnlyLinkDown
         case .isolated:
@@ -41,7 +41,7 @@ extension Node {
             !membershipView.hasPresentPeers && !isPairingOrUnpaired && diagnosis.hasProblem(\.indicatesUnknownKey)
         case .narrow: diagnosis.hasProblem { if case .pathFault(_, .narrow) = $0 { true } else { false } }
         case .attention:
-            (health.needsAttention || servesDifferentRelease || siteNotifications.areReleaseSourcesUnreachable)
+            (health.needsAttention || servesDifferentRelease || siteChanges.areReleaseSourcesUnreachable)
                 && !isStarting(at: now)
         case .starting: isStarting(at: now)
         case .draining: isDraining

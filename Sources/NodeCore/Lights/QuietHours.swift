@@ -25,7 +25,7 @@ public struct QuietHours: Hashable, Sendable {
 
     /// Whether a signal is shown during quiet hours: `identify` always, and faults if `showsFaults` is set.
     func shows(_ signal: Signal) -> Bool {
-        signal == .identify || showsFaults && SignalTable.row(signal).lamps.red != .off
+        signal == .identify || showsFaults && SignalTable.row(signal).leds.red != .off
     }
 
     /// The current effect of quiet hours on the lights.

@@ -57,7 +57,7 @@ public enum Signal: Int, CaseIterable, Comparable, Sendable {
 }
 
 /// A value, such as a blink pattern, for each of the three status LEDs in the default wiring.
-public struct Lamps<Value: Hashable & Sendable>: Hashable, Sendable {
+public struct StatusLEDs<Value: Hashable & Sendable>: Hashable, Sendable {
     /// The light for this node's state.
     public var green: Value
     /// The light for the cluster's state.

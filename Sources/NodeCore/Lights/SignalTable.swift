@@ -11,7 +11,7 @@ public enum SignalTable {
         /// The display name.
         public let name: String
         /// The patterns of the three lights.
-        public let lamps: Lamps<BlinkPattern>
+        public let leds: StatusLEDs<BlinkPattern>
         /// The pattern of the board's ACT light, when it is the only light.
         public let act: BlinkPattern
         /// What the signal means, and what to do if anything.
@@ -120,15 +120,15 @@ public enum SignalTable {
 
     /// The table in Markdown, as printed in the manual.
     public static var markdown: String {
-        let head = "| Signal | Green | Yellow | Red | ACT light alone | What it means |\n|---|---|---|---|---|---|\n"
-        let dark = "| (none) | off | off | off | off | The program or the Pi is dead, or has no power. |\n"
-        return head + rows.map(markdown).joined() + dark
+        let header = "| Signal | Green | Yellow | Red | ACT light alone | What it means |\n|---|---|---|---|---|---|\n"
+        let noSignalRow = "| (none) | off | off | off | off | The program or the Pi is dead, or has no power. |\n"
+        return header + rows.map(markdown).joined() + noSignalRow
     }
 
     private static func markdown(_ row: Row) -> String {
         let cells =
             [row.name]
-            + [row.lamps.green, row.lamps.yellow, row.lamps.red, row.act].map(\.name) + [row.meaning]
+            + [row.leds.green, row.leds.yellow, row.leds.red, row.act].map(\.name) + [row.meaning]
         return "| " + cells.joined(separator: " | ") + " |\n"
     }
 
@@ -138,7 +138,7 @@ public enum SignalTable {
         _ meaning: String
     ) -> Row {
         Row(
-            signal: signal, name: name, lamps: Lamps(green: green, yellow: yellow, red: red), act: act,
+            signal: signal, name: name, leds: StatusLEDs(green: green, yellow: yellow, red: red), act: act,
             meaning: meaning)
     }
 }

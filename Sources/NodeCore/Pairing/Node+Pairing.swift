@@ -81,8 +81,8 @@ extension Node {
     }
 
     mutating func handlePairingDeadline(at now: Instant, into actions: inout [Action]) {
-        if pairingStorage.takeDueRetry(at: now) {
-            if let offer = pairingStorage.awaitedOffer { stageJoinKey(from: offer, into: &actions) }
+        if pairingWrites.takeDueRetry(at: now) {
+            if let offer = pairingWrites.awaitedOffer { stageJoinKey(from: offer, into: &actions) }
             storePairing(into: &actions)
         }
         guard let due = pairing?.nextDeadline, due <= now else { return }
@@ -111,10 +111,11 @@ extension Node {
             switch action {
             case .send(let bytes, let address): actions.append(.send(bytes, to: .address(address)))
             case .sendAfterStore(let bytes, let address):
-                actions += pairingStorage.sendWhenStored(.send(bytes, to: .address(address)))
+                actions += pairingWrites.sendWhenStored(.send(bytes, to: .address(address)))
             case .broadcast(let bytes): actions.append(.send(bytes, to: .broadcast))
-            case .store(let record): pairingStorage.stage(record)
-            case .useKey(let offer, let bringsMembers): joinGroup(by: offer, bringsMembers, at: now, into: &actions)
+            case .store(let record): pairingWrites.stage(record)
+            case .useKey(let offer, let bringsMembers):
+                joinGroup(from: offer, bringsMembers: bringsMembers, at: now, into: &actions)
             case .sendComplete(nil):
                 send(
                     [MessageKind.pairingComplete, 0], to: membershipView.presentAddresses.map { .address($0) },
@@ -144,7 +145,7 @@ extension Node {
         var actions: [Action] = []
         let before = pairing?.record
         pairing?.pin(keys.ring.newest.key)
-        if let record = pairing?.record, record != before { pairingStorage.stage(record) }
+        if let record = pairing?.record, record != before { pairingWrites.stage(record) }
         storePairing(into: &actions)
         return actions
     }
@@ -155,21 +156,21 @@ extension Node {
     /// Adopts another group's key. With `bringsMembers`, this node's peers receive it as in a rotation, sealed with
     /// their current key. Otherwise the node replaces its whole key ring.
     private mutating func joinGroup(
-        by offer: PairingOffer, _ bringsMembers: Bool, at now: Instant, into actions: inout [Action]
+        from offer: PairingOffer, bringsMembers: Bool, at now: Instant, into actions: inout [Action]
     ) {
         // The key has already arrived by gossip.
         guard offer.key != keys.ring.newest.key else { return }
-        leaveSite(for: offer.key, at: now, into: &actions)
+        resetSiteReplication(for: offer.key, at: now, into: &actions)
         // Stored peers that have not been seen yet will follow when they return.
         if bringsMembers, hasCluster {
-            pairingStorage.wait(for: offer)
+            pairingWrites.deferUntilKeyIsStored(from: offer)
             stageJoinKey(from: offer, into: &actions)
         } else {
             let before = keys.ring
             // Also archive keys that are still being written.
             if before.isRotated || keys.pending != nil { actions.append(.archiveKeys) }
             keys = KeyRotation(KeyRing(SealingKeys(offer.key)))
-            keyNotifications.lastLoggedActiveKey = offer.key
+            keyChanges.lastLoggedActiveKey = offer.key
             applyKeyChange(replacing: before, at: now, into: &actions)
             resetLease(for: offer.key, at: now, into: &actions)
         }
@@ -185,41 +186,41 @@ extension Node {
     /// Updates pairing after a key change, so that admitted nodes get the newest key.
     mutating func updatePairingKeys(into actions: inout [Action]) {
         pairing?.updateKeyHistory(keys.ring)
-        guard pairingStorage.keyRingStored(keys.ring) else { return }
+        guard pairingWrites.keyRingStored(keys.ring) else { return }
         for case .store(let record) in pairing?.keyChanged(to: keys.ring.newest.key) ?? [] {
-            pairingStorage.stage(record)
+            pairingWrites.stage(record)
         }
         storePairing(into: &actions)
     }
 
     private mutating func storePairing(into actions: inout [Action]) {
-        if let record = pairingStorage.takeNextWrite() { actions.append(.storePairing(record)) }
+        if let record = pairingWrites.takeNextWrite() { actions.append(.storePairing(record)) }
     }
 
     /// Reports that `Action.storePairing` has written the record to disk.
     public mutating func pairingStored(_ record: PairingRecord) -> [Action] {
-        guard !isStopped, record == pairingStorage.pending else { return [] }
+        guard !isStopped, record == pairingWrites.pending else { return [] }
         pairing?.markRecordStored()
-        return pairingStorage.completeWrite()
+        return pairingWrites.completeWrite()
     }
 
     /// Reports that `Action.storePairing` has failed. The write is retried with backoff.
     public mutating func pairingNotStored(_ record: PairingRecord, at now: Instant) -> [Action] {
-        guard !isStopped, record == pairingStorage.pending else { return [] }
-        pairingStorage.scheduleRetry(at: now)
-        return pairingStorage.markFailureLogged() ? [.log(.pairing(.notStored))] : []
+        guard !isStopped, record == pairingWrites.pending else { return [] }
+        pairingWrites.scheduleRetry(at: now)
+        return pairingWrites.markFailureLogged() ? [.log(.pairing(.notStored))] : []
     }
 
     /// The persistent pairing state; nil if pairing is disabled.
     public var pairingRecord: PairingRecord? { pairing?.record }
 
     var pairingStatus: PairingStatus? {
-        let hearsOtherCluster = diagnosis.hasProblem { $0 == .unreadable(.otherKey) }
+        let seesOtherCluster = diagnosis.hasProblem { $0 == .unreadable(.otherKey) }
         return pairing.map {
             PairingStatus(
                 state: $0.record.state, closesAt: $0.closesAt, groupSize: $0.groupSize,
                 publicKey: $0.publicKey, awaitingAdmission: $0.awaitingAdmission,
-                isWaitingForAdmission: $0.acceptsAdmission && hearsOtherCluster)
+                isWaitingForAdmission: $0.acceptsAdmission && seesOtherCluster)
         }
     }
 }

@@ -8,7 +8,7 @@ extension Pairing {
         let match = candidates.all.first { $0.group != record.group && $0.key.fingerprint == fingerprint }
         guard let key = match?.key else { return nil }
         admitted[key] = now.advanced(by: configuration.window)
-        return candidates.indices { $0.key == key }.flatMap { makeOffer(to: $0, at: now) }
+        return candidates.indices { $0.key == key }.flatMap { makeOffer(toCandidateAt: $0, at: now) }
     }
 
     /// Pins the node to a key from the configuration, and stops pairing.

@@ -19,7 +19,9 @@ extension Pairing {
         guard let index = candidates.upsert(candidate, isKnown: isKnown) else { return ignore(.tooMany) }
         let other = candidates[index]
         var actions: [Action] = !wasRequesting && needsAdmission(other) ? logAdmissionRequest(from: other, at: now) : []
-        if joinsAutomatically(other) || admitted[other.key] != nil { actions += makeOffer(to: index, at: now) }
+        if joinsAutomatically(other) || admitted[other.key] != nil {
+            actions += makeOffer(toCandidateAt: index, at: now)
+        }
         // The sender does not know yet that its group has closed.
         if record.state == .closed, other.isOpen, other.group == record.group {
             actions.append(.sendComplete(to: source))
@@ -42,7 +44,7 @@ extension Pairing {
             && (hasPrecedence || record.group < other.group)
     }
 
-    mutating func makeOffer(to index: Int, at now: Instant) -> [Action] {
+    mutating func makeOffer(toCandidateAt index: Int, at now: Instant) -> [Action] {
         var other = candidates[index]
         if let last = other.offeredAt, now < last.advanced(by: configuration.minOfferInterval) { return [] }
         guard !other.isAnswered, isStored else { return [] }
@@ -63,7 +65,7 @@ extension Pairing {
     }
 
     mutating func handleAcceptance(
-        _ sealed: [UInt8], _ message: PairingMessage, from index: Int, at now: Instant
+        _ sealed: [UInt8], _ message: PairingMessage, fromCandidateAt index: Int, at now: Instant
     ) -> [Action] {
         var other = candidates[index]
         guard let offered = other.offerNonce,

@@ -47,7 +47,7 @@ public struct Pairing: Sendable {
     /// The nodes that have proven by key agreement to be in this group.
     var verifiedPeers: Set<PairingPublicKey> = []
     /// The number of other cluster members: all known ones, and the present ones.
-    var memberCounts = (ever: 0, present: 0)
+    var memberCounts = (total: 0, present: 0)
     /// The nodes that an operator has admitted, and when each approval expires.
     var admitted: [PairingPublicKey: Instant] = [:]
     /// When this node's operator-issued admission request expires; nil if there is none.
@@ -139,7 +139,7 @@ public struct Pairing: Sendable {
     var isOpen: Bool { record.state == .open }
 
     /// Whether this node has peers that it would leave behind by switching groups.
-    var hasPeers: Bool { memberCounts.ever > 0 || !verifiedPeers.isEmpty }
+    var hasPeers: Bool { memberCounts.total > 0 || !verifiedPeers.isEmpty }
 
     /// Whether the group counts as an existing cluster: it joins no open group, and open groups join it.
     var isEstablished: Bool { record.isEstablished || restartedWithPeers }
@@ -193,15 +193,15 @@ public struct Pairing: Sendable {
         case .accept(let to, let nonce, let sealed):
             let index = candidates.all.firstIndex { $0.key == message.sender && $0.offerNonce == nonce }
             guard to == publicKey, let index else { return ignore(.notForUs) }
-            return handleAcceptance(sealed, message, from: index, at: now)
+            return handleAcceptance(sealed, message, fromCandidateAt: index, at: now)
         }
     }
 
     /// Updates the number of other cluster members: all known ones, and the present ones.
-    public mutating func updateMemberCounts(total ever: Int, present: Int, at now: Instant) -> [Action] {
-        guard (ever, present) != memberCounts else { return [] }
+    public mutating func updateMemberCounts(total: Int, present: Int, at now: Instant) -> [Action] {
+        guard (total, present) != memberCounts else { return [] }
         let before = groupSize
-        memberCounts = (ever, present)
+        memberCounts = (total, present)
         if groupSize > before { extendWindow(at: now) }
         var actions = recordPeersIfNeeded()
         // A lone node that has admitted another is now a cluster.

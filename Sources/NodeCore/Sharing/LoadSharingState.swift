@@ -9,7 +9,7 @@ public struct ShareCapability: Hashable, Sendable {
     /// The node's relative share of new web connections; nil if it serves them only as the holder, and then alone.
     public var weight: UInt8?
     /// A fingerprint of the addresses and ports that the node serves, as announced in `ShareAnnouncement`.
-    public var scope: UInt32 = 0
+    public var endpointHash: UInt32 = 0
     /// Whether there are services at the floating addresses.
     public var hasServices = false
     /// The services that this node provides, by their port at the floating addresses.
@@ -96,21 +96,21 @@ struct LoadSharingState: Sendable {
 
     /// Records a peer's announcement. `timeout` is the heartbeat timeout, or nil if this node holds no address.
     mutating func receive(_ announcement: ShareAnnouncement, from node: NodeID, timeout: Duration?, at now: Instant) {
-        var other = Peer(announcement: announcement, lastSeenAt: now, waitingSince: peers[node]?.waitingSince)
+        var peer = Peer(announcement: announcement, lastSeenAt: now, waitingSince: peers[node]?.waitingSince)
         if let before = peers[node] {
             let wasSilent =
                 before.announcement.weight > 0 && (timeout.map { before.lastSeenAt.advanced(by: $0) <= now } ?? false)
             let isCoolingDown = before.cooldownUntil.map { $0 > now && $0 < .forever } ?? false
-            other.cooldownUntil =
+            peer.cooldownUntil =
                 wasSilent ? now.advanced(by: Self.cooldown) : isCoolingDown ? before.cooldownUntil : nil
         }
-        peers[node] = other
+        peers[node] = peer
     }
 
     /// Restarts the peers' heartbeat timers, because this node has become a holder. The former holder gets no
     /// connections until it sends a heartbeat.
     mutating func didBecomeHolder(after former: NodeID?, at now: Instant) {
-        for (node, other) in peers where other.lastSeenAt.advanced(by: Self.announcementTimeout) > now {
+        for (node, peer) in peers where peer.lastSeenAt.advanced(by: Self.announcementTimeout) > now {
             peers[node]?.lastSeenAt = now
             if node == former { peers[node]?.cooldownUntil = .forever }
         }
@@ -121,13 +121,13 @@ struct LoadSharingState: Sendable {
     /// The peer must know all `ringMembers`. Otherwise it would skip some when it forwards an unknown packet, and then
     /// reset a connection that one of them owns.
     mutating func admitToRing(_ node: NodeID, besides ringMembers: [NodeID], at now: Instant) -> (
-        hasPlace: Bool, until: Instant?
+        isAdmitted: Bool, until: Instant?
     ) {
-        guard let other = peers[node], other.announcement.isSharing else { return (false, nil) }
-        let since = other.waitingSince ?? now
+        guard let peer = peers[node], peer.announcement.isSharing else { return (false, nil) }
+        let since = peer.waitingSince ?? now
         let end = since.advanced(by: Self.ringJoinTimeout)
         let knowsAll = ringMembers.allSatisfy {
-            other.announcement.knownPeers.contains(ShareAnnouncement.shortID(of: $0))
+            peer.announcement.knownPeers.contains(ShareAnnouncement.shortID(of: $0))
         }
         guard ringMembers.contains(node) || knowsAll || end <= now else {
             peers[node]?.waitingSince = since
@@ -138,11 +138,11 @@ struct LoadSharingState: Sendable {
     }
 
     /// A peer's current weight for new connections, and when a timeout may change it.
-    func weight(of other: Peer, timeout: Duration?, at now: Instant) -> (weight: UInt8, until: Instant?) {
-        guard other.announcement.isSharing, other.announcement.weight > 0 else { return (0, nil) }
-        if let cooldownEnd = other.cooldownUntil, cooldownEnd > now { return (0, cooldownEnd) }
-        let silentAt = other.lastSeenAt.advanced(by: timeout ?? Self.announcementTimeout)
-        return silentAt <= now ? (0, nil) : (other.announcement.weight, silentAt)
+    func weight(of peer: Peer, timeout: Duration?, at now: Instant) -> (weight: UInt8, until: Instant?) {
+        guard peer.announcement.isSharing, peer.announcement.weight > 0 else { return (0, nil) }
+        if let cooldownEnd = peer.cooldownUntil, cooldownEnd > now { return (0, cooldownEnd) }
+        let silentAt = peer.lastSeenAt.advanced(by: timeout ?? Self.announcementTimeout)
+        return silentAt <= now ? (0, nil) : (peer.announcement.weight, silentAt)
     }
 }
 

@@ -45,7 +45,9 @@ extension Node {
         let holders = isHolder ? [] : routers.compactMap(\.holder).map { sharing.peers[$0]?.announcement }
         return ShareStatus(
             plan: isSharing ? sharing.plan : nil, isBlocked: sharing.probe.isBlocked && !isHolder,
-            hasConfigurationMismatch: holders.contains { $0 != nil && $0?.endpointHash != sharing.capability?.scope },
+            hasConfigurationMismatch: holders.contains {
+                $0 != nil && $0?.endpointHash != sharing.capability?.endpointHash
+            },
             isDisabledByHolders: !holders.isEmpty && holders.allSatisfy { $0?.distributesConnections != true },
             busyNodes: Set(busy))
     }
@@ -104,17 +106,19 @@ extension Node {
         for member in membershipView.presentMembers {
             let (isAdmitted, until) = sharing.admitToRing(member.id, besides: ringMembers, at: now)
             sharing.replanAt = [sharing.replanAt, until].compactMap { $0 }.min()
-            guard isAdmitted, let other = sharing.peers[member.id] else { continue }
+            guard isAdmitted, let peer = sharing.peers[member.id] else { continue }
             var weight: UInt8 = 0
-            if capability.weight != nil, member.state == .alive, other.announcement.endpointHash == capability.scope {
-                let found = sharing.weight(of: other, timeout: shareHeartbeatTimeout, at: now)
-                weight = found.weight
-                sharing.replanAt = [sharing.replanAt, found.until].compactMap { $0 }.min()
+            if capability.weight != nil, member.state == .alive,
+                peer.announcement.endpointHash == capability.endpointHash
+            {
+                let current = sharing.weight(of: peer, timeout: shareHeartbeatTimeout, at: now)
+                weight = current.weight
+                sharing.replanAt = [sharing.replanAt, current.until].compactMap { $0 }.min()
             }
             members.append(
                 SharePlan.Member(
-                    node: member.id, weight: weight, address: other.announcement.address,
-                    services: other.announcement.services))
+                    node: member.id, weight: weight, address: peer.announcement.address,
+                    services: peer.announcement.services))
         }
         return SharePlan(of: session.node, members: members + lostMembers(besides: members, at: now))
     }
@@ -129,8 +133,8 @@ extension Node {
                 return nil
             }
             // A service that moved to another node doesn't come back here.
-            let kept = sharing.plan?.members.first { $0.node == member.id }?.services ?? []
-            let services = kept.filter { !availableServices.contains($0) }
+            let plannedServices = sharing.plan?.members.first { $0.node == member.id }?.services ?? []
+            let services = plannedServices.filter { !availableServices.contains($0) }
             guard !services.isEmpty else { return nil }
             sharing.replanAt = min(sharing.replanAt ?? end, end)
             var lost = SharePlan.Member(node: member.id, weight: 0, address: announcement.address, services: services)
@@ -150,7 +154,7 @@ extension Node {
             isSharing: isSharing, weight: isSharing && isVerified && acceptsNewConnections ? capability.weight ?? 0 : 0,
             address: capability.address, services: isSharing ? capability.services : [])
         (announcement.isBusy, announcement.distributesConnections, announcement.endpointHash) = (
-            capability.isBusy, capability.weight != nil, capability.scope
+            capability.isBusy, capability.weight != nil, capability.endpointHash
         )
         let own = session.node
         announcement.knownPeers = Set(
@@ -170,7 +174,7 @@ extension Node {
 
     /// Responds to a holder's advertisement with a heartbeat, so that it keeps forwarding connections here. Skips
     /// holders of earlier versions, which send no share announcements and do not forward.
-    mutating func sendShareHeartbeat(_ holder: NodeID, at now: Instant, into actions: inout [Action]) {
+    mutating func sendShareHeartbeat(to holder: NodeID, at now: Instant, into actions: inout [Action]) {
         guard isSharing, let announcement = sharing.lastSent, announcement.weight > 0, sharing.peers[holder] != nil,
             sharing.lastHeartbeatAt[holder].map({ $0.advanced(by: LoadSharingState.heartbeatInterval) <= now }) ?? true,
             let address = address(of: holder)
@@ -179,7 +183,7 @@ extension Node {
         send([MessageKind.shareAnnouncement] + announcement.encoded, to: .address(address), into: &actions)
     }
 
-    mutating func receiveShare(_ payload: [UInt8], sender: Session, at now: Instant) {
+    mutating func receiveShareAnnouncement(_ payload: [UInt8], sender: Session, at now: Instant) {
         guard let announcement = try? ShareAnnouncement.decode(payload.dropFirst()) else {
             return ignored.increment("malformed word of a node's part in the floating address")
         }

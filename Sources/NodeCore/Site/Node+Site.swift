@@ -30,8 +30,8 @@ extension Node {
 
     /// Sets whether the daemon is unable to fetch releases from any peer, and gossips the change.
     public mutating func setReleaseSourcesUnreachable(_ areUnreachable: Bool, at now: Instant) -> [Action] {
-        guard !isStopped, areUnreachable != siteNotifications.areReleaseSourcesUnreachable else { return [] }
-        siteNotifications.areReleaseSourcesUnreachable = areUnreachable
+        guard !isStopped, areUnreachable != siteChanges.areReleaseSourcesUnreachable else { return [] }
+        siteChanges.areReleaseSourcesUnreachable = areUnreachable
         var actions: [Action] = []
         updateMemberInfo(at: now, into: &actions)
         reconcile(at: now, into: &actions)
@@ -63,8 +63,8 @@ extension Node {
 
     /// Passes membership changes to site replication, and gossips whether this node serves the site.
     mutating func reconcileSite(at now: Instant, into actions: inout [Action]) {
-        if siteNotifications.isStale {
-            siteNotifications.isStale = false
+        if siteChanges.isStale {
+            siteChanges.isStale = false
             let members = membershipView.presentMembers.filter(\.info.replicatesSite).map {
                 SiteMember($0.session, isAlive: $0.state == .alive)
             }
@@ -78,7 +78,7 @@ extension Node {
             siteAccess = access
             actions.append(.setSiteAccess(access))
         }
-        if siteNotifications.lastGossipedOpen != (access == .open) { updateMemberInfo(at: now, into: &actions) }
+        if siteChanges.lastGossipedOpen != (access == .open) { updateMemberInfo(at: now, into: &actions) }
     }
 
     /// Whether the node is still waiting to learn if its peers serve a newer release.
@@ -92,7 +92,7 @@ extension Node {
     /// A node with a published site and no known peers waits less than a new node. A node with known peers gives them
     /// time to respond over a slow link.
     var peerStatusDeadline: Instant {
-        guard membershipView.peerCount > 0 || !startup.formerPeers.isEmpty else {
+        guard membershipView.peerCount > 0 || !startup.storedPeerNames.isEmpty else {
             return site.served == nil ? startupDelayEndsAt : startup.time.advanced(by: configuration.startupDelay)
         }
         // Members of an earlier version send no site status.
@@ -120,7 +120,7 @@ extension Node {
             case .cancelPrefetch: actions.append(.stopPrefetching)
             case .deleteReleases(let releases): actions.append(.removeReleases(releases))
             case .activate(let release): actions.append(.serve(release))
-            case .persist(let bytes, let number): actions.append(.storeSite(bytes, number: number))
+            case .persist(let bytes, let sequence): actions.append(.storeSite(bytes, sequence: sequence))
             case .report(let event): actions.append(.log(.site(event, name: memberName(in: event))))
             }
         }
@@ -139,7 +139,7 @@ extension Node {
 
     /// Leaves the current site replication because the node is joining another cluster, where its releases do not
     /// count.
-    mutating func leaveSite(for key: ClusterKey, at now: Instant, into actions: inout [Action]) {
+    mutating func resetSiteReplication(for key: ClusterKey, at now: Instant, into actions: inout [Action]) {
         perform(site.joinCluster(withKey: KeyRing.DroppedKey.fingerprintValue(of: key), at: now), into: &actions)
     }
 
@@ -148,10 +148,10 @@ extension Node {
     mutating func updateSiteKeys(replacing before: KeyRing, at now: Instant, into actions: inout [Action]) {
         let newest = keys.ring.newest.key
         guard newest != before.newest.key else { return }
-        if keys.ring.entries.contains(where: { before.knows($0.key) }) {
+        if keys.ring.entries.contains(where: { before.containsOrHasDropped($0.key) }) {
             site.keyFingerprint = KeyRing.DroppedKey.fingerprintValue(of: newest)
         } else {
-            leaveSite(for: newest, at: now, into: &actions)
+            resetSiteReplication(for: newest, at: now, into: &actions)
         }
     }
 }

@@ -10,7 +10,7 @@ extension SiteEvent {
     }
 
     /// The log message. `name` is the affected member's name.
-    func text(naming name: String) -> String {
+    func text(memberName name: String) -> String {
         switch self {
         case .live(let release):
             "release \(release.edition)" + (release.site.map { " of \(AppSite.displayName($0))" } ?? "") + " is live"

@@ -47,7 +47,7 @@ public struct FetchPlan: Sendable {
     /// By chunk index, the sources that lack the chunk or sent it corrupt. Almost always empty.
     private var badSources: [Int: Set<NodeID>] = [:]
     /// For each object whose assembled chunks failed verification: the only source to use now, and those tried before.
-    private var pinnedSources: [ObjectID: (now: NodeID, before: Set<NodeID>)] = [:]
+    private var pinnedSources: [ObjectID: (current: NodeID, tried: Set<NodeID>)] = [:]
     /// When the last chunk that this node gets directly from the sources was received or requested.
     private var ownChunksDoneAt: Instant?
 
@@ -82,7 +82,7 @@ public struct FetchPlan: Sendable {
     public var hasSources: Bool { !sources.isEmpty }
 
     /// Whether the chunk at this index has been received.
-    public func has(_ chunk: Int) -> Bool { isReceived[chunk] }
+    public func hasReceived(_ chunk: Int) -> Bool { isReceived[chunk] }
 }
 
 // Choosing chunks to request.
@@ -138,7 +138,7 @@ extension FetchPlan {
 
     private func isExcluded(_ chunk: Int, from source: NodeID) -> Bool {
         if badSources.isEmpty, pinnedSources.isEmpty { return false }
-        if let only = pinnedSources[chunks[chunk].object]?.now, only != source { return true }
+        if let pinned = pinnedSources[chunks[chunk].object]?.current, pinned != source { return true }
         return badSources[chunk]?.contains(source) ?? false
     }
 }
@@ -160,7 +160,7 @@ extension FetchPlan {
             missingObjects -= 1
             return false
         }
-        return chunkRange(ofObjectOf: chunk).allSatisfy { isReceived[$0] }
+        return chunksOfSameObject(as: chunk).allSatisfy { isReceived[$0] }
     }
 
     /// Records that the object this chunk belongs to is complete and matches its hash.
@@ -171,9 +171,9 @@ extension FetchPlan {
     /// The bad chunk can't be identified, so the whole object is requested from one source after another.
     public mutating func reject(objectOf chunk: Int) {
         let object = chunks[chunk].object
-        var tried = pinnedSources[object]?.before ?? []
-        if let last = pinnedSources[object]?.now { tried.insert(last) }
-        for index in chunkRange(ofObjectOf: chunk) {
+        var tried = pinnedSources[object]?.tried ?? []
+        if let last = pinnedSources[object]?.current { tried.insert(last) }
+        for index in chunksOfSameObject(as: chunk) {
             if isReceived[index] { missingBytes += UInt64(chunks[index].count) }
             (isReceived[index], relays[index]) = (false, 0)
         }
@@ -194,7 +194,7 @@ extension FetchPlan {
     public mutating func markFailed(_ chunk: Int, by node: NodeID) {
         relays[chunk] = 0
         guard sources.contains(node) else { return }
-        if pinnedSources[chunks[chunk].object]?.now == node { return reject(objectOf: chunk) }
+        if pinnedSources[chunks[chunk].object]?.current == node { return reject(objectOf: chunk) }
         badSources[chunk, default: []].insert(node)
         updateUnavailableObject()
     }
@@ -211,7 +211,7 @@ extension FetchPlan {
         if let index = receivers.firstIndex(of: node), index > 0 {
             for chunk in chunks.indices where relays[chunk] == UInt16(index) { relays[chunk] = 0 }
         }
-        for object in pinnedSources.filter({ $0.value.now == node }).keys.sorted() {
+        for object in pinnedSources.filter({ $0.value.current == node }).keys.sorted() {
             if let chunk = chunks.firstIndex(where: { $0.object == object }) { reject(objectOf: chunk) }
         }
         updateUnavailableObject()
@@ -219,12 +219,12 @@ extension FetchPlan {
 
     private mutating func updateUnavailableObject() {
         guard !sources.isEmpty else { return }
-        let everywhere = badSources.filter { !isReceived[$0.key] && $0.value.isSuperset(of: sources) }
-        if let chunk = everywhere.keys.min() { unavailableObject = chunks[chunk].object }
+        let badOnAllSources = badSources.filter { !isReceived[$0.key] && $0.value.isSuperset(of: sources) }
+        if let chunk = badOnAllSources.keys.min() { unavailableObject = chunks[chunk].object }
     }
 
     /// Returns the indices of all chunks of the same object, which are adjacent.
-    private func chunkRange(ofObjectOf chunk: Int) -> Range<Int> {
+    private func chunksOfSameObject(as chunk: Int) -> Range<Int> {
         let object = chunks[chunk].object
         var (first, end) = (chunk, chunk + 1)
         while first > 0, chunks[first - 1].object == object { first -= 1 }

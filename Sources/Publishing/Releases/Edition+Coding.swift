@@ -2,14 +2,14 @@ internal import Releases
 internal import Wire
 
 extension ByteWriter {
-    mutating func edition(_ edition: Edition) {
+    mutating func writeEdition(_ edition: Edition) {
         writeInteger(edition.number)
         writeNodeID(edition.publisher)
         writeBytes(edition.release.bytes)
     }
 
-    mutating func publishedRelease(_ release: PublishedRelease) {
-        edition(release.edition)
+    mutating func writePublishedRelease(_ release: PublishedRelease) {
+        writeEdition(release.edition)
         writeInteger(release.time)
         writeInteger(release.files)
         writeInteger(release.bytes)
@@ -18,18 +18,18 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func releaseID() throws(DecodeError) -> ReleaseID {
+    mutating func readReleaseID() throws(DecodeError) -> ReleaseID {
         guard let id = ReleaseID(bytes: Array(try readBytes(32))) else { throw .badValue }
         return id
     }
 
-    mutating func edition() throws(DecodeError) -> Edition {
-        Edition(number: try readCounter(), publisher: try readNodeID(), release: try releaseID())
+    mutating func readEdition() throws(DecodeError) -> Edition {
+        Edition(number: try readCounter(), publisher: try readNodeID(), release: try readReleaseID())
     }
 
-    mutating func publishedRelease() throws(DecodeError) -> PublishedRelease {
+    mutating func readPublishedRelease() throws(DecodeError) -> PublishedRelease {
         PublishedRelease(
-            try edition(), time: try readInteger(), files: try readInteger(), bytes: try readInteger(),
+            try readEdition(), time: try readInteger(), files: try readInteger(), bytes: try readInteger(),
             origin: try readString())
     }
 }

@@ -28,7 +28,7 @@ public struct ReleaseList: Hashable, Sendable {
     /// A removal also hides the same release under earlier numbers, which a node that was offline may still have.
     public init(_ records: SharedRecords, of site: HostName? = nil) {
         self.site = site
-        let kind = Self.kind(of: site)
+        let kind = Self.recordKind(of: site)
         let removedNumbers = Self.highestRemovedNumbers(of: kind, in: records)
         let removedUpTo =
             site == nil
@@ -37,7 +37,8 @@ public struct ReleaseList: Hashable, Sendable {
         let isInRemovedRange = { (number: UInt64) in number > 0 && number <= removedUpTo }
         var removed = records.tombstoneNames(of: kind).filter { isInRemovedRange(Self.number(in: $0, kind)) }
         releases = records.values(of: kind).compactMap { record in
-            guard let release = Self.release(record.value, of: site), Self.recordName(of: release) == record.name else {
+            guard let release = Self.decodeRelease(record.value, of: site), Self.recordName(of: release) == record.name
+            else {
                 return nil
             }
             let number = release.edition.number
@@ -81,7 +82,7 @@ public struct ReleaseList: Hashable, Sendable {
     // MARK: - Records
 
     /// Returns the prefix of a list's record names. Host names are too long for it, so they are hashed.
-    static func kind(of site: HostName?) -> String {
+    static func recordKind(of site: HostName?) -> String {
         guard let site else { return kind }
         let digits = String(Checksum64.of(site.description.utf8), radix: 16)
         return "\(HostedSites.kind) " + String(repeating: "0", count: 16 - digits.utf8.count) + digits
@@ -90,27 +91,27 @@ public struct ReleaseList: Hashable, Sendable {
     /// Returns the name of a release's record.
     static func recordName(of release: PublishedRelease) -> String {
         let edition = release.edition
-        return "\(kind(of: release.site)) \(edition.number) \(edition.publisher) \(edition.release.short)"
+        return "\(recordKind(of: release.site)) \(edition.number) \(edition.publisher) \(edition.release.short)"
     }
 
     /// Returns a release's record. Every node creates an identical one, so it does not matter which is first.
     static func record(of release: PublishedRelease) -> SharedRecord? {
         let version = SharedRecord.Version(count: 1, node: release.edition.publisher)
-        return SharedRecord(recordName(of: release), version, value(of: release))
+        return SharedRecord(recordName(of: release), version, recordValue(of: release))
     }
 
-    static func value(of release: PublishedRelease) -> [UInt8] {
+    static func recordValue(of release: PublishedRelease) -> [UInt8] {
         var writer = ByteWriter(capacity: 160)
         if let site = release.site { writer.writeString(site.description) }
-        writer.publishedRelease(release)
+        writer.writePublishedRelease(release)
         if let draft = release.draftKey { writer.writeInteger(draft.number) }
         return writer.bytes
     }
 
-    private static func release(_ value: [UInt8], of site: HostName?) -> PublishedRelease? {
+    private static func decodeRelease(_ value: [UInt8], of site: HostName?) -> PublishedRelease? {
         var reader = ByteReader(value)
         if let site { guard (try? reader.readString()) == site.description else { return nil } }
-        guard var release = try? reader.publishedRelease() else { return nil }
+        guard var release = try? reader.readPublishedRelease() else { return nil }
         if release.edition.number == 0 { release.draftKey = (try? reader.readInteger()).map(DraftKey.init) }
         release.site = site
         return release
@@ -119,7 +120,7 @@ public struct ReleaseList: Hashable, Sendable {
     // MARK: - Retention
 
     /// The entries beyond the retention limits. Every node computes the same ones.
-    var excess: [PublishedRelease] {
+    var entriesToPrune: [PublishedRelease] {
         let numbered = releases.filter { $0.edition.number > 0 }
         let published = Set(numbered.map(\.edition.release))
         // Once a release has a number, its draft or unnumbered entry is obsolete.
@@ -156,7 +157,7 @@ extension SharedRecords {
     /// The names of the entries that are obsolete or beyond the retention limits, in all release lists.
     var expiredReleaseRecordNames: [String] {
         ([ReleaseList(self)] + HostedSites(self).listsIncludingRemoved).flatMap { list in
-            list.excess.map(ReleaseList.recordName) + list.obsoleteRecordNames
+            list.entriesToPrune.map(ReleaseList.recordName) + list.obsoleteRecordNames
         }
     }
 }

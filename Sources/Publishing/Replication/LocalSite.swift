@@ -33,21 +33,21 @@ struct FormerEdition: Hashable, Sendable {
 }
 
 extension ByteWriter {
-    mutating func localSite(_ site: LocalSite) {
-        publishedRelease(site.release)
+    mutating func writeLocalSite(_ site: LocalSite) {
+        writePublishedRelease(site.release)
         writeInteger(UInt8(site.isPackaged ? 1 : 0))
         writeOptional(site.formerEdition) { writer, former in
             writer.writeInteger(former.origin)
-            writer.edition(former.edition)
+            writer.writeEdition(former.edition)
         }
     }
 }
 
 extension ByteReader {
-    mutating func localSite() throws(DecodeError) -> LocalSite {
-        var site = LocalSite(try publishedRelease(), isPackaged: try readInteger(UInt8.self) != 0)
+    mutating func readLocalSite() throws(DecodeError) -> LocalSite {
+        var site = LocalSite(try readPublishedRelease(), isPackaged: try readInteger(UInt8.self) != 0)
         site.formerEdition = try readOptional { (reader) throws(DecodeError) in
-            FormerEdition(origin: try reader.readInteger(), edition: try reader.edition())
+            FormerEdition(origin: try reader.readInteger(), edition: try reader.readEdition())
         }
         return site
     }

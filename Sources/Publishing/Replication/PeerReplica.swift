@@ -94,10 +94,10 @@ extension SiteReplication {
             peers[sender.node] = peer
         case .records(let batch):
             guard replica.isCompatible(with: batch.lineage) else { return [] }
-            let before = listedIDs
+            let before = refreshedListedIDs()
             guard replica.receive(batch) else { break }
             pruneReleases()
-            return deleteUnlisted(before) + reconcile(at: now)
+            return deleteUnlisted(since: before) + reconcile(at: now)
         }
         return reconcile(at: now)
     }

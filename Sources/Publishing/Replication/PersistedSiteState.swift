@@ -26,9 +26,9 @@ struct PersistedSiteState: Hashable, Sendable {
         writer.writeBytes(Self.fileHeader)
         writer.writeInteger(keyFingerprint)
         writer.writeLineage(lineage)
-        writer.writeOptional(served) { $0.edition($1) }
-        writer.writeOptional(target) { $0.publishedRelease($1) }
-        writer.writeOptional(localSite) { $0.localSite($1) }
+        writer.writeOptional(served) { $0.writeEdition($1) }
+        writer.writeOptional(target) { $0.writePublishedRelease($1) }
+        writer.writeOptional(localSite) { $0.writeLocalSite($1) }
         writer.writeOptional(folderRelease) { $0.writeBytes($1.bytes) }
         writer.writeInteger(UInt32(records.count))
         for record in records.all { writer.writeRecord(record) }
@@ -56,17 +56,17 @@ struct PersistedSiteState: Hashable, Sendable {
     private mutating func read(_ reader: inout ByteReader) throws(DecodeError) {
         keyFingerprint = try reader.readInteger()
         lineage = try reader.readLineage()
-        served = try reader.readOptional { (reader) throws(DecodeError) in try reader.edition() }
-        target = try reader.readOptional { (reader) throws(DecodeError) in try reader.publishedRelease() }
-        localSite = try reader.readOptional { (reader) throws(DecodeError) in try reader.localSite() }
-        folderRelease = try reader.readOptional { (reader) throws(DecodeError) in try reader.releaseID() }
+        served = try reader.readOptional { (reader) throws(DecodeError) in try reader.readEdition() }
+        target = try reader.readOptional { (reader) throws(DecodeError) in try reader.readPublishedRelease() }
+        localSite = try reader.readOptional { (reader) throws(DecodeError) in try reader.readLocalSite() }
+        folderRelease = try reader.readOptional { (reader) throws(DecodeError) in try reader.readReleaseID() }
         for _ in 0..<(try reader.readInteger(UInt32.self)) { records.merge(try reader.readRecord()) }
         try reader.expectEnd()
     }
 }
 
 /// Tracks which writes of the persisted state have reached the disk.
-struct PersistenceState: Hashable, Sendable {
+struct StateWriteTracker: Hashable, Sendable {
     /// The state of the latest write request, whose number is `requestedSequence`.
     var requested = PersistedSiteState()
     var requestedSequence: UInt32

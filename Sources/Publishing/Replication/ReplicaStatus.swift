@@ -38,7 +38,7 @@ struct ReplicaStatus: Hashable, Sendable {
     static let maxHostedPrefixes = HostedSites.maxSites * (HostedSites.maxReleases + 2)
 
     /// Whether the node has all files of a release.
-    func holds(_ release: ReleaseID) -> Bool {
+    func hasOnDisk(_ release: ReleaseID) -> Bool {
         storedPrefixes.contains(release.prefix32) || hostedPrefixes.contains(release.prefix32)
     }
 
@@ -73,8 +73,8 @@ extension ReplicaStatus {
     func write(to writer: inout ByteWriter) {
         writer.writeLineage(records.lineage)
         writer.writeInteger(records.digest)
-        writer.writeOptional(served) { $0.edition($1) }
-        writer.writeOptional(target) { $0.publishedRelease($1) }
+        writer.writeOptional(served) { $0.writeEdition($1) }
+        writer.writeOptional(target) { $0.writePublishedRelease($1) }
         switch progress {
         case .missing(let bytes):
             writer.writeInteger(Code.missing)
@@ -84,7 +84,7 @@ extension ReplicaStatus {
             writer.writeInteger(Code.stuck)
             writer.writeInteger(problem.rawValue)
         }
-        writer.writeOptional(localSite) { $0.localSite($1) }
+        writer.writeOptional(localSite) { $0.writeLocalSite($1) }
         writer.writeInteger(UInt8(storedPrefixes.count))
         for release in storedPrefixes { writer.writeInteger(release) }
         writer.writeInteger(UInt8(noSpacePrefixes.count))
@@ -99,8 +99,8 @@ extension ReplicaStatus {
     init(from reader: inout ByteReader) throws(DecodeError) {
         records.lineage = try reader.readLineage()
         records.digest = try reader.readInteger()
-        served = try reader.readOptional { (reader) throws(DecodeError) in try reader.edition() }
-        target = try reader.readOptional { (reader) throws(DecodeError) in try reader.publishedRelease() }
+        served = try reader.readOptional { (reader) throws(DecodeError) in try reader.readEdition() }
+        target = try reader.readOptional { (reader) throws(DecodeError) in try reader.readPublishedRelease() }
         switch try reader.readInteger(UInt8.self) {
         case Code.missing: progress = .missing(try reader.readInteger())
         case Code.ready: progress = .ready
@@ -108,7 +108,7 @@ extension ReplicaStatus {
         case Code.stuck: progress = .stuck(SiteProblem(rawValue: try reader.readInteger()) ?? .diskFailure)
         default: throw .badValue
         }
-        localSite = try reader.readOptional { (reader) throws(DecodeError) in try reader.localSite() }
+        localSite = try reader.readOptional { (reader) throws(DecodeError) in try reader.readLocalSite() }
         storedPrefixes = try Self.readPrefixes(from: &reader, atMost: Self.maxPrefixes)
         // Messages from older versions may end before any of the following fields.
         if reader.readableBytes > 0 { noSpacePrefixes = try Self.readPrefixes(from: &reader, atMost: Self.maxPrefixes) }

@@ -19,12 +19,12 @@ extension SiteReplication {
         let isServedByPeer = compatiblePeers.contains { $0.status.served == target.edition }
         if !isServedByPeer {
             let alive = peers.filter(\.value.member.isAlive)
-            let late = alive.filter { !isCaughtUp($0.value, with: target.edition) }
-            updateQuorum(ready: alive.count - late.count + 1, of: alive.count + 1, at: now)
-            guard late.values.allSatisfy({ shouldStopWaiting($0, at: now) }) else {
+            let lagging = alive.filter { !isCaughtUp($0.value, with: target.edition) }
+            updateQuorum(ready: alive.count - lagging.count + 1, of: alive.count + 1, at: now)
+            guard lagging.values.allSatisfy({ shouldStopWaiting($0, at: now) }) else {
                 return scheduleReconcile(at: now.advanced(by: Self.readinessPollInterval))
             }
-            for (node, peer) in late.sorted(by: { $0.key < $1.key }) where peer.status != nil {
+            for (node, peer) in lagging.sorted(by: { $0.key < $1.key }) where peer.status != nil {
                 actions.append(.report(.leftBehind(node, target)))
             }
         }
@@ -54,7 +54,7 @@ extension SiteReplication {
         if targetSince.advanced(by: timeout) <= now { return true }
         // The peer is making progress. After the quorum, it gets as long again as the quorum took, at least
         // `stallTimeout`.
-        guard let ready = quorumSince else { return false }
-        return ready.advanced(by: max(Self.stallTimeout, targetSince.duration(to: ready))) <= now
+        guard let quorumSince else { return false }
+        return quorumSince.advanced(by: max(Self.stallTimeout, targetSince.duration(to: quorumSince))) <= now
     }
 }

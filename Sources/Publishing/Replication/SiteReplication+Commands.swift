@@ -61,7 +61,7 @@ extension SiteReplication {
         targetState = .persisting
         activeFetch = nil
         // The disk accepts writes again, so a failed write needn't wait for its backoff.
-        if persistence.retryAt != nil { persistence.retryAt = now }
+        if stateWrites.retryAt != nil { stateWrites.retryAt = now }
         return reconcile(at: now)
     }
 
@@ -117,15 +117,15 @@ extension SiteReplication {
 
     /// Records that the `Action.persist` with this sequence number has reached the disk.
     public mutating func persistCompleted(_ sequence: UInt32, at now: Instant) -> [Action] {
-        guard sequence > persistence.persistedSequence, sequence <= persistence.requestedSequence else { return [] }
-        persistence.persistedSequence = sequence
+        guard sequence > stateWrites.persistedSequence, sequence <= stateWrites.requestedSequence else { return [] }
+        stateWrites.persistedSequence = sequence
         return reconcile(at: now)
     }
 
     /// Records that the `Action.persist` with this sequence number failed, and schedules a retry.
     public mutating func persistFailed(_ sequence: UInt32, at now: Instant) -> [Action] {
-        guard sequence == persistence.requestedSequence, sequence > persistence.persistedSequence else { return [] }
-        persistence.retryAt = now.advanced(by: nextBackoff(.noSpace))
+        guard sequence == stateWrites.requestedSequence, sequence > stateWrites.persistedSequence else { return [] }
+        stateWrites.retryAt = now.advanced(by: nextBackoff(.noSpace))
         return reconcile(at: now)
     }
 
@@ -139,12 +139,12 @@ extension SiteReplication {
     /// Removes a release from its site's list on every node.
     /// - Returns: Nil if the release is not listed or is the current one.
     public mutating func remove(_ release: ReleaseID, of site: HostName? = nil, at now: Instant) -> [Action]? {
-        let before = self.listedIDs
+        let before = refreshedListedIDs()
         let listed = releaseList(of: site).releases.filter { $0.edition.release == release }
         let current =
             site == nil ? [served?.release, target?.edition.release] : [releaseList(of: site).current?.edition.release]
         guard !listed.isEmpty, !current.contains(release) else { return nil }
         for release in listed { replica.set(ReleaseList.recordName(of: release), to: nil) }
-        return deleteUnlisted(before) + reconcile(at: now)
+        return deleteUnlisted(since: before) + reconcile(at: now)
     }
 }

@@ -27,10 +27,10 @@ extension SiteReplication {
 
     /// Adds an unnumbered release to its site's list on every node, and prunes the entries beyond the limit.
     mutating func listUnnumbered(_ new: PublishedRelease) -> [Action] {
-        let before = listedIDs
-        replica.set(ReleaseList.recordName(of: new), to: ReleaseList.value(of: new))
+        let before = refreshedListedIDs()
+        replica.set(ReleaseList.recordName(of: new), to: ReleaseList.recordValue(of: new))
         pruneReleases()
-        return deleteUnlisted(before)
+        return deleteUnlisted(since: before)
     }
 
     /// Sends the daemon the set of drafts if it has changed.

@@ -35,20 +35,18 @@ extension SiteReplication {
         if records.digest != lists.digest { lists = (ReleaseList(records), HostedSites(records), records.digest) }
     }
 
-    /// The IDs of the listed releases of all sites.
-    var listedIDs: Set<ReleaseID> {
-        mutating get {
-            refreshLists()
-            return Set(allReleases.map(\.edition.release))
-        }
+    /// Refreshes the cache of release lists, and returns the IDs of the listed releases of all sites.
+    mutating func refreshedListedIDs() -> Set<ReleaseID> {
+        refreshLists()
+        return Set(allReleases.map(\.edition.release))
     }
 
     /// Removes the releases that were listed `before` and no longer are from `storedReleases`, and returns the action
     /// that deletes them from disk.
-    mutating func deleteUnlisted(_ before: Set<ReleaseID>) -> [Action] {
-        let gone = before.subtracting(listedIDs)
-        storedReleases.subtract(gone)
-        return gone.isEmpty ? [] : [.deleteReleases(gone.sorted())]
+    mutating func deleteUnlisted(since before: Set<ReleaseID>) -> [Action] {
+        let unlisted = before.subtracting(refreshedListedIDs())
+        storedReleases.subtract(unlisted)
+        return unlisted.isEmpty ? [] : [.deleteReleases(unlisted.sorted())]
     }
 
     // MARK: - User commands
@@ -88,7 +86,7 @@ extension SiteReplication {
     /// Removes a host's own site on every node, so that the host serves the main site again.
     /// - Returns: Nil if the host has no site of its own.
     public mutating func removeSite(of host: HostName, at now: Instant) -> [Action]? {
-        let (before, list) = (listedIDs, releaseList(of: host))
+        let (before, list) = (refreshedListedIDs(), releaseList(of: host))
         guard !list.releases.isEmpty else { return nil }
         rollouts[host] = nil
         // Each unnumbered release gets its own tombstone. One range tombstone covers all numbers up to the highest,
@@ -96,10 +94,10 @@ extension SiteReplication {
         for release in list.releases where release.edition.number == 0 {
             replica.set(ReleaseList.recordName(of: release), to: nil)
         }
-        let end = HostedSites.rangeTombstoneName(ReleaseList.kind(of: host))
-        replica.set(end, to: HostedSites.encodeRangeTombstone(list.highestNumber, of: host))
+        let tombstoneName = HostedSites.rangeTombstoneName(ReleaseList.recordKind(of: host))
+        replica.set(tombstoneName, to: HostedSites.encodeRangeTombstone(list.highestNumber, of: host))
         pruneReleases()
-        return deleteUnlisted(before) + reconcile(at: now)
+        return deleteUnlisted(since: before) + reconcile(at: now)
     }
 
     // MARK: - Reconciliation
@@ -123,10 +121,10 @@ extension SiteReplication {
             }
             rollouts[host] = nil
             let new = rollout.release.renumbered(releaseList(of: host).highestNumber + 1, by: node)
-            let before = listedIDs
+            let before = refreshedListedIDs()
             guard let record = ReleaseList.record(of: new), replica.insert(record) else { continue }
             pruneReleases()
-            actions += deleteUnlisted(before) + [.report(.live(new))]
+            actions += deleteUnlisted(since: before) + [.report(.live(new))]
         }
         refreshLists()
     }
@@ -138,7 +136,7 @@ extension SiteReplication {
         guard let status = peer.status else { return peer.firstSeen.advanced(by: Self.rolloutStatusTimeout) <= now }
         guard replica.isCompatible(with: status.records.lineage) else { return true }
         // The transfer timeout and a full disk don't end the wait for the leader, because clients connect to it.
-        if status.holds(id) || node == leader { return status.holds(id) }
+        if status.hasOnDisk(id) || node == leader { return status.hasOnDisk(id) }
         let timeout = Self.baseRolloutTimeout + rollout.release.maxTransferDuration
         return status.lacksSpace(for: id) || rollout.startedAt.advanced(by: timeout) <= now
     }
@@ -154,11 +152,11 @@ extension SiteReplication {
             guard let host = list.site, list.current != nil else { continue }
             let numbered = list.releases.filter { $0.edition.number > 0 }
             // Keep serving the active release even if one of its files is corrupt: that file is being fetched again.
-            let shown = servedHostedSites.first { $0.host == host }?.release?.edition
-            let local = numbered.first { storedReleases.contains($0.edition.release) || $0.edition == shown }
+            let activeEdition = servedHostedSites.first { $0.host == host }?.release?.edition
+            let local = numbered.first { storedReleases.contains($0.edition.release) || $0.edition == activeEdition }
             // The local release is stale only if a present peer has a later one.
             let latest = numbered.first { release in
-                release == local || statuses.contains { $0.holds(release.edition.release) }
+                release == local || statuses.contains { $0.hasOnDisk(release.edition.release) }
             }
             sites.append(HostedSite(host: host, release: local, isStale: latest != local))
         }

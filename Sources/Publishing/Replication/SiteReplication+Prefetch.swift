@@ -22,9 +22,9 @@ extension SiteReplication {
     }
 
     /// The initial and maximum backoff after a failed prefetch.
-    private static let prefetchBackoff = (shortest: Duration.seconds(30), longest: Duration.seconds(3600))
+    private static let prefetchBackoff = (initial: Duration.seconds(30), max: Duration.seconds(3600))
     /// The shorter backoff for a hosted site's current release: this node can't serve that host until it arrives.
-    private static let urgentBackoff = (shortest: Duration.seconds(2), longest: Duration.seconds(60))
+    private static let urgentBackoff = (initial: Duration.seconds(2), max: Duration.seconds(60))
 
     /// Starts the next prefetch, and cancels a running one that is obsolete or has to yield.
     mutating func schedulePrefetch(at now: Instant, into actions: inout [Action]) {
@@ -45,11 +45,11 @@ extension SiteReplication {
         guard !others.contains(where: \.status.isFetching) else { return }
         for release in missing {
             let id = release.edition.release
-            let sources = others.filter { $0.status.holds(id) }.map(\.node)
+            let sources = others.filter { $0.status.hasOnDisk(id) }.map(\.node)
             guard !sources.isEmpty else { continue }
             // A release that has become current must not wait out the long backoff.
             if let failure = prefetch.failures[id], failure.retryAt > now,
-                !isCurrentOfHost(id) || failure.backoff <= Self.urgentBackoff.longest
+                !isCurrentHostedRelease(id) || failure.backoff <= Self.urgentBackoff.max
             {
                 scheduleReconcile(at: failure.retryAt)
                 continue
@@ -63,11 +63,11 @@ extension SiteReplication {
     /// Whether a release is prefetched first: a draft, or a hosted site's pending or current release.
     private func hasPriority(_ release: PublishedRelease) -> Bool {
         release.isDraft || release.site != nil && release.edition.number == 0
-            || isCurrentOfHost(release.edition.release)
+            || isCurrentHostedRelease(release.edition.release)
     }
 
     /// Whether a release is the current one of a hosted site.
-    private func isCurrentOfHost(_ release: ReleaseID) -> Bool {
+    private func isCurrentHostedRelease(_ release: ReleaseID) -> Bool {
         lists.hosted.lists.contains { $0.current?.edition.release == release }
     }
 
@@ -86,11 +86,11 @@ extension SiteReplication {
         guard prefetch.release == release else { return [] }
         prefetch.release = nil
         let before = prefetch.failures[release]?.backoff
-        let bounds = isCurrentOfHost(release) ? Self.urgentBackoff : Self.prefetchBackoff
+        let bounds = isCurrentHostedRelease(release) ? Self.urgentBackoff : Self.prefetchBackoff
         // Only network failures start with a short backoff: a full disk stays full, and each attempt wears it.
         let backoff =
             problem == .unreachable
-            ? min(before.map { $0 + $0 } ?? bounds.shortest, bounds.longest) : bounds.longest
+            ? min(before.map { $0 + $0 } ?? bounds.initial, bounds.max) : bounds.max
         prefetch.failures[release] = PrefetchState.Failure(
             problem: problem, backoff: backoff, retryAt: now.advanced(by: backoff))
         return reconcile(at: now)

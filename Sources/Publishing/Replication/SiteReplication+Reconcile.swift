@@ -66,7 +66,7 @@ extension SiteReplication {
         }
         guard let target, target.edition != served, !isTargetOnDisk, best?.edition != target.edition,
             !storedReleases.contains(target.edition.release),
-            !compatiblePeers.contains(where: { $0.status.holds(target.edition.release) })
+            !compatiblePeers.contains(where: { $0.status.hasOnDisk(target.edition.release) })
         else { return orphanedSince = nil }
         let since = orphanedSince ?? now
         orphanedSince = since
@@ -107,7 +107,7 @@ extension SiteReplication {
         // The daemon handles failures of single sources, and reports back only when all have failed.
         let others = compatiblePeers.filter(\.peer.member.isAlive)
         let sources = others.filter {
-            $0.status.canServe(target.edition) || $0.status.holds(target.edition.release)
+            $0.status.canServe(target.edition) || $0.status.hasOnDisk(target.edition.release)
         }.map(\.node)
         (activeFetch, prefetch.release) = (target.edition, nil)
         actions.append(.fetch(target, sources: sources, receivers: others.map(\.node).filter { !sources.contains($0) }))
@@ -120,20 +120,20 @@ extension SiteReplication {
         guard served == nil, target == nil, let localSite, !localSite.isPackaged else {
             return localSitesDifferSince = nil
         }
-        let theirs = compatiblePeers.filter(\.peer.member.isAlive).map { (node: $0.node, own: $0.status.localSite) }
+        let peerSites = compatiblePeers.filter(\.peer.member.isAlive).map { (node: $0.node, site: $0.status.localSite) }
         let release = localSite.release.edition.release
-        guard theirs.contains(where: { $0.own?.release.edition.release != release }) else {
+        guard peerSites.contains(where: { $0.site?.release.edition.release != release }) else {
             return localSitesDifferSince = nil
         }
         let since = localSitesDifferSince ?? now
         localSitesDifferSince = since
         let end = since.advanced(by: Self.localSiteGracePeriod)
         guard end <= now else { return scheduleReconcile(at: end) }
-        var candidates = [(node: node, own: localSite)]
-        for (node, theirs) in theirs { if let theirs { candidates.append((node, theirs)) } }
+        var candidates = [(node: node, site: localSite)]
+        for (node, site) in peerSites { if let site { candidates.append((node, site)) } }
         // A node that was offline while its former cluster published has a stale site, even if it is the leader.
-        let latest = candidates.filter { one in
-            !one.own.isPackaged && !candidates.contains { one.own.isOlder(than: $0.own) }
+        let latest = candidates.filter { candidate in
+            !candidate.site.isPackaged && !candidates.contains { candidate.site.isOlder(than: $0.site) }
         }.map(\.node)
         guard (latest.first { $0 == leader } ?? latest.min()) == node else {
             return scheduleReconcile(at: now.advanced(by: Self.localSiteGracePeriod))
@@ -148,14 +148,14 @@ extension SiteReplication {
     /// The target becomes ready only once it is recorded on disk, so that a power cut during activation is unambiguous.
     private mutating func persistIfChanged(at now: Instant, into actions: inout [Action]) {
         let state = stateToPersist
-        if let due = persistence.retryAt, due > now {
+        if let due = stateWrites.retryAt, due > now {
             scheduleReconcile(at: due)
-        } else if state != persistence.requested || persistence.retryAt != nil {
-            (persistence.requested, persistence.retryAt) = (state, nil)
-            persistence.requestedSequence += 1
-            actions.append(.persist(state.encoded, sequence: persistence.requestedSequence))
+        } else if state != stateWrites.requested || stateWrites.retryAt != nil {
+            (stateWrites.requested, stateWrites.retryAt) = (state, nil)
+            stateWrites.requestedSequence += 1
+            actions.append(.persist(state.encoded, sequence: stateWrites.requestedSequence))
         }
-        if targetState == .persisting, activating == nil, persistence.persistedSequence == persistence.requestedSequence
+        if targetState == .persisting, activating == nil, stateWrites.persistedSequence == stateWrites.requestedSequence
         {
             targetState = .ready
         }

@@ -60,7 +60,7 @@ public struct SiteReplication: Sendable {
     var sentStatus = ReplicaStatus()
     var statusSequence: UInt32 = 0
     /// The requested and completed writes of the persisted state.
-    var persistence: PersistenceState
+    var stateWrites: StateWriteTracker
     /// The edition that the daemon is fetching.
     var activeFetch: Edition?
     /// The release that the daemon is activating. The next activation waits for it.
@@ -133,7 +133,7 @@ public struct SiteReplication: Sendable {
     ///   - active: The last active release according to the object store.
     public init(_ session: Session, keyFingerprints: [UInt64], persisted: [UInt8]?, active: ReleaseID?) {
         node = session.node
-        persistence = PersistenceState(startingAt: UInt32(truncatingIfNeeded: session.salt) >> 1)
+        stateWrites = StateWriteTracker(startingAt: UInt32(truncatingIfNeeded: session.salt) >> 1)
         replica = RecordReplica(node: node, keyFingerprint: keyFingerprints.first ?? 0)
         defer { refreshLists() }
         guard let persisted else { return }

@@ -20,7 +20,7 @@ public struct SiteReport: Hashable, Sendable {
         private let status: ReplicaStatus
 
         /// Whether the node has all files of a release from the release list of the main site or of a hosted site.
-        public func holds(_ release: ReleaseID) -> Bool { status.holds(release) }
+        public func hasOnDisk(_ release: ReleaseID) -> Bool { status.hasOnDisk(release) }
 
         /// Whether the node reports that it could not fetch this release for lack of disk space.
         public func lacksSpace(for release: ReleaseID) -> Bool { status.lacksSpace(for: release) }

@@ -89,13 +89,13 @@ struct KeyRingTests {
     func file(keys: [UInt64], standing: KeyRing.FileStatus, result: [UInt64]) throws {
         let dropped = try #require(try ring([(2, 1), (1, 0)]).droppingOldKeys())
         let found = dropped.applying(file: try SealingKeys(newestFirst: keys.map { key($0) }))
-        #expect(found.standing == standing && found.ring.entries.map(\.key) == result.map { key($0) })
+        #expect(found.status == standing && found.ring.entries.map(\.key) == result.map { key($0) })
     }
 
     @Test("a file without keys leaves the ring as it is")
     func noFile() throws {
         let ring = try ring([(2, 1), (1, 0)])
-        #expect(ring.applying(file: nil).ring == ring && ring.applying(file: nil).standing == .current)
+        #expect(ring.applying(file: nil).ring == ring && ring.applying(file: nil).status == .current)
     }
 
     @Test(
@@ -170,7 +170,7 @@ struct KeyRingTests {
     @Test("a ring that nobody rotated is what the file says")
     func unrotatedFile() throws {
         let found = KeyRing(SealingKeys(key(1))).applying(file: SealingKeys(key(2)))
-        #expect(found.ring == KeyRing(SealingKeys(key(2))) && found.standing == .current)
+        #expect(found.ring == KeyRing(SealingKeys(key(2))) && found.status == .current)
     }
 
     @Test("a ring comes back from its text as it was; anything else is none")

@@ -10,7 +10,7 @@ struct LightsPatternTests {
 
     @Test("a slow blink is lit in the first half of each second")
     func slow() {
-        let levels = [0, 499, 500, 999, 1000, 1499, 1500].map { BlinkPattern.slow.level(at: .milliseconds($0)) }
+        let levels = [0, 499, 500, 999, 1000, 1499, 1500].map { BlinkPattern.slow.isOn(at: .milliseconds($0)) }
         #expect(levels == [true, true, false, false, true, true, false])
     }
 
@@ -38,7 +38,7 @@ struct LightsPatternTests {
                 return
             }
             #expect(next > now)
-            #expect(pattern.level(at: next - .nanoseconds(1)) == pattern.level(at: now))
+            #expect(pattern.isOn(at: next - .nanoseconds(1)) == pattern.isOn(at: now))
             now = next
         }
     }
@@ -53,7 +53,7 @@ struct LightsPatternTests {
         var rises = 0
         var now = Duration.zero
         while let next = pattern.nextChange(after: now), next <= span {
-            if pattern.level(at: next) { rises += 1 }
+            if pattern.isOn(at: next) { rises += 1 }
             now = next
         }
         return rises

@@ -7,15 +7,15 @@ import Wire
 struct LightsSignalTests {
     @Test("no two signals look alike, neither on three lights nor on the ACT light")
     func distinct() {
-        #expect(Set(SignalTable.rows.map(\.lamps)).count == Signal.allCases.count)
+        #expect(Set(SignalTable.rows.map(\.leds)).count == Signal.allCases.count)
         #expect(Set(SignalTable.rows.map(\.act)).count == Signal.allCases.count)
     }
 
     @Test("no colour asks a person to tell more than three patterns apart")
     func fewPatterns() {
         let rows = SignalTable.rows.filter { $0.signal != .identify }
-        for colour in [\Lamps<BlinkPattern>.green, \.yellow, \.red] {
-            #expect(Set(rows.map { $0.lamps[keyPath: colour] }).subtracting([.off]).count <= 3)
+        for colour in [\StatusLEDs<BlinkPattern>.green, \.yellow, \.red] {
+            #expect(Set(rows.map { $0.leds[keyPath: colour] }).subtracting([.off]).count <= 3)
         }
     }
 
@@ -25,7 +25,7 @@ struct LightsSignalTests {
             .duplicateIdentity, .blocked, .addressConflict, .split, .cannotServe, .isolated, .oneWay, .otherVersion,
             .otherKey, .narrow, .attention,
         ]
-        let lit = Set(SignalTable.rows.filter { $0.lamps.red != .off }.map(\.signal))
+        let lit = Set(SignalTable.rows.filter { $0.leds.red != .off }.map(\.signal))
         #expect(lit == trouble.union([.identify]))
     }
 
@@ -33,7 +33,7 @@ struct LightsSignalTests {
     func neverDark() {
         for row in SignalTable.rows {
             #expect(row.act != .off)
-            #expect([row.lamps.green, row.lamps.yellow, row.lamps.red].contains { $0 != .off })
+            #expect([row.leds.green, row.leds.yellow, row.leds.red].contains { $0 != .off })
         }
     }
 
@@ -103,9 +103,9 @@ struct LightControllerTests {
         var now = start
         for _ in 0..<4 {
             let levels = lights.levels(at: now)
-            greens.append(levels.lamps.green)
-            #expect(!levels.lamps.yellow && !levels.lamps.red)
-            #expect(levels.act == levels.lamps.green)
+            greens.append(levels.leds.green)
+            #expect(!levels.leds.yellow && !levels.leds.red)
+            #expect(levels.act == levels.leds.green)
             let next = try #require(lights.nextDeadline)
             #expect(now.duration(to: next) == .milliseconds(500))
             now = next
@@ -117,7 +117,7 @@ struct LightControllerTests {
     func member() {
         var lights = LightController(.member, at: start)
         let levels = lights.levels(at: start)
-        #expect(levels.lamps == Lamps(green: true, yellow: true, red: false))
+        #expect(levels.leds == StatusLEDs(green: true, yellow: true, red: false))
         #expect(lights.nextDeadline == nil)
     }
 
@@ -125,7 +125,7 @@ struct LightControllerTests {
     func late() {
         var lights = LightController(.identify, at: start)
         let late = start.advanced(by: .seconds(100) + .milliseconds(130))
-        #expect(lights.levels(at: late).lamps == Lamps(green: false, yellow: false, red: false))
+        #expect(lights.levels(at: late).leds == StatusLEDs(green: false, yellow: false, red: false))
         #expect(lights.nextDeadline == start.advanced(by: .milliseconds(100_250)))
     }
 }

@@ -18,7 +18,7 @@ struct QuietHoursTests {
         var now = start
         for _ in 0..<100 {
             let levels = controller.levels(at: now)
-            if levels.lamps != Lamps(green: false, yellow: false, red: false) || levels.act { return true }
+            if levels.leds != StatusLEDs(green: false, yellow: false, red: false) || levels.act { return true }
             guard let next = controller.nextDeadline else { return false }
             now = next
         }
@@ -47,7 +47,7 @@ struct QuietHoursTests {
         var controller = LightController(signal, at: start)
         controller.setQuietHours(to: try hours(22, 7, showsTrouble: showsTrouble), at: start)
         controller.update(minuteOfDay: 60, at: start)
-        let hasRed = SignalTable.row(signal).lamps.red != .off
+        let hasRed = SignalTable.row(signal).leds.red != .off
         #expect(isLit(controller) == (signal == .identify || showsTrouble && hasRed))
         #expect((controller.quietHoursStatus == .dark) == !isLit(controller))
         controller.update(minuteOfDay: 720, at: start)
@@ -70,18 +70,18 @@ struct QuietHoursTests {
         var controller = LightController(.member, at: start)
         controller.setQuietHours(to: try hours(22, 7), at: start)
         controller.update(minuteOfDay: 420, at: start)
-        #expect(controller.levels(at: start).lamps.green && controller.nextDeadline == nil)
+        #expect(controller.levels(at: start).leds.green && controller.nextDeadline == nil)
         let later = start.advanced(by: .seconds(60))
         controller.update(minuteOfDay: 421, at: later)
         #expect(controller.nextDeadline == nil)
         controller.update(minuteOfDay: 1320, at: later)
         #expect(controller.nextDeadline == later)
-        #expect(!controller.levels(at: later).lamps.green && controller.nextDeadline == nil)
+        #expect(!controller.levels(at: later).leds.green && controller.nextDeadline == nil)
         controller.show(.identify, at: later)
-        #expect(controller.nextDeadline == later && controller.levels(at: later).lamps.green)
+        #expect(controller.nextDeadline == later && controller.levels(at: later).leds.green)
         controller.show(.member, at: later)
-        #expect(!controller.levels(at: later).lamps.green)
+        #expect(!controller.levels(at: later).leds.green)
         controller.setQuietHours(to: nil, at: later)
-        #expect(controller.nextDeadline == later && controller.levels(at: later).lamps.green)
+        #expect(controller.nextDeadline == later && controller.levels(at: later).leds.green)
     }
 }

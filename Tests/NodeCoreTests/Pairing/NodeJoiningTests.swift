@@ -210,7 +210,7 @@ struct NodeJoiningTests {
     func configured() throws {
         var meeting = try Meeting(members: 0)
         let wanted = meeting.call { node, now in
-            node.rotate(to: SealingKeys(Self.other), at: now) + node.pinConfiguredKey()
+            node.applyConfiguredKeys(SealingKeys(Self.other), at: now) + node.pinConfiguredKey()
         }
         let record = try #require(wanted.records.last)
         #expect(record.key == Self.other && record.isConfigured && record.state == .closed)

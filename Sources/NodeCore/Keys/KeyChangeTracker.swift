@@ -2,7 +2,7 @@ internal import Membership
 internal import Wire
 
 /// What was last gossiped and logged about this node's keys, so that only changes are reported.
-struct KeyNotificationState: Sendable {
+struct KeyChangeTracker: Sendable {
     /// Whether members or keys have changed since the last `reconcileKeys`.
     var isStale = false
     /// The key summary last gossiped to members.

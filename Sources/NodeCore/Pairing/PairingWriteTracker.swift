@@ -6,7 +6,7 @@ internal import Wire
 /// record is on disk, and until then the node neither announces the new group nor admits others. A lone node uses the
 /// new key at once: a power cut leaves at most a dead member behind. If peers follow, both clusters' keys must be
 /// stored before the record, because a record whose key is in no ring would strand them.
-struct PairingStorage: Sendable {
+struct PairingWriteTracker: Sendable {
     /// The record to be written; nil if the disk is up to date.
     private(set) var pending: PairingRecord?
     /// The offer whose key must be in the stored ring before the record is written.
@@ -31,7 +31,7 @@ struct PairingStorage: Sendable {
     }
 
     /// Delays the write until the offer's key is in the stored ring.
-    mutating func wait(for offer: PairingOffer) { awaitedOffer = offer }
+    mutating func deferUntilKeyIsStored(from offer: PairingOffer) { awaitedOffer = offer }
 
     /// Takes note of a newly stored ring. Returns whether the record no longer waits for a key.
     mutating func keyRingStored(_ ring: KeyRing) -> Bool {
@@ -55,7 +55,7 @@ struct PairingStorage: Sendable {
 
     /// Finishes the write, and returns the responses that were held back.
     mutating func completeWrite() -> [Action] {
-        defer { self = PairingStorage() }
+        defer { self = PairingWriteTracker() }
         return deferredResponses
     }
 

@@ -1,5 +1,5 @@
 /// Change tracking between site replication and gossip, so that only changes are passed on.
-struct SiteNotificationState: Sendable {
+struct SiteChangeTracker: Sendable {
     /// Whether the members or the leader have changed since `SiteReplication` was last updated.
     var isStale = true
     /// Whether the last gossip said that this node serves the site.
