@@ -31,17 +31,17 @@ public struct LifelinePeer: Hashable, Sendable {
 
 /// A side effect that the node asks the daemon or the simulator to perform. The node does no I/O itself.
 public enum Action: Sendable {
-    /// Send a sealed datagram.
+    /// Send a sealed datagram: one that is encrypted and authenticated with the cluster key.
     case send([UInt8], to: Destination)
     /// Send a plain VRRP advertisement from this node's primary address on the virtual router's link. Standard mode
     /// only (RFC 9568 §5.1).
     case advertise(Advertisement)
-    /// Add the address to its interface, or extend its lifetime. Repeated while the node is Active.
+    /// Add the address to its interface, or extend its lifetime. Repeated while the node is Active (VRRP's master).
     case claim(FloatingAddress)
     /// Remove the address from its interface.
     case release(FloatingAddress)
-    /// Give the address up to a successor; requests in flight may finish. Call `didRelinquish` once this node no longer
-    /// answers for the address.
+    /// Release the address gracefully to a successor, so that requests in flight can finish. Call `didRelinquish` once
+    /// this node no longer answers for the address.
     case relinquish(FloatingAddress)
     /// Prepare to take the address over from the node at `from`, so that existing connections stay on that node. Call
     /// `didPrepareTakeover` on success or failure; the claim waits for that call, but only for a few intervals.
@@ -80,7 +80,7 @@ public enum Action: Sendable {
     case prefetch(PublishedRelease, sources: [SitePeer], receivers: [SitePeer])
     /// Cancel the current `prefetch`.
     case stopPrefetching
-    /// Start serving a release that is on disk, then call `SiteReplication.activated`.
+    /// Start serving a release that is on disk, then call `SiteReplication.activationCompleted`.
     case serve(PublishedRelease)
     /// Serve exactly these drafts, to clients that have their keys.
     case serveDrafts([SiteDraft])
@@ -90,7 +90,7 @@ public enum Action: Sendable {
     case removeReleases([ReleaseID])
     /// Start or stop serving the site to clients.
     case setSiteAccess(SiteAccess)
-    /// Write the replicated state to disk, then call `SiteReplication.stored` with the number, or report the failure.
+    /// Write the replicated state to disk, then call `SiteReplication.persistCompleted` or `persistFailed`.
     case storeSite([UInt8], sequence: UInt32)
     /// Replace a node's app upstreams with the ones it reported. `at` is the node's gossip address.
     case setUpstreams([UpstreamReport], of: NodeID, at: SocketAddress)

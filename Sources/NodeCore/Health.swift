@@ -1,4 +1,4 @@
-/// The daemon's assessment of whether this node can serve. A node that cannot serve does not run for Active.
+/// The daemon's assessment of whether this node can serve. If it cannot, it stays out of the VRRP election.
 public struct Health: Hashable, Sendable {
     /// Why a node cannot serve. The payload is the message for the operator.
     public enum Reason: Hashable, Sendable {

@@ -1,7 +1,7 @@
 internal import Membership
 internal import Wire
 
-/// A cached summary of the other members, for the election and the lights.
+/// A cached summary of the other members, for the election and the lights. *Present* means alive or suspect.
 ///
 /// It is rebuilt only when a member changes, because it is read on every event, including 50 advertisements per second.
 struct MembershipView: Sendable {

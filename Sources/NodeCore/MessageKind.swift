@@ -8,7 +8,7 @@ enum MessageKind {
     static let membership: ClosedRange<UInt8> = 0x10...0x1F
     /// An advertisement: the rest is the VRRP message of RFC 9568 §5.2.
     static let advertisement: UInt8 = 0x20
-    /// A query to a holder whose lifeline has closed. An Active node responds with an advertisement.
+    /// Asks an address's holder whether it is alive, after the TCP connection to it closed. An Active node advertises.
     static let livenessQuery: UInt8 = 0x21
     /// The holder asks the receiver to take over a virtual router's addresses.
     static let handoverOffer: UInt8 = 0x22
@@ -56,7 +56,6 @@ struct RouterReference: Hashable, Sendable {
         isIPv4 = try reader.readInteger(UInt8.self) == 4
     }
 
-    /// Creates a reference to `router`.
     init(_ router: FloatingRouter) {
         virtualRouterID = router.vrrp.configuration.virtualRouterID
         isIPv4 = router.addresses.first?.ip.isIPv4 ?? true
@@ -66,8 +65,8 @@ struct RouterReference: Hashable, Sendable {
 /// An operator command relayed between nodes. Each names its target, because the IP address may have passed to another
 /// node.
 enum NodeCommand: Hashable, Sendable {
-    /// Blink for `seconds`, and respond. Older versions send neither duration nor number, and expect no response
-    /// (number 0).
+    /// Blink for `seconds`, and respond. `number` matches the response to the request. Older versions send neither
+    /// field, and expect no response (number 0).
     case identify(NodeID, seconds: UInt16, number: UInt32)
     /// Stop blinking, and respond.
     case stopIdentify(NodeID, number: UInt32)

@@ -7,7 +7,7 @@ extension Node {
     public struct Configuration: Sendable {
         /// How advertisements are sent.
         public enum Mode: Sendable {
-            /// Sealed like gossip.
+            /// Encrypted and authenticated with the cluster key, like gossip.
             case sealed
             /// As plain VRRP packets, so that third-party routers can join the group (RFC 9568 §5.1).
             case standard
@@ -55,8 +55,8 @@ extension Node {
         /// The lease record stored by a previous run.
         public var storedLease: LeaseRecord?
 
-        /// How long a node listens before it runs for Active. Long enough to discover peers (a few milliseconds on a
-        /// wire, some hundred on busy Wi-Fi), and short enough not to delay serving noticeably.
+        /// How long a node listens before it joins the election. Long enough to discover peers (a few milliseconds on
+        /// a wire, some hundred on busy Wi-Fi), and short enough not to delay serving noticeably.
         public var startupDelay = Duration.milliseconds(500)
         /// The startup delay while pairing. Nodes must first agree on a group, or each of them would briefly lead.
         public var pairingStartupDelay = Duration.seconds(4)

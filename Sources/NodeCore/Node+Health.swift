@@ -5,7 +5,7 @@ extension Node {
     /// Applies the result of the daemon's self-check. `release` is the first eight bytes of the served release's ID, or
     /// 0.
     ///
-    /// `faults` affect individual floating addresses: the node keeps serving, and runs for all other addresses.
+    /// `faults` affect individual floating addresses: the node keeps serving, and may still hold the others.
     public mutating func update(
         health: Health, faults: [IPAddress: Health.Reason] = [:], release: UInt64, at now: Instant
     ) -> [Action] {

@@ -32,7 +32,7 @@ extension Node {
 
     private var drainRecord: NodeDrain? { site.records[.drain(of: session.node)] }
 
-    /// How long a starting node waits for the shared records before it runs for Active anyway.
+    /// How long a starting node waits for the shared records before it joins the election anyway.
     private static let recordSyncTimeout = Duration.seconds(1)
 
     /// Drains or resumes this node.
@@ -102,7 +102,7 @@ extension Node {
 
     // MARK: - Startup
 
-    /// The latest time at which the node runs for Active, even if the shared records have not synced.
+    /// The latest time at which the node joins the election, even if the shared records have not synced.
     var syncDeadline: Instant { max(startupDelayEndsAt, peerStatusDeadline).advanced(by: Self.recordSyncTimeout) }
 
     /// Marks the initial sync as done or timed out. The node waits for it, because it may have been drained while it

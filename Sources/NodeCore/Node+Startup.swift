@@ -4,7 +4,6 @@ public import Wire
 
 /// Values that are fixed when the node starts.
 struct StartupInfo: Sendable {
-    /// When the node started.
     let time: Instant
     /// Whether the node started with its pairing window open.
     let isPairing: Bool

@@ -21,6 +21,7 @@ public struct Node: Sendable {
 
     // MARK: Peers and transport
 
+    /// Encrypts, decrypts and authenticates datagrams.
     var link: SealedLink
     /// The cluster keys, and which member has which.
     var keys: KeyRotation
@@ -37,6 +38,7 @@ public struct Node: Sendable {
 
     // MARK: Floating addresses
 
+    /// One VRRP virtual router for each group of addresses that move together.
     var routers: [FloatingRouter]
     /// Detects from closed connections that a holder's process has exited.
     var lifelines = LifelineMonitor()
@@ -82,6 +84,7 @@ public struct Node: Sendable {
     public var hasLights = true
     /// The signal that the lights show.
     var currentSignal: Signal?
+    /// Counts of the messages that had no effect, by reason.
     var ignored = IgnoreCounts()
     /// When `deadlineReached` was last called.
     var lastTickAt: Instant
@@ -159,7 +162,7 @@ public struct Node: Sendable {
         reconcileKeys(at: now, into: &actions)
         // The admission of nodes without a key.
         reconcilePairing(at: now, into: &actions)
-        // The floating addresses that this node runs for, and its rank.
+        // The floating addresses that this node may hold, and its rank in the takeover order.
         reconcileRouters(at: now, into: &actions)
         // The nodes that share the load of those addresses.
         reconcileSharing(at: now, into: &actions)

@@ -9,7 +9,7 @@ internal import Wire
 ///
 /// The first foreign claim is answered with one announcement. On a second within ten seconds, this node gives up the
 /// address and notifies the members, because the next in rank would only continue the fight. All members then probe the
-/// address once per second, and run for it again when nothing responds.
+/// address once per second, and resume its election when nothing responds.
 struct AddressConflictDetector: Sendable {
     /// The result of evaluating a claim (RFC 5227 §2.4).
     enum Verdict {
@@ -89,6 +89,7 @@ struct AddressConflictDetector: Sendable {
     }
 
     /// Queues a claim to an address that this node holds, for evaluation after at least `delay`.
+    /// Ignored just after `heldSince`, when the former holder may still have the address.
     mutating func queueClaim(
         to ip: IPAddress, by macAddress: String, heldSince: Instant?, delay: Duration, at now: Instant
     ) {
@@ -105,7 +106,7 @@ struct AddressConflictDetector: Sendable {
         return claim
     }
 
-    /// Evaluates a claim to an address that this node holds.
+    /// Decides how to react to a claim to an address that this node holds, and records a defence.
     mutating func evaluate(_ claim: Claim, to ip: IPAddress, lastPeerAdvertisementAt: Instant?, at now: Instant)
         -> Verdict
     {

@@ -1,7 +1,7 @@
 internal import VRRP
 internal import Wire
 
-/// A VRRP virtual router, its floating addresses, and this node's view of who holds them.
+/// A VRRP virtual router, its floating addresses, and this node's view of their *holder*: the Active node.
 struct FloatingRouter: Sendable {
     /// The addresses, which have one IP version and move together. Sealed mode has exactly one; standard mode any
     /// number.
@@ -162,6 +162,7 @@ struct FloatingRouter: Sendable {
         if vrrp.state != .active || last.advanced(by: otherActiveTimeout) <= now { otherActive = nil }
     }
 
+    /// Counts a state transition, and appends it to the bounded history.
     mutating func recordTransition(_ transition: NodeSnapshot.Transition) {
         transitionCount += 1
         transitionCountsByKind[.init(to: transition.to, reason: transition.reason.name), default: 0] += 1

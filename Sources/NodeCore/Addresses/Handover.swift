@@ -1,6 +1,6 @@
 internal import Wire
 
-/// An outgoing handover in progress: the holder offers its addresses to a successor.
+/// An outgoing handover in progress: the holder (the Active node) offers its floating addresses to a successor.
 struct Handover: Sendable {
     /// Why the holder hands over.
     enum Purpose: Sendable {
@@ -22,8 +22,8 @@ struct Handover: Sendable {
     /// When to repeat the offer or try the next successor.
     private(set) var retryAt: Instant
 
-    /// Offers per successor. One is sent at each step, because datagrams get lost and the successor needs time to
-    /// prepare.
+    /// Offers per successor. One is sent per `FloatingRouter.handoverStep`, because datagrams get lost and the
+    /// successor needs time to prepare.
     static let maxOffers = IncomingHandover.timeoutSteps + 3
     /// How many successors are tried in turn.
     static let maxSuccessors = 3

@@ -1,6 +1,6 @@
 internal import Wire
 
-/// Detects from lifeline events that a holder's process has exited.
+/// Detects that the process of a floating address's holder has exited, from a *lifeline*: an idle TCP connection to it.
 ///
 /// A closed lifeline alone is no proof, because connections break. The node therefore queries the holder and
 /// reconnects. The process counts as exited only if the reconnect is refused and the query stays unanswered for a short
@@ -25,11 +25,13 @@ struct LifelineMonitor: Sendable {
     /// When the next suspect counts as exited.
     var nextDeadline: Instant? { suspects.compactMap(\.confirmAt).min() }
 
+    /// Starts suspecting a node whose lifeline has closed.
     mutating func recordDisconnect(_ node: NodeID, at now: Instant) {
         suspects.removeAll { $0.node == node || $0.since.advanced(by: Self.suspicionTimeout) <= now }
         suspects.append(Suspect(node: node, since: now))
     }
 
+    /// Schedules a suspect to count as exited, if its lifeline closed only just now.
     mutating func recordConnectionRefused(_ node: NodeID, at now: Instant) {
         guard let index = suspects.firstIndex(where: { $0.node == node }), suspects[index].confirmAt == nil,
             now <= suspects[index].since.advanced(by: Self.suspicionTimeout)

@@ -3,6 +3,7 @@ internal import Publishing
 internal import VRRP
 internal import Wire
 
+/// The VRRP election of each floating address's holder. `index` always identifies a virtual router in `routers`.
 extension Node {
     /// Every 50th advertisement (one per second by default) also goes to dead members. They may be alive behind a
     /// partition that blocks multicast, but their addresses may also have been reassigned.
@@ -62,6 +63,7 @@ extension Node {
         return reasons.contains { if case .linkDown = $0 { true } else { false } } ? .linkDown : .cannotServe
     }
 
+    /// Passes a sealed VRRP advertisement to its virtual router.
     mutating func receiveAdvertisement(
         _ payload: [UInt8], sender: Session, at now: Instant, into actions: inout [Action]
     ) {
@@ -85,6 +87,7 @@ extension Node {
         sendShareHeartbeat(to: sender.node, at: now, into: &actions)
     }
 
+    /// Runs a virtual router's due timers: VRRP, address renewal, holder expiry and handover.
     mutating func handleRouterDeadline(_ index: Int, at now: Instant, into actions: inout [Action]) {
         if let due = routers[index].vrrp.nextDeadline, due <= now {
             perform(routers[index].vrrp.deadlineReached(at: now), of: index, at: now, into: &actions)
@@ -168,6 +171,7 @@ extension Node {
         [MessageKind.advertisement] + advertisement.encoded(checksum: .none)
     }
 
+    /// Updates the known holder from a peer's advertisement. Priority 0 means that the peer resigns.
     private mutating func updateHolder(
         _ index: Int, _ advertisement: Advertisement, sender: NodeID, at now: Instant, into actions: inout [Action]
     ) {
@@ -187,6 +191,7 @@ extension Node {
         )
     }
 
+    /// Records and logs the holder (nil for none), which is forgotten at `until` unless it advertises again.
     mutating func setHolder(_ index: Int, _ holder: NodeID?, until: Instant?, into actions: inout [Action]) {
         routers[index].holderExpiresAt = until
         guard routers[index].holder != holder || routers[index].externalHolder != nil else { return }

@@ -1,6 +1,9 @@
 internal import VRRP
 public import Wire
 
+/// Handover: the holder moves a floating address to a chosen successor without dropping connections.
+///
+/// `index` always identifies a virtual router in `routers`.
 extension Node {
     /// Hands the given floating address, or all of them, over to other nodes. The node stays in service.
     ///
@@ -78,7 +81,7 @@ extension Node {
         routers[index].vrrp.handOver(to: nil)
     }
 
-    /// Cancels a departure because the node is eligible again. A later departure will try a handover afresh.
+    /// Cancels a `.leaving` handover because the node may hold the address again, and forgets an earlier failure.
     mutating func cancelDeparture(_ index: Int) {
         routers[index].hasHandoverFailed = false
         if routers[index].handover?.purpose == .leaving { cancelHandover(index) }
@@ -138,11 +141,13 @@ extension Node {
         return actions
     }
 
+    /// Announces the addresses again, now that the former holder no longer answers for them.
     mutating func receiveHandoverComplete(_ payload: [UInt8], at now: Instant, into actions: inout [Action]) {
         guard let index = routerIndex(of: payload) else { return }
         perform(routers[index].vrrp.announceAgain(at: now), of: index, at: now, into: &actions)
     }
 
+    /// The virtual router that a handover message refers to; nil, counted as ignored, if there is none.
     private mutating func routerIndex(of payload: [UInt8]) -> Int? {
         guard let reference = try? RouterReference(decoding: payload) else {
             ignored.increment("malformed hand-over")

@@ -1,6 +1,7 @@
 internal import VRRP
 public import Wire
 
+/// Lifelines: idle TCP connections to the holders of floating addresses, which close when a holder's process exits.
 extension Node {
     /// Reports that an established lifeline to `node` has closed.
     public mutating func lifelineClosed(_ node: NodeID, at now: Instant) -> [Action] {

@@ -2,8 +2,8 @@ internal import VRRP
 public import Wire
 
 extension Node {
-    /// Lowers the configured priority by `penalty`, to a minimum of 1, because something this node should have is
-    /// missing.
+    /// Lowers the configured VRRP priority by `penalty`, to a minimum of 1, for example while a tracked interface is
+    /// down.
     public mutating func setPriorityPenalty(_ penalty: UInt8, at now: Instant) -> [Action] {
         guard !isStopped else { return [] }
         guard penalty != priorityPenalty else { return [] }

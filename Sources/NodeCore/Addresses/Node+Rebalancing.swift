@@ -46,7 +46,7 @@ extension Node {
         startHandover(move.router, .rebalancing, onlyTo: move.successor, at: now, into: &actions)
     }
 
-    /// The next address that a node without its data should hand over, and to which successor.
+    /// The next address that a node without its data should hand over, and its successor; nil if there is none.
     private func nextEvacuation(at now: Instant) -> (router: Int, successor: NodeID)? {
         let held = routers.indices.first { routers[$0].vrrp.state == .active && routers[$0].handover == nil }
         let successors = held.map { routers[$0].successors(in: membershipView) } ?? []

@@ -92,7 +92,7 @@ extension Node {
         return actions
     }
 
-    /// Sets the source addresses of this node's advertisements. Without one, the node does not run for the floating
+    /// Sets the source addresses of this node's advertisements. Without one, the node cannot hold the floating
     /// addresses of that IP version.
     public mutating func update(primary: PrimaryAddresses, at now: Instant) -> [Action] {
         guard !isStopped, configuration.mode == .standard, primary != standardMode.primary else { return [] }
@@ -117,6 +117,7 @@ extension Node {
         configuration.mode == .sealed ? router.rank(of: session.node, in: membershipView) : 0
     }
 
+    /// Updates the known holder from a plain advertisement, whose source need not be a member.
     private mutating func updateHolder(
         _ index: Int, _ advertisement: Advertisement, source: IPAddress, at now: Instant, into actions: inout [Action]
     ) {
@@ -137,6 +138,7 @@ extension Node {
         setExternalHolder(index, source, until: until, into: &actions)
     }
 
+    /// Records and logs that a router outside the cluster holds the addresses.
     private mutating func setExternalHolder(
         _ index: Int, _ externalHolder: IPAddress, until: Instant, into actions: inout [Action]
     ) {

@@ -103,6 +103,7 @@ extension Node {
         if !apps.local.isEmpty { sendApps(at: now, into: &actions) }
     }
 
+    /// Sends peers this node's instance and program reports, and schedules the next resend.
     private mutating func sendApps(at now: Instant, into actions: inout [Action]) {
         apps.resendAt = apps.local.isEmpty ? nil : now.advanced(by: AppReportState.resendInterval)
         let others = membershipView.presentPeers.compactMap { $0.address.map(Destination.address) }
@@ -114,6 +115,7 @@ extension Node {
         send([MessageKind.programs] + ProgramReport.encodeMessage(of: programs), to: others, into: &actions)
     }
 
+    /// Replaces a peer's upstreams with the ones that it reports.
     mutating func receiveApps(
         _ payload: [UInt8], from source: SocketAddress, sender: Session, at now: Instant, into actions: inout [Action]
     ) {
@@ -135,6 +137,7 @@ extension Node {
         if apps.peers.remove(node) { actions.append(.removeUpstreams(of: node)) }
     }
 
+    /// Resends the local reports if due, and removes the upstreams of peers that have gone silent.
     mutating func handleAppsDeadline(at now: Instant, into actions: inout [Action]) {
         if let next = apps.resendAt, next <= now { sendApps(at: now, into: &actions) }
         actions += apps.peers.removeExpired(at: now).sorted().map { .removeUpstreams(of: $0) }

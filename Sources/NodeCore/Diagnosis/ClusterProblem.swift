@@ -257,8 +257,10 @@ extension ClusterProblem {
 
         private var sourceList: String { sources.map(\.description).joined(separator: ", ") }
 
+        /// " at 10.0.0.2", or empty without sources.
         fileprivate var locationPhrase: String { sources.isEmpty ? "" : " at \(sourceList)" }
 
+        /// The start of a sentence, such as "3 datagrams from 10.0.0.2 were".
         fileprivate var datagramsPhrase: String {
             (count == 1 ? "1 datagram" : count == 0 ? "datagrams" : "\(count) datagrams")
                 + (sources.isEmpty ? "" : " from \(sourceList)") + (count == 1 ? " was" : " were")

@@ -44,7 +44,8 @@ struct Diagnosis: Sendable {
 
     init(at now: Instant) { nextCheckAt = now.advanced(by: Self.checkInterval) }
 
-    /// Returns the probes to start now, and forgets members that are no longer dead.
+    /// Returns the probes to start now, and forgets members that are no longer dead. If `isAlone` (no peer is
+    /// reachable), the gateway is probed too.
     mutating func takeDueProbes(for dead: [LifelinePeer], isAlone: Bool, now: Instant) -> [TCPProbeTarget] {
         probes = probes.filter { probe in dead.contains { $0.node == probe.key } }
         if isAlone, aloneSince == nil {
@@ -66,7 +67,7 @@ struct Diagnosis: Sendable {
         return targets
     }
 
-    /// Records the result of a probe.
+    /// Records the result of a probe (nil if there was nothing to probe), and schedules the next one.
     mutating func recordProbe(_ target: TCPProbeTarget, _ result: TCPProbeResult?, at now: Instant) {
         switch target {
         case .member(let peer):

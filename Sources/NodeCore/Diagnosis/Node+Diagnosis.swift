@@ -111,6 +111,7 @@ extension Node {
             + others.map { .versionMismatch($0.sender.node, isNewer: $0.isNewer) }
     }
 
+    /// The problem that one source's dropped datagrams indicate; nil if they are harmless or come from a known node.
     private func problem(indicatedBy source: DropCounts.Source) -> ClusterProblem? {
         if source.node.map(isKnownNode) == true { return nil }
         return switch source.reason {
@@ -182,6 +183,7 @@ extension Node {
         }
     }
 
+    /// The affected member's display name; empty if the problem concerns no single member.
     private func memberName(of problem: ClusterProblem) -> String {
         guard let node = problem.node else { return "" }
         let members = membership.members

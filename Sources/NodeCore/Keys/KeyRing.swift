@@ -6,6 +6,8 @@ public import Wire
 /// Merging is order-independent and idempotent: the result has the keys of both rings, except those that either has
 /// dropped. So nodes that rotated concurrently or during a partition converge on one ring and one newest key. Dropped
 /// keys are listed explicitly, because two clusters that merge have counted their generations independently.
+///
+/// A *dropped* key is a revoked one. A key's *hint* is the short identifier that datagrams carry in cleartext.
 public struct KeyRing: Hashable, Sendable {
     /// A key and its generation.
     public struct Entry: Hashable, Sendable {
@@ -73,7 +75,6 @@ public struct KeyRing: Hashable, Sendable {
     /// Whether there has been a rotation. Until then, the keys come from the configuration alone.
     public var isRotated: Bool { newest.generation > 0 }
 
-    /// Whether the key is in the ring or was dropped from it.
     func containsOrHasDropped(_ key: ClusterKey) -> Bool { entries.contains { $0.key == key } || hasDropped(key) }
 
     /// Whether the key has been revoked.
@@ -93,7 +94,7 @@ public struct KeyRing: Hashable, Sendable {
             keys, dropGeneration: max(dropGeneration, other.dropGeneration), dropped: dropped + other.dropped) ?? self
     }
 
-    /// Returns the ring with a new newest key; nil if the ring is full or already knows the key.
+    /// Returns the ring with a new newest key; nil if the ring is full, or has or has dropped the key.
     func adding(_ key: ClusterKey, limit: Int = Self.maxKeys) -> KeyRing? {
         guard entries.count < limit, newest.generation < Self.maxGeneration, !containsOrHasDropped(key) else {
             return nil

@@ -5,7 +5,7 @@ internal import Wire
 ///
 /// Every member gossips which keys it has stored. Each node seals group traffic with the newest key that all present
 /// members have, and unicast traffic with the newest key that the recipient has. There is no coordinated switchover, so
-/// no member can miss one.
+/// no member can miss one. To *seal* is to encrypt and authenticate.
 struct KeyRotation: Sendable {
     /// Another member's session and keys.
     struct Peer: Hashable, Sendable {
@@ -120,6 +120,7 @@ struct KeyRotation: Sendable {
         sendAt = outdated.isEmpty ? nil : now.advanced(by: Self.staggerDelay * min(rank, 10))
     }
 
+    /// Whether a member is known to have the key. Gossip names only its newest and its oldest one.
     private func hasKey(_ member: Member, _ key: ClusterKey) -> Bool {
         guard let keys = member.info.keys else { return key == fallbackKey }
         return keys.newestHint == key.hint || keys.oldestHint == key.hint

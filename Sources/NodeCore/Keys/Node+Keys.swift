@@ -142,7 +142,7 @@ extension Node {
         return actions
     }
 
-    /// Applies the keys from the configuration. The first one seals, and all are accepted.
+    /// Applies the keys from the configuration. The first one encrypts, and all are accepted for decryption.
     public mutating func applyConfiguredKeys(_ sealingKeys: SealingKeys, at now: Instant) -> [Action] {
         setKeyRing(keys.ring.applying(file: sealingKeys).ring, at: now)
     }
@@ -150,6 +150,7 @@ extension Node {
     /// The key ring in effect.
     public var keyRing: KeyRing { keys.ring }
 
+    /// Merges a member's key ring into this node's, and replies if the member lacks something.
     mutating func receiveKeys(_ payload: [UInt8], from source: SocketAddress, into actions: inout [Action]) {
         guard let message = try? KeyMessage(decoding: payload) else { return ignored.increment("malformed keys") }
         if let next = keys.receive(message.ring, from: source) { actions.append(.storeKeys(next)) }
@@ -177,10 +178,12 @@ extension Node {
         for address in keys.takeDueRecipients(at: now) { sendKeyRing(to: address, into: &actions) }
     }
 
+    /// Asks the daemon to store a changed ring. It takes effect in `keysStored`.
     mutating func stageKeyRing(_ next: KeyRing, into actions: inout [Action]) {
         if let next = keys.stage(next) { actions.append(.storeKeys(next)) }
     }
 
+    /// Passes the ring now in effect to the link, pairing and site replication, and logs the differences.
     mutating func applyKeyChange(replacing before: KeyRing, at now: Instant, into actions: inout [Action]) {
         keyChanges.hasLoggedStoreFailure = false
         keyChanges.isStale = true

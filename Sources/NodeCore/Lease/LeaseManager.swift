@@ -51,6 +51,7 @@ struct LeaseManager: Sendable {
     var installedAddress: FloatingAddress?
     /// When this node recently declined addresses that were already in use.
     private var recentDeclines: [Instant] = []
+    /// The last reported search of another node, to which this node defers.
     var peerSearch: PeerSearch?
     /// Why the last offer to this node was unusable.
     var offerProblem: DHCPLease.OfferError?
@@ -58,7 +59,7 @@ struct LeaseManager: Sendable {
     var hasLoggedNoResponse = false
     var random: SeededGenerator
 
-    /// Another node's search for an address.
+    /// Another node's attempt to obtain a lease from a DHCP server.
     struct PeerSearch: Sendable {
         let node: NodeID
         let search: LeaseMessage.Search
@@ -132,6 +133,7 @@ struct LeaseManager: Sendable {
             identity, constraints: Self.addressConstraints(link, members), random: SeededGenerator(seed: random.next()))
     }
 
+    /// The networks in which an offered address must lie, and the nodes' own addresses, which it must not be.
     static func addressConstraints(_ link: LeaseLink, _ members: [SocketAddress]) -> DHCPClient.AddressConstraints {
         var taken = link.localAddresses
         for case .v4(let address) in members.map(\.ip) { taken.insert(address) }

@@ -23,7 +23,8 @@ struct LeaseReplica: Sendable {
         return next
     }
 
-    /// Replaces the record with one that supersedes it. A node that runs the DHCP client logs a loss itself.
+    /// Replaces the record with one that supersedes it. A lost lease is logged here unless `runsClient`, in which
+    /// case the DHCP client has reported the reason.
     mutating func apply(_ new: LeaseRecord, runsClient: Bool, into actions: inout [Action]) {
         let before = record.liveLease
         record = new

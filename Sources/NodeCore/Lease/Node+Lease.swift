@@ -3,6 +3,7 @@ internal import Membership
 internal import VRRP
 public import Wire
 
+/// The floating address that the cluster leases by DHCP. A *search* is one node's attempt to obtain a lease.
 extension Node {
     // MARK: Events
 
@@ -37,6 +38,7 @@ extension Node {
     /// The current floating addresses: the configured ones and the leased one.
     public var floatingAddresses: [FloatingAddress] { addresses }
 
+    /// Adopts a peer's lease record if it is newer, or replies with the local one if that is.
     mutating func receiveLease(
         _ payload: [UInt8], from source: SocketAddress, sender: Session, at now: Instant, into actions: inout [Action]
     ) {

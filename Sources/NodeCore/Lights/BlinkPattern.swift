@@ -15,6 +15,7 @@ public struct BlinkPattern: Hashable, Sendable {
     /// The steps of one cycle, which repeats forever. A single step means a constant level.
     public let steps: [Step]
 
+    /// Creates a pattern from alternating on and off times in milliseconds.
     private init(_ name: String, onOff durations: Int64...) {
         self.name = name
         self.steps = durations.enumerated().map { Step(isOn: $0.offset.isMultiple(of: 2), milliseconds: $0.element) }

@@ -86,6 +86,7 @@ struct IdentifyTracker: Sendable {
 
     subscript(number: UInt32) -> IdentifyRequest? { requests.first { $0.number == number } }
 
+    /// Registers a new outgoing request, which supersedes any pending one for the same node.
     mutating func startRequest(_ node: NodeID, seconds: UInt16, at now: Instant) -> IdentifyRequest {
         // Skip 0, which marks a request from an older version and gets no response.
         lastNumber = lastNumber == .max ? 1 : lastNumber + 1

@@ -8,7 +8,7 @@ public struct LightController: Hashable, Sendable {
     public struct Levels: Hashable, Sendable {
         /// The three lights of the default wiring.
         public let leds: StatusLEDs<Bool>
-        /// The ACT light, for a board with nothing wired.
+        /// The Pi's on-board activity (ACT) LED, for a board with no LEDs wired.
         public let act: Bool
 
         /// All lights off.

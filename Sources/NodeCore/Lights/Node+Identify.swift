@@ -6,7 +6,8 @@ extension Node {
     /// Blinks a node's lights for `seconds`, or stops them for 0. A nil `node` means this node.
     ///
     /// A request to another node is retried until it responds; `identifyRequest(_:)` returns the outcome.
-    /// - Returns: Nil if the member is unknown, dead or has left, or if this node is stopped.
+    /// - Returns: The actions, and the request's number (nil for this node). Nil if the member is unknown, dead or has
+    ///   left, or if this node is stopped.
     public mutating func identify(
         _ node: NodeID?, seconds: UInt16 = IdentifyRequest.defaultSeconds, at now: Instant
     ) -> (actions: [Action], number: UInt32?)? {

@@ -4,7 +4,7 @@ internal import VRRP
 internal import Wire
 
 extension Node {
-    /// The end of the startup delay, during which the node only listens and does not run for Active.
+    /// The end of the startup delay, during which the node only listens and stays out of the election.
     var startupDelayEndsAt: Instant {
         startup.time.advanced(by: startup.isPairing ? configuration.pairingStartupDelay : configuration.startupDelay)
     }
@@ -22,6 +22,7 @@ extension Node {
     /// The signal to show. Kept non-mutating, because in a mutating function the closure would copy the whole node.
     private func signal(at now: Instant) -> Signal { Signal.first { applies($0, at: now) } }
 
+    /// Whether the signal's condition holds, regardless of higher-priority signals.
     private func applies(_ signal: Signal, at now: Instant) -> Bool {
         switch signal {
         case .identify: identifyTracker.blinksUntil != nil

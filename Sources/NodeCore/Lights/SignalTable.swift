@@ -12,7 +12,7 @@ public enum SignalTable {
         public let name: String
         /// The patterns of the three lights.
         public let leds: StatusLEDs<BlinkPattern>
-        /// The pattern of the board's ACT light, when it is the only light.
+        /// The pattern of the Pi's on-board activity (ACT) LED, when it is the only light.
         public let act: BlinkPattern
         /// What the signal means, and what to do if anything.
         public let meaning: String

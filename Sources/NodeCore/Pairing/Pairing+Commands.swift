@@ -11,7 +11,7 @@ extension Pairing {
         return candidates.indices { $0.key == key }.flatMap { makeOffer(toCandidateAt: $0, at: now) }
     }
 
-    /// Pins the node to a key from the configuration, and stops pairing.
+    /// Switches to a key from the configuration and stops pairing, so that the node joins no other group.
     public mutating func pin(_ key: ClusterKey) {
         isKeyConfigured = true
         record = PairingRecord(configured: key)

@@ -4,6 +4,7 @@ internal import Wire
 extension Pairing {
     // MARK: - Outgoing offers
 
+    /// Records the sender as a candidate, and offers it the key if it may join.
     mutating func handleAnnouncement(
         _ announcement: PairingMessage.Announcement, _ message: PairingMessage, from source: SocketAddress,
         at now: Instant
@@ -39,11 +40,13 @@ extension Pairing {
         if let expectedFingerprint, expectedKey == nil, key.fingerprint == expectedFingerprint { expectedKey = key }
     }
 
+    /// Whether the candidate's group must join this one without an operator's approval.
     private func joinsAutomatically(_ other: Candidate) -> Bool {
         isOpen && other.isOpen && !other.isEstablished && other.group != record.group
             && (hasPrecedence || record.group < other.group)
     }
 
+    /// Sends a candidate the cluster key, encrypted for it alone, unless a rate limit or a pending write prevents that.
     mutating func makeOffer(toCandidateAt index: Int, at now: Instant) -> [Action] {
         var other = candidates[index]
         if let last = other.offeredAt, now < last.advanced(by: configuration.minOfferInterval) { return [] }
@@ -64,6 +67,7 @@ extension Pairing {
         return [.send(datagram, to: other.address)]
     }
 
+    /// Verifies a candidate's response to an offer, and counts the candidate as a peer.
     mutating func handleAcceptance(
         _ sealed: [UInt8], _ message: PairingMessage, fromCandidateAt index: Int, at now: Instant
     ) -> [Action] {
@@ -101,6 +105,7 @@ extension Pairing {
 
     // MARK: - Incoming offers
 
+    /// Decrypts an offer, joins the sender's group if the rules allow it, and responds with an acceptance.
     mutating func handleOffer(
         _ sealed: [UInt8], _ message: PairingMessage, from source: SocketAddress, at now: Instant
     ) -> [Action] {
@@ -161,6 +166,7 @@ extension Pairing {
             || closesAt.map { now.advanced(by: configuration.followGracePeriod) < $0 } ?? false
     }
 
+    /// Adopts the offer's group and key.
     private mutating func join(_ offer: PairingOffer, at now: Instant, into actions: inout [Action]) {
         let wasRequested = requestExpiresAt != nil
         record.group = offer.group

@@ -69,6 +69,7 @@ public struct Pairing: Sendable {
     var isStored = true
     /// The latest time at which the group closes.
     var latestCloseAt: Instant
+    /// When to broadcast the next announcement.
     var announceAt: Instant
     /// When an admission request was last logged.
     var lastLoggedAt: Instant?
@@ -147,6 +148,7 @@ public struct Pairing: Sendable {
     /// Whether this group wins even over groups with lower numbers.
     var hasPrecedence: Bool { isEstablished || hasJoinedEstablishedGroup }
 
+    /// Whether a candidate from another group asks to join, and can do so only if an operator admits it.
     func needsAdmission(_ other: Candidate) -> Bool {
         let mergesAutomatically = isOpen && other.isOpen && !(isEstablished && other.isEstablished)
         return other.group != record.group && other.requestsAdmission && !mergesAutomatically
@@ -249,6 +251,7 @@ public struct Pairing: Sendable {
         closesAt = isOpen ? min(now.advanced(by: configuration.window), latestCloseAt) : nil
     }
 
+    /// Closes the pairing window. The state becomes `closed` if the node has found peers, and otherwise `alone`.
     mutating func close(into actions: inout [Action]) {
         closesAt = nil
         (isReopened, restartedWithPeers, hasJoinedEstablishedGroup) = (false, false, false)
@@ -268,6 +271,7 @@ public struct Pairing: Sendable {
         announcedNonce = makeSecureNonce()
     }
 
+    /// Counts a datagram that had no effect, and returns no actions.
     mutating func ignore(_ reason: PairingIgnoreReason) -> [Action] {
         ignored[reason, default: 0] += 1
         return []

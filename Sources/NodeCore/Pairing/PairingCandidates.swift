@@ -41,6 +41,7 @@ struct PairingCandidates: Sendable {
         return worst == all.count ? nil : all.indices.last
     }
 
+    /// Evicts a silent entry if the candidate's key has too many addresses. Returns whether there is room now.
     private mutating func makeRoom(amongEntriesFor candidate: Pairing.Candidate) -> Bool {
         let sameKey = indices { $0.key == candidate.key }
         guard sameKey.count >= Self.maxAddressesPerKey else { return true }
@@ -51,6 +52,7 @@ struct PairingCandidates: Sendable {
         return true
     }
 
+    /// The least valuable entry: unknown nodes first, then the address with the most entries, then the newest.
     private func indexToEvict(_ isKnown: (PairingPublicKey) -> Bool) -> Int? {
         var countsByAddress: [IPAddress: Int] = [:]
         for other in all { countsByAddress[other.address.ip, default: 0] += 1 }

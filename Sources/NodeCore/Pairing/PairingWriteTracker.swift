@@ -33,7 +33,7 @@ struct PairingWriteTracker: Sendable {
     /// Delays the write until the offer's key is in the stored ring.
     mutating func deferUntilKeyIsStored(from offer: PairingOffer) { awaitedOffer = offer }
 
-    /// Takes note of a newly stored ring. Returns whether the record no longer waits for a key.
+    /// Records that a key ring is on disk. Returns true if the pairing record may now be written.
     mutating func keyRingStored(_ ring: KeyRing) -> Bool {
         if let offer = awaitedOffer, ring.entries.contains(where: { $0.key == offer.key }) { awaitedOffer = nil }
         return awaitedOffer == nil

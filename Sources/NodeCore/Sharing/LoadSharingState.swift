@@ -6,11 +6,12 @@ public import Wire
 public struct ShareCapability: Hashable, Sendable {
     /// Where peers forward packets for this node.
     public var address: ShareAddress
-    /// The node's relative share of new web connections; nil if it serves them only as the holder, and then alone.
+    /// The node's relative share of new web connections; nil if it does not share them, and so serves either all
+    /// of them (as the holder) or none.
     public var weight: UInt8?
     /// A fingerprint of the addresses and ports that the node serves, as announced in `ShareAnnouncement`.
     public var endpointHash: UInt32 = 0
-    /// Whether there are services at the floating addresses.
+    /// Whether ports other than the web server's (*services*) are shared at the floating addresses.
     public var hasServices = false
     /// The services that this node provides, by their port at the floating addresses.
     public var services: [UInt16] = []
@@ -36,6 +37,9 @@ public struct ShareStatus: Hashable, Sendable {
 }
 
 /// The load sharing state of this node and its peers.
+///
+/// The *holder* of a floating address spreads new connections over the nodes. A packet of an unknown connection is
+/// passed from node to node, along the *forwarding ring*, until it reaches the node that owns the connection.
 struct LoadSharingState: Sendable {
     /// A peer's last announcement and its timers.
     struct Peer: Sendable {

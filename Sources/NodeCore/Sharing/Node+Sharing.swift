@@ -71,6 +71,7 @@ extension Node {
     /// Whether this node may get new connections.
     private var acceptsNewConnections: Bool { health.isServing && siteAccess == .open && !isDraining && !isStopping }
 
+    /// Recomputes the share plan, passes a change to the daemon, and sends the announcements and probes that are due.
     mutating func reconcileSharing(at now: Instant, into actions: inout [Action]) {
         guard configuration.mode == .sealed, sharing.capability != nil || sharing.plan != nil else { return }
         let plan = computeSharePlan(at: now)
@@ -245,6 +246,7 @@ extension Node {
         actions.append(.sendFrom(address, datagram, to: prober))
     }
 
+    /// Records that the network lets this node send from a floating address.
     mutating func receiveShareProbeAck(at now: Instant, into actions: inout [Action]) {
         if sharing.probe.isBlocked, let address = addresses.first?.ip {
             actions.append(.log(.sharingBlocked(address, isBlocked: false)))

@@ -7,7 +7,7 @@ public struct CertificateWarning: Hashable, Sendable {
     /// What to do about it, in sentences.
     public let advice: String
 
-    /// Creates the warning for one failed attempt.
+    /// Creates the warning for one failed attempt. It names the `failed` names, or all desired ones if that is empty.
     public init(_ failure: IssuanceHistory.Failure, _ desired: CertificateSpec, failed: [FailedName] = []) {
         let names =
             failed.isEmpty ? desired : CertificateSpec(directoryURL: desired.directoryURL, names: failed.map(\.name))

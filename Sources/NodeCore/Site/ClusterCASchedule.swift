@@ -36,6 +36,7 @@ public struct ClusterCASchedule: Hashable, Sendable {
         advance(node.records.authority, isResponsible: node.isResponsibleForCA, at: now)
     }
 
+    /// `authority` is the cluster's encoded CA; nil if it has none.
     mutating func advance(_ authority: [UInt8]?, isResponsible: Bool, at now: Instant) -> Step? {
         guard let authority else {
             observed = nil
@@ -52,6 +53,7 @@ public struct ClusterCASchedule: Hashable, Sendable {
 }
 
 extension NodeSnapshot {
+    /// Whether keys, pairing and records have settled, and this is the live node with the lowest ID.
     fileprivate var isResponsibleForCA: Bool {
         keysAreConverged && pairing?.closesAt == nil && siteAccess != .awaitingPeers && !hasUnsyncedPeers
             && members.filter { $0.state == .alive }.map(\.id).min() == session.node

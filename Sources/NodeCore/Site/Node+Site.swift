@@ -105,6 +105,7 @@ extension Node {
     /// How long peers may take to report which release they serve.
     private static let peerStatusTimeout = Duration.seconds(1)
 
+    /// Translates site replication's actions into the node's own.
     mutating func perform(_ siteActions: [SiteReplication.Action], into actions: inout [Action]) {
         for action in siteActions {
             switch action {
@@ -137,8 +138,7 @@ extension Node {
 
     // MARK: - Changing clusters
 
-    /// Leaves the current site replication because the node is joining another cluster, where its releases do not
-    /// count.
+    /// Resets site replication because the node is joining another cluster, where its release numbers mean nothing.
     mutating func resetSiteReplication(for key: ClusterKey, at now: Instant, into actions: inout [Action]) {
         perform(site.joinCluster(withKey: KeyRing.DroppedKey.fingerprintValue(of: key), at: now), into: &actions)
     }

@@ -29,7 +29,7 @@ public struct FetchPlan: Sendable {
         var lastActivity: Instant
     }
 
-    /// All chunks that were missing at the start. The other members identify a chunk by its index in this array.
+    /// All chunks that were missing at the start. All methods identify a chunk by its index in this array.
     public let chunks: [FetchChunk]
     private let settings: Settings
     private let startedAt: Instant
@@ -101,10 +101,12 @@ extension FetchPlan {
         return chosen
     }
 
+    /// Returns unrequested chunks for which this node is the relay, and which it therefore gets from a source.
     private func ownChunks(from source: NodeID, _ budget: UInt64) -> [Int] {
         choose(chunks.indices, budget) { relays[$0] == 0 && requestCounts[$0] == 0 && !isExcluded($0, from: source) }
     }
 
+    /// Returns unrequested chunks for which the given receiver is the relay.
     private func relayedChunks(from node: NodeID, _ budget: UInt64) -> [Int] {
         // With no source left, any peer may be asked for any chunk.
         guard !sources.isEmpty else { return choose(chunks.indices, budget) { requestCounts[$0] == 0 } }
@@ -126,6 +128,7 @@ extension FetchPlan {
         }
     }
 
+    /// Returns the first missing chunks that match, up to about `budget` bytes.
     private func choose(_ candidates: some Sequence<Int>, _ budget: UInt64, where isWanted: (Int) -> Bool) -> [Int] {
         var (chosen, bytes) = ([Int](), 0 as UInt64)
         for index in candidates where !isReceived[index] && isWanted(index) {
@@ -136,6 +139,7 @@ extension FetchPlan {
         return chosen
     }
 
+    /// Whether a chunk must not come from this source: it failed there, or its object is pinned to another source.
     private func isExcluded(_ chunk: Int, from source: NodeID) -> Bool {
         if badSources.isEmpty, pinnedSources.isEmpty { return false }
         if let pinned = pinnedSources[chunks[chunk].object]?.current, pinned != source { return true }
@@ -217,6 +221,7 @@ extension FetchPlan {
         updateUnavailableObject()
     }
 
+    /// Sets `unavailableObject` if a chunk has failed on every remaining source.
     private mutating func updateUnavailableObject() {
         guard !sources.isEmpty else { return }
         let badOnAllSources = badSources.filter { !isReceived[$0.key] && $0.value.isSuperset(of: sources) }

@@ -1,7 +1,7 @@
 public import Releases
 public import Wire
 
-/// A release together with the number under which it was published.
+/// A release (one version of a site) together with the number under which it was published.
 ///
 /// The highest known edition is the current one on every node (last writer wins). There is no vote: a single node can
 /// publish, and both sides of a partition converge afterwards. A rollback publishes an old release under a new number.
@@ -37,7 +37,7 @@ public struct PublishedRelease: Hashable, Sendable {
     public var time: UInt64
     /// The number of files.
     public var files: UInt32
-    /// The total size of the files.
+    /// The total size of the files in bytes.
     public var bytes: UInt64
     /// Where the release came from, for display: `folder public on oak`.
     public var origin: String

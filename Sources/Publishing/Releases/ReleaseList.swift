@@ -94,12 +94,13 @@ public struct ReleaseList: Hashable, Sendable {
         return "\(recordKind(of: release.site)) \(edition.number) \(edition.publisher) \(edition.release.short)"
     }
 
-    /// Returns a release's record. Every node creates an identical one, so it does not matter which is first.
+    /// Returns a release's record. Every node creates an identical one, so concurrent inserts do not conflict.
     static func record(of release: PublishedRelease) -> SharedRecord? {
         let version = SharedRecord.Version(count: 1, node: release.edition.publisher)
         return SharedRecord(recordName(of: release), version, recordValue(of: release))
     }
 
+    /// Encodes the value of a release's record.
     static func recordValue(of release: PublishedRelease) -> [UInt8] {
         var writer = ByteWriter(capacity: 160)
         if let site = release.site { writer.writeString(site.description) }
@@ -108,6 +109,7 @@ public struct ReleaseList: Hashable, Sendable {
         return writer.bytes
     }
 
+    /// Decodes a record's value; nil if it is malformed or belongs to another site.
     private static func decodeRelease(_ value: [UInt8], of site: HostName?) -> PublishedRelease? {
         var reader = ByteReader(value)
         if let site { guard (try? reader.readString()) == site.description else { return nil } }
@@ -138,6 +140,7 @@ public struct ReleaseList: Hashable, Sendable {
             + Array(others.dropFirst(unnumberedLimit))
     }
 
+    /// Returns the numbered entries beyond `limit` distinct releases, and repeats beyond `maxEditions` entries.
     private static func excess(of numbered: [PublishedRelease], limit: Int) -> [PublishedRelease] {
         var (kept, count, excess) = (Set<ReleaseID>(), 0, [] as [PublishedRelease])
         for release in numbered {

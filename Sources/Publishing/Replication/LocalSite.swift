@@ -27,7 +27,7 @@ public struct LocalSite: Hashable, Sendable {
 
 /// A release as it was numbered in a cluster that the node has left.
 struct FormerEdition: Hashable, Sendable {
-    /// The origin of that cluster's records.
+    /// Identifies that cluster: the fingerprint of its key when it wrote its first record.
     let origin: UInt64
     let edition: Edition
 }

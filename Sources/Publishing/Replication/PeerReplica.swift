@@ -102,7 +102,7 @@ extension SiteReplication {
         return reconcile(at: now)
     }
 
-    /// The peers that have sent a status and have a compatible lineage, sorted by node ID.
+    /// The peers that have sent a status and whose records stem from the same cluster, sorted by node ID.
     var compatiblePeers: [(node: NodeID, peer: PeerReplica, status: ReplicaStatus)] {
         peers.compactMap { node, peer in
             guard let status = peer.status, replica.isCompatible(with: status.records.lineage) else { return nil }
@@ -112,6 +112,7 @@ extension SiteReplication {
 
     // MARK: - This node's status
 
+    /// The status that this node reports to its peers.
     var localStatus: ReplicaStatus {
         let progress: ReplicaStatus.Progress =
             switch targetState {

@@ -3,6 +3,8 @@ internal import Releases
 internal import Wire
 
 /// The state of a node's replica, which the node sends to its peers in one datagram.
+///
+/// An *edition* is a numbered release. A *hosted site* is served for one host name instead of the main site.
 struct ReplicaStatus: Hashable, Sendable {
     /// A node's progress with its target release.
     enum Progress: Hashable, Sendable {
@@ -37,7 +39,7 @@ struct ReplicaStatus: Hashable, Sendable {
     /// The maximum number of hosted releases. With the rest of the status, they fit into one datagram.
     static let maxHostedPrefixes = HostedSites.maxSites * (HostedSites.maxReleases + 2)
 
-    /// Whether the node has all files of a release.
+    /// Whether the node has all files of a listed release.
     func hasOnDisk(_ release: ReleaseID) -> Bool {
         storedPrefixes.contains(release.prefix32) || hostedPrefixes.contains(release.prefix32)
     }

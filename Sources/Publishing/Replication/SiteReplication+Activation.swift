@@ -2,7 +2,7 @@ internal import ClusterState
 internal import Releases
 internal import Wire
 
-/// Decides when this node activates the target release.
+/// Decides when this node activates (starts serving) the target: the release that all nodes should serve next.
 extension SiteReplication {
     /// How long to wait for a peer's first status.
     private static let firstStatusTimeout = Duration.seconds(2)

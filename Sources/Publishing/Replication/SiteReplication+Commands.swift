@@ -47,7 +47,7 @@ extension SiteReplication {
         return reconcile(at: now)
     }
 
-    /// Lists releases that the store has from before replication began, without numbers.
+    /// Adds the object store's releases from before replication began to the release list, without numbers.
     public mutating func importReleases(_ releases: [PublishedRelease], at now: Instant) -> [Action] {
         for release in releases { addToList(release.unnumbered) }
         return reconcile(at: now)

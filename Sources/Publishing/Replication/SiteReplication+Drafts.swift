@@ -4,7 +4,7 @@ public import Wire
 
 /// Drafts: releases that are listed, and so replicated to all nodes, but visible only at a secret URL.
 extension SiteReplication {
-    /// Lists a release that is completely on this node's disk as a draft.
+    /// Adds a release that is completely on this node's disk to the release list, as a draft.
     /// - Returns: The new list entry, or the existing one if the release is already a draft or has a number.
     public mutating func addDraft(
         _ release: PublishedRelease, key: DraftKey, at now: Instant

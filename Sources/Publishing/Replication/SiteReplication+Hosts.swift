@@ -52,7 +52,7 @@ extension SiteReplication {
     // MARK: - User commands
 
     /// Starts publishing a release as the site of the host `release.site`. The release must be on this node's disk or
-    /// listed.
+    /// listed. Does nothing if there are too many sites, or if a peer's version lacks hosted sites.
     public mutating func startRollout(_ release: PublishedRelease, at now: Instant) -> [Action] {
         guard let host = release.site, HostedSites.hasCapacity(lists.hosted.lists, forHost: host),
             compatiblePeers.allSatisfy(\.status.supportsHostedSites)
@@ -72,7 +72,7 @@ extension SiteReplication {
         return actions + reconcile(at: now)
     }
 
-    /// Republishes an earlier release of a hosted site, if `release` is still the current one.
+    /// Republishes an earlier release of a hosted site. Does nothing unless `release` is still the current one.
     public mutating func rollBack(
         from release: ReleaseID, to earlier: ReleaseID, of host: HostName, at now: Instant
     ) -> [Action] {

@@ -3,7 +3,7 @@ public import Wire
 
 /// Background replication of all listed releases, so that rollbacks are instant and a release outlives its publisher.
 ///
-/// Releases are prefetched one at a time, and only while no node is fetching the target.
+/// Releases are prefetched one at a time, and only while no node is fetching the target (the release to serve next).
 extension SiteReplication {
     /// The state of fetching releases other than the target.
     struct PrefetchState: Hashable, Sendable {

@@ -83,6 +83,7 @@ extension SiteReplication {
     /// Whether the target is completely on this node's disk.
     var isTargetOnDisk: Bool { targetState == .ready || targetState == .persisting }
 
+    /// Makes `new` the release to serve next. It is fetched first unless `isOnDisk`.
     mutating func setTarget(
         to new: PublishedRelease, isOnDisk: Bool, at now: Instant, into actions: inout [Action]
     ) {
@@ -186,6 +187,7 @@ extension SiteReplication {
         }
     }
 
+    /// Sets `isBehind`, which stops this node from serving an outdated release, and reports a change.
     private mutating func updateIsBehind(at now: Instant, into actions: inout [Action]) {
         staleSince = isStale ? staleSince ?? now : nil
         var isBehind = staleSince != nil
