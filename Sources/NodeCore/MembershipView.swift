@@ -22,7 +22,7 @@ struct MembershipView: Sendable {
     /// The peers that are alive or suspect, sorted by node ID.
     let presentPeers: [Peer]
     /// Whether any peer is alive or suspect.
-    let hasPresentPeers: Bool
+    var hasPresentPeers: Bool { !presentPeers.isEmpty }
     /// The number of peers, including dead ones.
     let peerCount: Int
     /// Whether any peer is dead.
@@ -44,7 +44,6 @@ struct MembershipView: Sendable {
             .map { Peer($0) }
         presentMembers = others.filter(\.state.isPresent)
         presentPeers = presentMembers.map { Peer($0) }
-        hasPresentPeers = others.contains { $0.state.isPresent }
         hasDeadPeers = others.contains { $0.state == .dead }
         presentAddresses = presentPeers.compactMap(\.address)
         nodesByIP = Dictionary(

@@ -23,7 +23,4 @@ extension Node {
         reconcile(at: now, into: &actions)
         return actions
     }
-
-    /// Every floating address, in the order of the configuration.
-    var addresses: [FloatingAddress] { routers.flatMap(\.addresses) }
 }

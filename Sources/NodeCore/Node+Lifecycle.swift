@@ -131,9 +131,7 @@ extension Node {
     /// Without a successor this happens immediately, and otherwise within a few intervals.
     public mutating func stop(at now: Instant) -> [Action] {
         guard !isStopped, !isStopping else { return [] }
-        var actions: [Action] = []
         lifecycle.isStopping = true
-        reconcile(at: now, into: &actions)
-        return actions
+        return reconcileActions(at: now)
     }
 }

@@ -180,6 +180,13 @@ public struct Node: Sendable {
         updateSignal(at: now, into: &actions)
     }
 
+    /// Reconciles after an event that has no actions of its own, and returns the resulting ones.
+    mutating func reconcileActions(at now: Instant) -> [Action] {
+        var actions: [Action] = []
+        reconcile(at: now, into: &actions)
+        return actions
+    }
+
     // MARK: Timers
 
     /// How long gossip may be delayed to share a wakeup with another event, usually an advertisement. A wakeup costs

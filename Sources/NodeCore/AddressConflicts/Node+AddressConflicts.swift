@@ -5,7 +5,7 @@ public import Wire
 extension Node {
     /// The floating addresses that a foreign host is believed to use, in configuration order.
     public var conflictedAddresses: [IPAddress] {
-        conflicts.isEmpty ? [] : addresses.map(\.ip).filter { conflicts[$0] != nil }
+        conflicts.isEmpty ? [] : floatingAddresses.map(\.ip).filter { conflicts[$0] != nil }
     }
 
     /// Reports that a host answered a probe for a floating address that this node does not hold (RFC 5227 §2.1.1).
@@ -37,7 +37,7 @@ extension Node {
     /// Evaluates the claims that are due, and expires conflicts whose host has gone silent.
     mutating func handleConflictsDeadline(at now: Instant, into actions: inout [Action]) {
         guard let due = conflicts.nextDeadline, due <= now else { return }
-        for address in addresses {
+        for address in floatingAddresses {
             if conflicts.expireConflict(for: address.ip, at: now) { actions.append(.log(.addressFreed(address))) }
             guard let claim = conflicts.takeDueClaim(to: address.ip, at: now),
                 let router = routers.first(where: { $0.contains(address.ip) }), router.vrrp.state == .active
@@ -61,7 +61,7 @@ extension Node {
     ) {
         let expiresAt = now.advanced(by: configuration.conflictTimeout)
         guard conflicts.recordConflict(for: ip, macAddress: macAddress, until: expiresAt) else { return }
-        for address in addresses where address.ip == ip {
+        for address in floatingAddresses where address.ip == ip {
             actions.append(.log(.addressConflict(address, macAddress: macAddress)))
         }
     }

@@ -60,7 +60,7 @@ extension Node {
         if isStopping { return .stopping }
         if isDraining { return .draining }
         let reasons = health.reasons + [router.fault].compactMap { $0 }
-        return reasons.contains { if case .linkDown = $0 { true } else { false } } ? .linkDown : .cannotServe
+        return reasons.contains(where: \.isLinkDown) ? .linkDown : .cannotServe
     }
 
     /// Passes a sealed VRRP advertisement to its virtual router.

@@ -5,8 +5,7 @@ extension Node {
     /// Lowers the configured VRRP priority by `penalty`, to a minimum of 1, for example while a tracked interface is
     /// down.
     public mutating func setPriorityPenalty(_ penalty: UInt8, at now: Instant) -> [Action] {
-        guard !isStopped else { return [] }
-        guard penalty != priorityPenalty else { return [] }
+        guard !isStopped, penalty != priorityPenalty else { return [] }
         priorityPenalty = penalty
         var actions: [Action] = []
         applyPriority(at: now, into: &actions)

@@ -101,9 +101,7 @@ extension Node {
             guard let address = primary[isIPv4: routers[index].isIPv4] else { continue }
             routers[index].vrrp.setTieBreaker(TieBreaker(address))
         }
-        var actions: [Action] = []
-        reconcile(at: now, into: &actions)
-        return actions
+        return reconcileActions(at: now)
     }
 
     /// Whether this node has a source address for the virtual router's advertisements.

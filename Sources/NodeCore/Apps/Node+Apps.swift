@@ -35,7 +35,7 @@ extension Node {
 
     /// Sends peers the last hour's app traffic from this node's clients, so that any node can report the total.
     public mutating func reportTraffic(_ traffic: [UpstreamTraffic]) -> [Action] {
-        let others = membershipView.presentPeers.compactMap { $0.address.map(Destination.address) }
+        let others = membershipView.presentAddresses.map(Destination.address)
         guard !isStopped, !others.isEmpty else { return [] }
         var actions: [Action] = []
         for message in UpstreamTraffic.encodeMessages(of: traffic) {
@@ -106,7 +106,7 @@ extension Node {
     /// Sends peers this node's instance and program reports, and schedules the next resend.
     private mutating func sendApps(at now: Instant, into actions: inout [Action]) {
         apps.resendAt = apps.local.isEmpty ? nil : now.advanced(by: AppReportState.resendInterval)
-        let others = membershipView.presentPeers.compactMap { $0.address.map(Destination.address) }
+        let others = membershipView.presentAddresses.map(Destination.address)
         guard !others.isEmpty else { return }
         var reports = apps.local
         for index in reports.indices where apps.isOutOfService { reports[index].isDraining = true }

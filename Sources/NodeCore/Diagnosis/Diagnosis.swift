@@ -3,6 +3,9 @@ internal import Wire
 
 /// The current problems between this node and others, and the TCP probes used to diagnose them.
 struct Diagnosis: Sendable {
+    /// A problem that one check has detected.
+    typealias Detection = (problem: ClusterProblem, evidence: ClusterProblem.Evidence)
+
     /// A current problem, with its evidence and start time.
     struct Finding: Hashable, Sendable {
         let problem: ClusterProblem
@@ -102,7 +105,7 @@ struct Diagnosis: Sendable {
     /// Replaces the findings with the current problems.
     /// - Returns: The new findings, and the problems that are resolved.
     mutating func replaceFindings(
-        with current: [(problem: ClusterProblem, evidence: ClusterProblem.Evidence)], at now: Instant
+        with current: [Detection], at now: Instant
     ) -> (new: [Finding], resolved: [ClusterProblem]) {
         nextCheckAt = now.advanced(by: Self.checkInterval)
         let before = findings

@@ -33,21 +33,17 @@ extension Node {
     }
 
     /// All current problems except release mismatches, most harmful first.
-    private func detectProblems(at now: Instant) -> [(problem: ClusterProblem, evidence: ClusterProblem.Evidence)] {
-        var found: [(problem: ClusterProblem, evidence: ClusterProblem.Evidence)] = []
+    private func detectProblems(at now: Instant) -> [Diagnosis.Detection] {
+        var found: [Diagnosis.Detection] = []
         // With the link down no peer is reachable, and `Health` already reports why.
-        if health.reasons.contains(where: \.isLinkDown) {
-            if let duplicateIdentity {
-                found.append((.duplicateIdentity, .init(sources: duplicateIdentity.source.map { [$0] } ?? [])))
-            }
-            return found
-        }
-        if !membershipView.hasPresentPeers, membershipView.hasDeadPeers, diagnosis.isCutOff(at: now) {
+        let isLinkDown = health.reasons.contains(where: \.isLinkDown)
+        if !isLinkDown, !membershipView.hasPresentPeers, membershipView.hasDeadPeers, diagnosis.isCutOff(at: now) {
             found.append((.isolated, .init()))
         }
         if let duplicateIdentity {
             found.append((.duplicateIdentity, .init(sources: duplicateIdentity.source.map { [$0] } ?? [])))
         }
+        guard !isLinkDown else { return found }
         let pathFaults = membership.pathFaults(at: now)
         found += pathFaults.map { (.pathFault($0.node, $0.fault), .init()) }
         let sources = link.drops.sources(at: now)
@@ -79,9 +75,7 @@ extension Node {
     }
 
     /// A problem for each in-service node that serves a different release than the rest.
-    private mutating func detectReleaseMismatches(
-        at now: Instant
-    ) -> [(problem: ClusterProblem, evidence: ClusterProblem.Evidence)] {
+    private mutating func detectReleaseMismatches(at now: Instant) -> [Diagnosis.Detection] {
         let own = session.node
         var releases = [own: health.isServing && !isDraining ? servedReleasePrefix : 0]
         for member in membershipView.presentMembers
@@ -137,10 +131,8 @@ extension Node {
     }
 
     /// One problem per known node that a key change has separated from this node, merged over its source addresses.
-    private func keyMismatchProblems(
-        among sources: [DropCounts.Source]
-    ) -> [(problem: ClusterProblem, evidence: ClusterProblem.Evidence)] {
-        var found: [(problem: ClusterProblem, evidence: ClusterProblem.Evidence)] = []
+    private func keyMismatchProblems(among sources: [DropCounts.Source]) -> [Diagnosis.Detection] {
+        var found: [Diagnosis.Detection] = []
         for source in sources {
             guard let problem = keyMismatchProblem(from: source) else { continue }
             if let index = found.firstIndex(where: { $0.problem.node == problem.node }) {

@@ -16,9 +16,7 @@ extension Node {
         leaseManager?.linkProblem = problem
         // Reset the client: requests on the old link get no response, and a new link should be tried at once.
         leaseManager?.client = nil
-        var actions: [Action] = []
-        reconcile(at: now, into: &actions)
-        return actions
+        return reconcileActions(at: now)
     }
 
     /// Handles a DHCP message. `macAddress` is the source MAC address of its frame.
@@ -36,7 +34,7 @@ extension Node {
     public var isAwaitingDHCP: Bool { leaseManager?.client?.isAwaitingReply ?? false }
 
     /// The current floating addresses: the configured ones and the leased one.
-    public var floatingAddresses: [FloatingAddress] { addresses }
+    public var floatingAddresses: [FloatingAddress] { routers.flatMap(\.addresses) }
 
     /// Adopts a peer's lease record if it is newer, or replies with the local one if that is.
     mutating func receiveLease(
@@ -132,7 +130,7 @@ extension Node {
             _ = router.setFault(.starting, for: address.ip)
             routers.append(router)
         }
-        actions.append(.setFloatingAddresses(addresses))
+        actions.append(.setFloatingAddresses(floatingAddresses))
     }
 
     private mutating func removeLeasedRouter(_ address: FloatingAddress, at now: Instant, into actions: inout [Action])
@@ -143,7 +141,7 @@ extension Node {
         }
         conflicts.forget(address.ip)
         leaseManager?.installedAddress = nil
-        actions.append(.setFloatingAddresses(addresses))
+        actions.append(.setFloatingAddresses(floatingAddresses))
     }
 
     private func isActive(for ip: IPAddress) -> Bool {

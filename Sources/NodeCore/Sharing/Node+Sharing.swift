@@ -35,7 +35,7 @@ extension Node {
 
     /// The last known holder of a floating address.
     public func holder(of ip: IPAddress) -> NodeID? {
-        routers.first { $0.addresses.contains { $0.ip == ip } }?.holder
+        routers.first { $0.contains(ip) }?.holder
     }
 
     /// The load sharing status; nil if this node cannot share.
@@ -50,12 +50,6 @@ extension Node {
             },
             isDisabledByHolders: !holders.isEmpty && holders.allSatisfy { $0?.distributesConnections != true },
             busyNodes: Set(busy))
-    }
-
-    mutating func reconcileActions(at now: Instant) -> [Action] {
-        var actions: [Action] = []
-        reconcile(at: now, into: &actions)
-        return actions
     }
 
     // MARK: Reconciliation
@@ -248,7 +242,7 @@ extension Node {
 
     /// Records that the network lets this node send from a floating address.
     mutating func receiveShareProbeAck(at now: Instant, into actions: inout [Action]) {
-        if sharing.probe.isBlocked, let address = addresses.first?.ip {
+        if sharing.probe.isBlocked, let address = floatingAddresses.first?.ip {
             actions.append(.log(.sharingBlocked(address, isBlocked: false)))
         }
         sharing.probe = LoadSharingState.Probe(

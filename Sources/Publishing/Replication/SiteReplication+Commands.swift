@@ -7,9 +7,8 @@ extension SiteReplication {
     /// The highest known release number, including releases that are not served yet.
     var highestNumber: UInt64 {
         let peerNumbers = compatiblePeers.flatMap { [$0.status.served?.number, $0.status.target?.edition.number] }
-        return (peerNumbers + [served?.number, target?.edition.number, releaseList.current?.edition.number]).compactMap
-        { $0 }.max()
-            ?? 0
+        let localNumbers = [served?.number, target?.edition.number, releaseList.current?.edition.number]
+        return (peerNumbers + localNumbers).compactMap { $0 }.max() ?? 0
     }
 
     /// Publishes a release that is completely on this node's disk, for all nodes to serve.
