@@ -9,6 +9,9 @@ internal import Wire
 /// Coalesces requests to reload the configuration, and reads and validates the file.
 final class ConfigurationReloader: Sendable {
     private let file: ConfigurationFile
+    /// The configuration that the daemon started with.
+    private let initial: Configuration
+    /// The last accepted file, which the next one is compared with.
     private let current: Mutex<Configuration>
     private let files: NodeFiles
     private let threshold: LogThreshold
@@ -23,6 +26,7 @@ final class ConfigurationReloader: Sendable {
         self.files = files
         self.threshold = threshold
         self.logger = logger
+        initial = current
         self.current = Mutex(current)
         (requests, requestContinuation) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
     }
@@ -32,7 +36,8 @@ final class ConfigurationReloader: Sendable {
 
     /// The result of reading the file again.
     enum Outcome {
-        /// The file is valid: the new configuration, its changes and any warnings.
+        /// The file is valid: the configuration to apply, the file's changes and any warnings. Settings that need a
+        /// restart keep their running values in that configuration.
         case accepted(Configuration, [SettingChange], warnings: [ConfigurationProblem])
         /// The file is invalid, so the previous configuration still applies.
         case rejected([ConfigurationProblem])
@@ -47,10 +52,11 @@ final class ConfigurationReloader: Sendable {
         guard configuration.cluster.sealingKeys != nil || !needsKey else { return .rejected([keyRemovedProblem]) }
         threshold.set(configuration.log.level)
         saveLastGood(readResult.text)
+        let running = initial.withReloadableSettings(of: configuration)
         return current.withLock { current in
             let changes = current.changes(to: configuration)
             current = configuration
-            return .accepted(configuration, changes, warnings: readResult.problems)
+            return .accepted(running, changes, warnings: readResult.problems)
         }
     }
 
@@ -65,6 +71,21 @@ final class ConfigurationReloader: Sendable {
             message: "the cluster key is gone; this node keeps using the old one and stays in its cluster",
             advice: "Put the line that `sudo bramble key show` prints back into [cluster]."
         )
+    }
+}
+
+extension Configuration {
+    /// Returns a copy that has the values of `newer` for the settings that the settings table marks as reloadable.
+    fileprivate func withReloadableSettings(of newer: Configuration) -> Configuration {
+        var result = self
+        result.cluster.sealingKeys = newer.cluster.sealingKeys
+        result.floating.mdnsName = newer.floating.mdnsName
+        result.http.statusAudience = newer.http.statusAudience
+        result.http.statusNames = newer.http.statusNames
+        result.lights.quietHours = newer.lights.quietHours
+        (result.site, result.hosts, result.protect) = (newer.site, newer.hosts, newer.protect)
+        (result.apps, result.services, result.git, result.log) = (newer.apps, newer.services, newer.git, newer.log)
+        return result
     }
 }
 

@@ -9,7 +9,7 @@ protocol SettingsSubscriber: Sendable {
 /// A handler for a part of the configuration.
 ///
 /// It runs after every accepted reload, even if the value is the same: a reload also publishes the site directory
-/// again, for example.
+/// again, for example. Settings that need a restart always have the values that the daemon started with.
 struct SettingsSubscription: Sendable {
     /// Whether the handler runs before the changes are logged, and so before all other handlers.
     let isUrgent: Bool

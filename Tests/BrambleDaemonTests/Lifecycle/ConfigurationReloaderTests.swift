@@ -41,6 +41,32 @@ struct ConfigurationReloaderTests {
         #expect(changes() == [], "it is in force now")
     }
 
+    @Test("settings that need a restart keep their running values, and the others change")
+    func keepsRunningValues() throws {
+        try TestFiles.write(
+            "[http]\nport = 9090\n[https]\nredirect = true\n[floating]\naddresses = [\"192.0.2.250\"]\nmdns = \"kitchen\"\n",
+            to: path)
+        guard case .accepted(let configuration, _, _) = reloader.read() else {
+            Issue.record("it was rejected")
+            return
+        }
+        #expect(configuration.http.port == 8080)
+        #expect(!configuration.https.redirectsHTTP)
+        #expect(configuration.floating.addresses.isEmpty)
+        #expect(configuration.floating.mdnsName == "kitchen")
+    }
+
+    @Test("a reload knows every setting that the table marks as reloadable")
+    func knowsReloadableSettings() {
+        let known: Set<String> = [
+            "cluster.key", "floating.mdns", "http.show_status_to", "http.status_names", "lights.quiet",
+            "lights.quiet_shows_trouble", "site.directory", "site.fallback", "site.listings", "sites", "protect", "app",
+            "service", "git.branch", "git.folder", "git.build", "git.time_limit", "log.level",
+        ]
+        let reloadable = Set(SettingDefinition.all.filter { !$0.needsRestart }.map(\.path))
+        #expect(reloadable == known, "update withReloadableSettings(of:), then this list")
+    }
+
     @Test("a file that has gone is refused")
     func survivesRemoval() throws {
         unlink(path)
