@@ -57,6 +57,24 @@ def test_whoever_trusts_one_node_trusts_all_before_and_after_a_takeover(formed):
     assert curl(lab, "--cacert", trusted, *strange).returncode == 60
 
 
+def test_the_clusters_certificate_has_the_new_name_after_a_reload(single):
+    node = single.nodes[0]
+    node.start()
+    single.wait_formed()
+    trusted = authority(single, node)
+
+    def outcome(name: str) -> int:
+        return curl(single, "--cacert", trusted, "--resolve", f"{name}:443:{FLOATING}", f"https://{name}/").returncode
+
+    single.wait_until(lambda: outcome("bramble.local") == 0, "the first name is trusted")
+    assert outcome("kitchen.local") == 60
+    node.configuration["floating"]["mdns"] = "Kitchen"
+    node.write_configuration()
+    node.reload()
+    single.wait_until(lambda: outcome("kitchen.local") == 0, "the new name is trusted")
+    assert outcome("bramble.local") == 60
+
+
 def test_a_certificate_of_ones_own_is_used_and_renewed(single):
     node = single.nodes[0]
     files = {"certificate": f"{node.directory}/cert.pem", "key": f"{node.directory}/key.pem"}

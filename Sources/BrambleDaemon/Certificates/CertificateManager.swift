@@ -16,7 +16,9 @@ internal import Wire
 /// names, through ACME.
 final class CertificateManager: Service {
     private let https: Configuration.HTTPS
-    private let names: [String]
+    private let nodeName: String
+    /// The first label of the cluster's mDNS name; nil if it has none.
+    private let mdnsLabel: Mutex<String?>
     private let site: ServedSite
     private let daemonState: DaemonState
     private let mailbox: Mailbox
@@ -25,6 +27,9 @@ final class CertificateManager: Service {
     let certificates = ServerCertificateStore()
     /// The storage of `caCertificate`.
     private let activeCACertificate = Mutex<[UInt8]?>(nil)
+    /// Each element starts a round of `maintainClusterCA`.
+    private let checkRequests: AsyncStream<Void>
+    private let checkContinuation: AsyncStream<Void>.Continuation
 
     /// The polling interval: `usual`, or `first` while the cluster has no CA yet.
     private static let pollInterval = (usual: Duration.seconds(30), first: Duration.milliseconds(500))
@@ -35,7 +40,9 @@ final class CertificateManager: Service {
 
     init(_ configuration: Configuration, site: ServedSite, daemonState: DaemonState, mailbox: Mailbox, logger: Logger) {
         https = configuration.https
-        (names, self.site) = (Self.defaultNames(of: configuration), site)
+        (nodeName, self.site) = (configuration.node.name, site)
+        mdnsLabel = Mutex(configuration.floating.publishedName)
+        (checkRequests, checkContinuation) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         (self.daemonState, self.mailbox, self.logger) = (daemonState, mailbox, logger)
     }
 
@@ -69,8 +76,9 @@ final class CertificateManager: Service {
     }
 
     /// The `.local` names of the cluster and of this node, plus `localhost`.
-    private static func defaultNames(of configuration: Configuration) -> [String] {
-        let labels = [configuration.floating.publishedName, configuration.node.name].compactMap { $0?.lowercased() }
+    private var defaultNames: [String] {
+        let clusterLabel: String? = mdnsLabel.withLock { $0 }
+        let labels = [clusterLabel, nodeName].compactMap { $0?.lowercased() }
         let valid = labels.filter { $0.utf8.allSatisfy { $0 < 0x80 && $0 > 0x20 } && !$0.contains(".") }
         return valid.map { $0 + ".local" } + ["localhost"]
     }
@@ -159,15 +167,16 @@ final class CertificateManager: Service {
         var (usedSecret, issuedAt, clockWasSet): ([UInt8]?, Instant?, Bool) = (nil, nil, false)
         var usedNames: [String] = []
         var schedule = ClusterCASchedule()
-        var secret: [UInt8]?
         // Until the cluster has a CA, HTTPS uses this one, which no browser trusts yet.
         let candidateCA = try? CertificateAuthority(from: WallClock.buildDate)
-        repeat {
+        var timer: Task<Void, Never>?
+        checkContinuation.yield()
+        for await _ in checkRequests {
             let (node, now, clockIsSet) = (daemonState.snapshot.node, MonotonicClock.now(), WallClock.isSynchronized)
-            secret = node?.records.authority
+            let secret = node?.records.authority
             let authority = secret.flatMap { CertificateAuthority(secret: $0) }
             let names =
-                names
+                defaultNames
                 + localNames(
                     of: node?.site.hosts.compactMap(\.site).filter { AppSite.app(of: $0) == nil } ?? [])
             let isDue = issuedAt.map { $0.advanced(by: Self.reissueInterval) <= now } ?? true
@@ -183,7 +192,14 @@ final class CertificateManager: Service {
             case .recordAge(let age): mailbox.post(.updateRecords { $0.advanceAuthorityAge(limit: age) })
             case nil: break
             }
-        } while await sleepUnlessCancelled(secret == nil ? Self.pollInterval.first : Self.pollInterval.usual)
+            let delay = secret == nil ? Self.pollInterval.first : Self.pollInterval.usual
+            timer?.cancel()
+            timer = Task {
+                guard await self.sleepUnlessCancelled(delay) else { return }
+                self.checkContinuation.yield()
+            }
+        }
+        timer?.cancel()
     }
 
     /// The `.local` names and aliases of these sites. The cluster's CA cannot sign other domains.
@@ -209,5 +225,17 @@ final class CertificateManager: Service {
                 return nil
             }
         }
+    }
+}
+
+extension CertificateManager: SettingsSubscriber {
+    var subscriptions: [SettingsSubscription] {
+        [SettingsSubscription(to: \.floating.publishedName) { self.setMDNSLabel($0) }]
+    }
+
+    /// Changes the cluster's `.local` name, and has the certificates reissued if their names differ.
+    private func setMDNSLabel(_ label: String?) {
+        mdnsLabel.withLock { $0 = label }
+        checkContinuation.yield()
     }
 }

@@ -159,7 +159,9 @@ struct Bootstrap {
             drain: drain, privatePages: privatePages, apps: apps.apps, logger: logger)
         let reload = ReloadService(
             reloader: reloader,
-            subscribers: [privatePages, daemonState, mailbox, names, site, apps, programs, services, publisher],
+            subscribers: [
+                privatePages, daemonState, mailbox, certificates, names, site, apps, programs, services, publisher,
+            ],
             daemonState: daemonState, logger: logger)
         let fetcher = ReleaseFetcher(
             port: configuration.cluster.port, keys: keys.ring?.sealingKeys() ?? keys.sealingKeys, activator: activator,
