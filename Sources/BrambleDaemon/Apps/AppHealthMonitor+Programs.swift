@@ -13,12 +13,12 @@ extension AppHealthMonitor {
     }
 
     /// The current inputs for the rolling update of `app` to the `desired` release.
-    func updateInputs(of app: String, desired: ReleaseID?) -> RollingUpdate.Inputs {
+    func rollingUpdateInputs(of app: String, desired: ReleaseID?) -> RollingUpdate.Inputs {
         let hasQueuedRequests =
-            apps.statuses.contains { $0.route.name == app && $0.queueLength > 0 }
+            registry.statuses.contains { $0.route.name == app && $0.queueLength > 0 }
             && !remoteUpstreams(of: app).contains { $0.problem == nil }
         return state.withLock { state in
-            let others = state.programs.filter { $0.key != node }.values.joined().filter { $0.app == app }
+            let remotePrograms = state.programs.filter { $0.key != node }.values.joined().filter { $0.app == app }
             let nodesAhead = state.programs.count { node, programs in
                 guard node < self.node, let program = programs.first(where: { $0.app == app }) else { return false }
                 let isDone = [program.release, program.failedRelease].contains(desired?.prefix)
@@ -26,16 +26,16 @@ extension AppHealthMonitor {
             }
             return RollingUpdate.Inputs(
                 desired: desired, nodesAhead: nodesAhead,
-                isRejectedElsewhere: others.contains { $0.failedRelease == desired?.prefix },
-                requestsInFlight: apps.inFlightCount(of: app) + apps.inboundTunnelCount(of: app),
+                isRejectedElsewhere: remotePrograms.contains { $0.failedRelease == desired?.prefix },
+                requestsInFlight: registry.inFlightCount(of: app) + registry.inboundTunnelCount(of: app),
                 hasQueuedRequests: hasQueuedRequests, healthySince: state.healthySince[app])
         }
     }
 
     /// The app's upstreams on the other reachable nodes.
     func remoteUpstreams(of app: String) -> [LoadBalancer.UpstreamState] {
-        let all = apps.statuses.first { $0.route.name == app }?.upstreams.map(\.state) ?? []
-        return all.filter { $0.node != node && $0.problem != .nodeUnreachable }
+        let upstreams = registry.statuses.first { $0.route.name == app }?.upstreams.map(\.state) ?? []
+        return upstreams.filter { $0.node != node && $0.problem != .nodeUnreachable }
     }
 
     /// Whether another node runs this release.
@@ -54,11 +54,11 @@ extension AppHealthMonitor {
     /// without any, requests are queued.
     func setUpdating(_ app: String, _ isUpdating: Bool) {
         state.withLock { state in
-            if isUpdating { state.updating.insert(app) } else { state.updating.remove(app) }
+            if isUpdating { state.updatingApps.insert(app) } else { state.updatingApps.remove(app) }
             // Report the drain now, so that the other nodes need not wait for the next health check.
             if isUpdating { state.reports[app]?.isDraining = true }
         }
-        apps.setUpdating(app, isUpdating)
+        registry.setUpdating(app, isUpdating)
         reportStatus()
         recheckContinuation.yield(app)
     }

@@ -21,12 +21,12 @@ final class AppHealthMonitor: Service {
         /// The apps that have passed a health check at least once since the daemon started.
         var everHealthy: Set<String> = []
         /// The apps that an operator has drained on this node.
-        var drained: Set<String> = []
+        var drainedApps: Set<String> = []
         var traffic = AppStatistics()
         /// For each app, the start of its current run of successful health checks.
         var healthySince: [String: Instant] = [:]
         /// The apps whose program is being replaced on this node.
-        var updating: Set<String> = []
+        var updatingApps: Set<String> = []
         /// The programs that each node runs.
         var programs: [NodeID: [ProgramReport]] = [:]
 
@@ -54,7 +54,7 @@ final class AppHealthMonitor: Service {
     }
 
     /// The proxy's routing table.
-    let apps: AppRegistry
+    let registry: AppRegistry
     let node: NodeID
     private let daemonState: DaemonState
     private let fileWriter: NodeFileWriter
@@ -69,9 +69,8 @@ final class AppHealthMonitor: Service {
     private let configurationChanges: AsyncStream<Void>
     private let changeContinuation: AsyncStream<Void>.Continuation
 
-    /// The health check interval: `usual` for a healthy app, `impatient` for an unhealthy one, whose clients are
-    /// waiting.
-    private static let checkInterval = (usual: Duration.seconds(1), impatient: Duration.milliseconds(250))
+    /// The health check interval. It is shorter for an unhealthy app, whose clients are waiting.
+    private static let checkInterval = (healthy: Duration.seconds(1), unhealthy: Duration.milliseconds(250))
 
     /// - Parameter drained: The apps that were drained on this node when the daemon last ran.
     init(
@@ -85,7 +84,7 @@ final class AppHealthMonitor: Service {
         (configurationChanges, changeContinuation) = AsyncStream.makeStream(
             of: Void.self, bufferingPolicy: .bufferingNewest(1))
         let failureLogger = AppFailureLogger(logger)
-        apps = AppRegistry(localNode: node) {
+        registry = AppRegistry(localNode: node) {
             recheckContinuation.yield($0)
         } onRequestFailure: {
             failureLogger.log($1, of: $0)
@@ -94,18 +93,18 @@ final class AppHealthMonitor: Service {
             recheckRequests, daemonState, mailbox, logger
         )
         (self.fileWriter, self.recheckContinuation, self.node) = (fileWriter, recheckContinuation, node)
-        state.withLock { $0.drained = drained }
+        state.withLock { $0.drainedApps = drained }
         apply(configuration)
     }
 
     /// Replaces the monitored apps with those of `configuration`.
     func apply(_ configuration: Configuration) {
-        let desired = configuration.apps
-        apps.setRoutes(desired.map { AppRoute($0) })
+        let configuredApps = configuration.apps
+        registry.setRoutes(configuredApps.map { AppRoute($0) })
         state.withLock { state in
             state.configuration = configuration
             state.rebuildChecks()
-            state.reports = state.reports.filter { name, _ in desired.contains { $0.name == name } }
+            state.reports = state.reports.filter { name, _ in configuredApps.contains { $0.name == name } }
         }
         changeContinuation.yield()
     }
@@ -132,9 +131,9 @@ final class AppHealthMonitor: Service {
     private func handle(_ event: Event) {
         switch event {
         case .healthReports(let reports, let node, let address):
-            apps.recordReports(reports, of: node, at: address, MonotonicClock.now())
+            registry.recordReports(reports, of: node, at: address, MonotonicClock.now())
         case .nodeRemoved(let node):
-            apps.markUnreachable(node)
+            registry.markUnreachable(node)
             state.withLock { $0.programs[node] = nil }
         case .programs(let programs, let node):
             state.withLock { $0.programs[node] = programs }
@@ -148,8 +147,8 @@ final class AppHealthMonitor: Service {
         // The node's ID changes while the daemon runs if another node turns out to have the same one.
         guard let app = key.app(on: daemonState.snapshot.node?.session.node ?? node), let drain else { return }
         let drained = state.withLock { state in
-            if drain.isDrained { state.drained.insert(app) } else { state.drained.remove(app) }
-            return state.drained
+            if drain.isDrained { state.drainedApps.insert(app) } else { state.drainedApps.remove(app) }
+            return state.drainedApps
         }
         fileWriter.save(drainedApps: drained)
         recheckContinuation.yield(app)
@@ -183,7 +182,8 @@ final class AppHealthMonitor: Service {
                 group.addTask {
                     while !Task.isCancelled {
                         let isHealthy = await self.checkHealth(of: name)
-                        try? await Task.sleep(for: isHealthy ? Self.checkInterval.usual : Self.checkInterval.impatient)
+                        try? await Task.sleep(
+                            for: isHealthy ? Self.checkInterval.healthy : Self.checkInterval.unhealthy)
                     }
                 }
             }
@@ -192,7 +192,7 @@ final class AppHealthMonitor: Service {
 
     private func collectStatistics() async {
         while !Task.isCancelled {
-            let readings = apps.takeReadings()
+            let readings = registry.takeReadings()
             let (updates, totals) = state.withLock {
                 ($0.traffic.update(with: readings, MonotonicClock.now()), $0.traffic.totals)
             }
@@ -223,23 +223,23 @@ final class AppHealthMonitor: Service {
             } else if state.healthySince[name] == nil {
                 state.healthySince[name] = startedAt
             }
-            return state.drained.contains(name) || state.updating.contains(name)
+            return state.drainedApps.contains(name) || state.updatingApps.contains(name)
         }
         let report = UpstreamReport(
             app: name, problem: problem, isDraining: isDrained || daemonState.snapshot.node?.isDraining ?? false,
-            load: UInt16(clamping: apps.inFlightCount(of: name)))
+            load: UInt16(clamping: registry.inFlightCount(of: name)))
         let previous = state.withLock { state in
             defer { state.reports[name] = report }
             if problem == nil { state.everHealthy.insert(name) }
             return state.reports[name]
         }
-        apps.recordHealthCheck(report, since: startedAt, at: MonotonicClock.now())
-        if previous?.problem != problem { log(report, app) }
+        registry.recordHealthCheck(report, since: startedAt, at: MonotonicClock.now())
+        if previous?.problem != problem { logHealthChange(report, of: app) }
         reportStatus()
         return problem == nil
     }
 
-    private func log(_ report: UpstreamReport, _ app: Configuration.App) {
+    private func logHealthChange(_ report: UpstreamReport, of app: Configuration.App) {
         guard let problem = report.problem else {
             return logger.notice("the app \(app.name) answers on this node")
         }
@@ -252,7 +252,7 @@ final class AppHealthMonitor: Service {
             (state.reports.values.sorted { $0.app < $1.app }, state.everHealthy)
         }
         mailbox.post(.appReports(reports))
-        let statuses = apps.statuses
+        let statuses = registry.statuses
         let programs = state.withLock(\.programs)
         let hasFailedLocally = reports.contains { $0.problem != nil && everHealthy.contains($0.app) }
         let isDownEverywhere = statuses.contains { status in

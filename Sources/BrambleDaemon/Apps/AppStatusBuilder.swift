@@ -20,22 +20,23 @@ struct AppsSnapshot: Sendable {
 enum AppStatusBuilder {
     /// The status of each app; nil if there are no apps.
     static func status(_ apps: AppsSnapshot, of node: NodeSnapshot, at now: Instant) -> [AppStatus]? {
-        let names = node.names
+        let names = node.memberNames
         guard !apps.statuses.isEmpty else { return nil }
         return apps.statuses.map { app in
             let route = app.route
             let upstreams = app.visibleUpstreams(in: node).map { upstream in
-                let copy = upstream.state
+                let upstreamState = upstream.state
                 var status = AppStatus.Instance(
-                    node: "\(copy.node)", name: names[copy.node] ?? copy.node.short,
-                    state: copy.problem != nil ? .down : copy.isDraining ? .draining : .up,
-                    sinceSeconds: copy.since.elapsedSeconds(to: now), problem: copy.problem?.appText(at: route.port))
+                    node: "\(upstreamState.node)", name: names[upstreamState.node] ?? upstreamState.node.short,
+                    state: upstreamState.problem != nil ? .down : upstreamState.isDraining ? .draining : .up,
+                    sinceSeconds: upstreamState.since.elapsedSeconds(to: now),
+                    problem: upstreamState.problem?.appText(at: route.port))
                 (status.requests, status.failures) = (upstream.metrics[.requests], upstream.metrics[.failures])
-                if copy.problem == .nodeUnreachable { status.absent = true }
-                let program = apps.programs[copy.node]?.first { $0.app == route.name }
+                if upstreamState.problem == .nodeUnreachable { status.absent = true }
+                let program = apps.programs[upstreamState.node]?.first { $0.app == route.name }
                 status.release = shortID(program?.release)
                 status.refusedRelease = shortID(program?.failedRelease)
-                status.add(apps.totals[UpstreamKey(app: route.name, node: copy.node)])
+                status.setTraffic(apps.totals[UpstreamKey(app: route.name, node: upstreamState.node)])
                 return status
             }
             let backups = app.backups.enumerated().map { index, backup in
@@ -43,7 +44,7 @@ enum AppStatusBuilder {
                     node: "", name: "\(backup.origin)", state: backup.problem == nil ? .backup : .down, sinceSeconds: 0,
                     problem: backup.problem?.text(at: backup.origin.port))
                 (status.requests, status.failures) = (backup.metrics[.requests], backup.metrics[.failures])
-                status.add(apps.totals[.backup(index, of: route.name)])
+                status.setTraffic(apps.totals[.backup(index, of: route.name)])
                 return status
             }
             let queue = apps.totals[.queue(of: route.name)]
@@ -109,7 +110,7 @@ enum AppStatusBuilder {
 }
 
 extension AppStatus.Instance {
-    fileprivate mutating func add(_ total: AppStatistics.Total?) {
+    fileprivate mutating func setTraffic(_ total: AppStatistics.Total?) {
         underWay = total?.inFlight ?? 0
         (now, hour) = AppTrafficStats.periods(of: total)
     }
@@ -123,34 +124,34 @@ extension AppTrafficStats {
         return (now, hour)
     }
 
-    private init(_ numbers: UpstreamMetrics) {
+    private init(_ metrics: UpstreamMetrics) {
         func average(_ time: UpstreamMetrics.Counter, _ count: UpstreamMetrics.Counter) -> Double? {
-            numbers[count] > 0 ? Double(numbers[time] / numbers[count]) / 1000 : nil
+            metrics[count] > 0 ? Double(metrics[time] / metrics[count]) / 1000 : nil
         }
         func percentile(_ fraction: Double) -> Double? {
-            numbers.latencies.microseconds(atQuantile: fraction).map { Double($0) / 1000 }
+            metrics.latencies.microseconds(atQuantile: fraction).map { Double($0) / 1000 }
         }
         self.init()
-        requests = numbers[.requests]
-        failures = numbers[.failures]
-        repeated = numbers[.retries]
-        abandoned = numbers[.abandoned]
-        upgrades = numbers[.upgrades]
-        successes = numbers[.successes]
-        redirects = numbers[.redirects]
-        clientErrors = numbers[.clientErrors]
-        errors = numbers[.serverErrors]
-        receivedBytes = numbers[.bytesReceived]
-        sentBytes = numbers[.bytesSent]
-        connections = numbers[.connections]
-        failedConnections = numbers[.failedConnections]
-        queued = numbers[.queued]
-        turnedAway = numbers[.rejected]
-        denied = numbers[.unauthorized]
-        checks = numbers[.checks]
-        failedChecks = numbers[.failedChecks]
-        outages = numbers[.outages]
-        downSeconds = numbers[.downTime] / 1_000_000
+        requests = metrics[.requests]
+        failures = metrics[.failures]
+        repeated = metrics[.retries]
+        abandoned = metrics[.abandoned]
+        upgrades = metrics[.upgrades]
+        successes = metrics[.successes]
+        redirects = metrics[.redirects]
+        clientErrors = metrics[.clientErrors]
+        errors = metrics[.serverErrors]
+        receivedBytes = metrics[.bytesReceived]
+        sentBytes = metrics[.bytesSent]
+        connections = metrics[.connections]
+        failedConnections = metrics[.failedConnections]
+        queued = metrics[.queued]
+        turnedAway = metrics[.rejected]
+        denied = metrics[.unauthorized]
+        checks = metrics[.checks]
+        failedChecks = metrics[.failedChecks]
+        outages = metrics[.outages]
+        downSeconds = metrics[.downTime] / 1_000_000
         (medianMilliseconds, p95Milliseconds, p99Milliseconds) = (percentile(0.5), percentile(0.95), percentile(0.99))
         (queueMilliseconds, connectMilliseconds) = (average(.queueTime, .queued), average(.connectTime, .connections))
         (totalMilliseconds, checkMilliseconds) = (average(.totalTime, .completed), average(.checkTime, .checks))

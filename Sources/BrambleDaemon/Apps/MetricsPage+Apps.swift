@@ -15,9 +15,9 @@ extension MetricsPage {
         let total: AppStatistics.Total?
     }
 
-    private typealias Counter = (count: UpstreamMetrics.Counter, name: String, help: String)
+    private typealias CounterMetric = (counter: UpstreamMetrics.Counter, name: String, help: String)
 
-    private static let upstreamCounters: [Counter] = [
+    private static let upstreamCounters: [CounterMetric] = [
         (.requests, "requests", "Requests that were given to a copy"),
         (.failures, "failures", "Requests that a copy hasn't answered"),
         (.retries, "repeats", "Failed requests that were sent again to another copy"),
@@ -29,7 +29,7 @@ extension MetricsPage {
         (.failedConnections, "failed_connections", "Attempts to connect to a copy that failed"),
         (.failedChecks, "failed_checks", "Health checks that failed"),
     ]
-    private static let queueCounters: [Counter] = [
+    private static let queueCounters: [CounterMetric] = [
         (.queued, "queued", "Requests that had to wait in line"),
         (.rejected, "turned_away", "Requests that no copy could take"),
         (.unauthorized, "denied", "Requests that lacked a password"),
@@ -54,10 +54,12 @@ extension MetricsPage {
         write("app_waiting", "Requests that wait in line on this node.", queues) { $0.inFlight }
         write("cluster_app_waiting", "Requests that wait in line on all nodes.", queues) { $0.total?.inFlight ?? 0 }
         for (counters, rows) in [(Self.upstreamCounters, upstreams), (Self.queueCounters, queues)] {
-            for (count, name, help) in counters {
-                write("app_\(name)_total", "\(help), counted by this node.", rows, as: "counter") { $0.counters[count] }
+            for (counter, name, help) in counters {
+                write("app_\(name)_total", "\(help), counted by this node.", rows, as: "counter") {
+                    $0.counters[counter]
+                }
                 write("cluster_app_\(name)_last_hour", "\(help), counted by all nodes in the last hour.", rows) {
-                    $0.total?.lastHour[count] ?? 0
+                    $0.total?.lastHour[counter] ?? 0
                 }
             }
         }
@@ -75,16 +77,16 @@ extension MetricsPage {
         let (responses, latency) = ("bramble_app_responses_total", "bramble_app_latency_seconds")
         addFamily(responses, "counter", "Answers of a copy to this node, by their status.")
         for upstream in upstreams {
-            for digit: UInt16 in 1...5 {
-                let count = upstream.counters[UpstreamMetrics.Counter(status: digit * 100)]
-                addSample(responses, upstream.labels + [("code", "\(digit)xx")], Double(count))
+            for statusClass: UInt16 in 1...5 {
+                let count = upstream.counters[UpstreamMetrics.Counter(status: statusClass * 100)]
+                addSample(responses, upstream.labels + [("code", "\(statusClass)xx")], Double(count))
             }
         }
         addFamily(latency, "histogram", "Time from a request to the beginning of a copy's answer.")
         for upstream in upstreams {
             var count: UInt64 = 0
-            for (index, number) in upstream.counters.latencies.counts.enumerated() {
-                count += number
+            for (index, bucketCount) in upstream.counters.latencies.counts.enumerated() {
+                count += bucketCount
                 let bound =
                     index < UpstreamLatencyHistogram.upperBounds.count
                     ? "\(Double(UpstreamLatencyHistogram.upperBounds[index]) / 1e6)" : "+Inf"
@@ -100,7 +102,7 @@ extension MetricsPage {
     )
         -> [Row]
     {
-        let (app, names) = (status.route.name, node.names)
+        let (app, names) = (status.route.name, node.memberNames)
         let upstreams = status.visibleUpstreams(in: node).map { upstream in
             Row(
                 labels: [("app", app), ("node", names[upstream.state.node] ?? upstream.state.node.short)],

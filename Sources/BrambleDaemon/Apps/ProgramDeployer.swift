@@ -31,9 +31,10 @@ final class ProgramDeployer: ThreadService {
     private let state = Mutex(State())
     private let wakeUp: EventFD
 
-    /// `look` is the polling interval during an update; `reminder` is the interval at which the system is triggered
-    /// again.
-    private static let intervals = (look: Duration.milliseconds(250), reminder: Duration.seconds(1))
+    /// The polling interval during an update.
+    private static let pollInterval = Duration.milliseconds(250)
+    /// How often systemd is triggered again while it has not applied a request.
+    private static let retriggerInterval = Duration.seconds(1)
 
     init(
         _ configuration: Configuration, healthMonitor: AppHealthMonitor, dataDirectory: String, store: ObjectStore,
@@ -47,7 +48,7 @@ final class ProgramDeployer: ThreadService {
     }
 
     /// Replaces the list of the cluster's published programs.
-    func apply(_ programs: [HostedSite]) {
+    func setPrograms(_ programs: [HostedSite]) {
         updateState { state in
             (state.hasReleaseList, state.releases, state.awaitingRelease) = (true, [:], [])
             for program in programs {
@@ -59,7 +60,7 @@ final class ProgramDeployer: ThreadService {
     }
 
     /// Replaces the list of configured apps.
-    func apply(_ apps: [Configuration.App]) { updateState { $0.apps = apps } }
+    func setApps(_ apps: [Configuration.App]) { updateState { $0.apps = apps } }
 
     /// Shutdown waits only briefly for the thread, which may be blocked on a failing disk.
     func run() async throws { try await runThread(stopTimeout: .seconds(3)) }
@@ -96,13 +97,13 @@ final class ProgramDeployer: ThreadService {
                 if let release = reconcile(app, &update, state) { rolledBack[app] = release }
                 updates[app] = update
                 if let release = rolledBack[app], state.releases[app] != release {
-                    remove(release, of: app)
+                    removeFromReleaseList(release, of: app)
                     rolledBack[app] = nil
                 }
             }
             reportPrograms(updates)
             let outOfSync = updates.keys.filter { !programDirectory($0).isInSync }
-            if !outOfSync.isEmpty, MonotonicClock.now() >= retriggeredAt.advanced(by: Self.intervals.reminder) {
+            if !outOfSync.isEmpty, MonotonicClock.now() >= retriggeredAt.advanced(by: Self.retriggerInterval) {
                 retriggeredAt = MonotonicClock.now()
                 for app in outOfSync { programDirectory(app).retrigger() }
             }
@@ -110,7 +111,7 @@ final class ProgramDeployer: ThreadService {
                 if let update = updates[app], update.current == nil, !update.isBusy { updates[app] = nil }
             }
             let isBusy = !outOfSync.isEmpty || updates.values.contains(where: \.isBusy)
-            let deadline = isBusy ? MonotonicClock.now().advanced(by: Self.intervals.look) : Instant(nanoseconds: .max)
+            let deadline = isBusy ? MonotonicClock.now().advanced(by: Self.pollInterval) : Instant(nanoseconds: .max)
             _ = wakeUp.wait(until: deadline)
         }
     }
@@ -132,7 +133,7 @@ final class ProgramDeployer: ThreadService {
         let settings = state.apps.first { $0.name == app }
         let desired = settings == nil ? nil : state.releases[app]
         while true {
-            var inputs = healthMonitor.updateInputs(of: app, desired: desired)
+            var inputs = healthMonitor.rollingUpdateInputs(of: app, desired: desired)
             inputs.isStarted = directory.isStarted
             if let settings {
                 inputs.startTimeout = settings.startTimeout
@@ -220,7 +221,7 @@ final class ProgramDeployer: ThreadService {
         return previous == nil ? nil : release
     }
 
-    private func remove(_ release: ReleaseID, of app: String) {
+    private func removeFromReleaseList(_ release: ReleaseID, of app: String) {
         guard let host = AppSite.host(of: app) else { return }
         mailbox.post(.updateSite { $0.remove(release, of: host, at: $1) ?? [] })
     }
@@ -228,6 +229,6 @@ final class ProgramDeployer: ThreadService {
 
 extension ProgramDeployer: SettingsSubscriber {
     var subscriptions: [SettingsSubscription] {
-        [SettingsSubscription(to: \.apps) { self.apply($0) }]
+        [SettingsSubscription(to: \.apps) { self.setApps($0) }]
     }
 }

@@ -113,8 +113,8 @@ struct ProgramDirectory: Sendable {
 
     /// Triggers the system again, because it misses changes that are made while it is starting a program.
     func retrigger() {
-        if let lines = Self.readFile(environmentFile) {
-            try? writeEnvironmentFile(lines)
+        if let text = Self.readFile(environmentFile) {
+            try? writeEnvironmentFile(text)
             return
         }
         mkdir("\(root)/.changed", 0o700)
@@ -133,23 +133,25 @@ struct ProgramDirectory: Sendable {
         (variables + [("RELEASE", "\(release)")]).map { "\($0)=\($1)\n" }.joined()
     }
 
-    private func writeEnvironmentFile(_ lines: String) throws(Failure) {
-        let new = "\(appDirectory)/env.new"
-        let file = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
-        guard file >= 0 else { throw Self.errnoFailure("write \(new)") }
+    private func writeEnvironmentFile(_ text: String) throws(Failure) {
+        let temporaryPath = "\(appDirectory)/env.new"
+        let file = open(temporaryPath, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+        guard file >= 0 else { throw Self.errnoFailure("write \(temporaryPath)") }
         fchmod(file, 0o644)
-        let count = write(file, lines, lines.utf8.count)
+        let count = write(file, text, text.utf8.count)
         let isSynced = fsync(file) == 0
         close(file)
-        guard count == lines.utf8.count, isSynced, rename(new, environmentFile) == 0 else {
+        guard count == text.utf8.count, isSynced, rename(temporaryPath, environmentFile) == 0 else {
             throw Self.errnoFailure("write \(environmentFile)")
         }
     }
 
     private func updateSymlink(_ name: String, to release: ReleaseID) throws(Failure) {
-        let (link, new) = ("\(appDirectory)/\(name)", "\(appDirectory)/\(name).new")
-        unlink(new)
-        guard symlink("\(release)", new) == 0, rename(new, link) == 0 else { throw Self.errnoFailure("make \(link)") }
+        let (link, temporaryPath) = ("\(appDirectory)/\(name)", "\(appDirectory)/\(name).new")
+        unlink(temporaryPath)
+        guard symlink("\(release)", temporaryPath) == 0, rename(temporaryPath, link) == 0 else {
+            throw Self.errnoFailure("make \(link)")
+        }
     }
 
     private func makeDirectory(_ path: String, mode: mode_t = 0o755) throws(Failure) {

@@ -43,7 +43,7 @@ struct RollingUpdate {
 
     private enum Phase {
         case idle
-        case awaitingTurn(ReleaseID, since: Instant, nodesAhead: Int)
+        case awaitingNodesAhead(ReleaseID, since: Instant, nodesAhead: Int)
         case draining(ReleaseID, since: Instant)
         case starting(ReleaseID, since: Instant)
         /// The previous release is starting again.
@@ -58,11 +58,12 @@ struct RollingUpdate {
     /// The last release that failed, kept for the status report until another new release is unpacked.
     private(set) var lastRejected: ReleaseID?
 
-    /// `turn` is how long the next node in line may take, on top of the start timeout. `load` is how long in-flight
-    /// requests may take to drain, or `awaited` if requests are queued meanwhile: a WebSocket never finishes.
-    private static let timeouts = (turn: Duration.seconds(60), load: Duration.seconds(10), awaited: Duration.seconds(2))
-    /// How long the other nodes need to learn of a drain (`rest`) and of a rollback (`refusal`).
-    private static let gossipDelay = (rest: Duration.milliseconds(500), refusal: Duration.seconds(5))
+    /// How long to wait for each node that updates before this one, on top of the start timeout.
+    private static let nodeAheadTimeout = Duration.seconds(60)
+    /// How long in-flight requests may take to finish; a WebSocket never does. Shorter if new requests are queued.
+    private static let drainTimeout = (normal: Duration.seconds(10), withQueue: Duration.seconds(2))
+    /// How long the other nodes need to learn of a drain and of a rollback.
+    private static let gossipDelay = (drain: Duration.milliseconds(500), rollback: Duration.seconds(5))
     /// How long a new program must pass every health check before it counts as good.
     private static let minHealthyTime = Duration.seconds(3)
 
@@ -81,19 +82,19 @@ struct RollingUpdate {
                 return current == nil ? nil : .uninstall
             }
             return desired == rejected || desired == current && !inputs.hasStaleEnvironment ? nil : .unpack(desired)
-        case .awaitingTurn(let release, let since, let nodesAhead):
+        case .awaitingNodesAhead(let release, let since, let nodesAhead):
             guard inputs.desired == release else {
                 phase = .idle
                 return nextStep(inputs, at: now)
             }
             guard inputs.nodesAhead == nodesAhead else {
                 // The nodes ahead are making progress, so the timeout restarts.
-                phase = .awaitingTurn(release, since: now, nodesAhead: inputs.nodesAhead)
+                phase = .awaitingNodesAhead(release, since: now, nodesAhead: inputs.nodesAhead)
                 return nextStep(inputs, at: now)
             }
-            if inputs.isRejectedElsewhere, now < since.advanced(by: Self.gossipDelay.refusal) { return nil }
-            let limit = Self.timeouts.turn + inputs.startTimeout
-            guard inputs.nodesAhead == 0 || now >= since.advanced(by: limit) else { return nil }
+            if inputs.isRejectedElsewhere, now < since.advanced(by: Self.gossipDelay.rollback) { return nil }
+            let timeout = Self.nodeAheadTimeout + inputs.startTimeout
+            guard inputs.nodesAhead == 0 || now >= since.advanced(by: timeout) else { return nil }
             phase = .draining(release, since: now)
             return current == nil ? nextStep(inputs, at: now) : .drain
         case .draining(let release, let since):
@@ -101,18 +102,19 @@ struct RollingUpdate {
                 phase = .idle
                 return .commit(current)
             }
-            let limit =
+            let timeout =
                 inputs.requestsInFlight == 0
-                ? Self.gossipDelay.rest : inputs.hasQueuedRequests ? Self.timeouts.awaited : Self.timeouts.load
-            guard current == nil || now >= since.advanced(by: limit) else { return nil }
+                ? Self.gossipDelay.drain
+                : inputs.hasQueuedRequests ? Self.drainTimeout.withQueue : Self.drainTimeout.normal
+            guard current == nil || now >= since.advanced(by: timeout) else { return nil }
             phase = .starting(release, since: now)
             return .start(release)
         case .starting(let release, let since):
             // A program that became healthy in time may complete `minHealthyTime`. An unhealthy one that is no longer
             // desired is abandoned at once.
             let isUnhealthy = inputs.healthySince == nil
-            let limit = inputs.startTimeout + (isUnhealthy ? .zero : Self.minHealthyTime)
-            let shouldStopWaiting = now >= since.advanced(by: limit) || isUnhealthy && inputs.desired != release
+            let timeout = inputs.startTimeout + (isUnhealthy ? .zero : Self.minHealthyTime)
+            let shouldStopWaiting = now >= since.advanced(by: timeout) || isUnhealthy && inputs.desired != release
             if isStable(inputs, since, now) || shouldStopWaiting && release == current {
                 (phase, current) = (.idle, release)
                 return .commit(release)
@@ -136,7 +138,7 @@ struct RollingUpdate {
     /// Records that the release has been unpacked.
     mutating func didUnpack(_ release: ReleaseID, at now: Instant) {
         if release != current { lastRejected = nil }
-        phase = .awaitingTurn(release, since: now, nodesAhead: 0)
+        phase = .awaitingNodesAhead(release, since: now, nodesAhead: 0)
     }
 
     /// Records that the release could not be unpacked or started.

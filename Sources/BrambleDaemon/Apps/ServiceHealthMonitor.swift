@@ -97,7 +97,7 @@ final class ServiceHealthMonitor: Service {
             return wasAvailable
         }
         guard wasAvailable != isAvailable else { return }
-        log(service.port, isAvailable, after: wasAvailable)
+        logAvailability(of: service.port, isAvailable, after: wasAvailable)
         reportStatus()
     }
 
@@ -124,7 +124,7 @@ final class ServiceHealthMonitor: Service {
     }
 
     /// Logs a change of availability, at most once a minute for a flapping service.
-    private func log(_ port: UInt16, _ isAvailable: Bool, after wasAvailable: Bool?) {
+    private func logAvailability(of port: UInt16, _ isAvailable: Bool, after wasAvailable: Bool?) {
         guard isAvailable || wasAvailable == true else { return }
         let now = MonotonicClock.now()
         let shouldLog = state.withLock { state in

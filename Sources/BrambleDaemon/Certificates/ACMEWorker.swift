@@ -19,9 +19,12 @@ struct ACMEWorker: Sendable {
     private let mailbox: Mailbox
     private let logger: Logger
 
-    /// The polling interval: `idle` (in seconds) while nothing is due, otherwise `busy`. `stuck` applies when the
-    /// result of a step could not be replicated, so that the ACME server is not asked for it repeatedly.
-    private static let pollInterval = (idle: Int64(2), busy: Duration.milliseconds(500), stuck: Duration.seconds(600))
+    /// The polling interval while an order or renewal is due.
+    private static let pollInterval = Duration.milliseconds(500)
+    /// The polling interval while nothing is due.
+    private static let idlePollSeconds: Int64 = 2
+    /// The delay after the result of a step could not be replicated, so that the ACME server isn't asked repeatedly.
+    private static let failureBackoff = Duration.seconds(600)
     /// The delay before a failed renewal information (ARI) request is retried.
     private static let renewalInfoRetrySeconds: Int64 = 3600
 
@@ -40,7 +43,7 @@ struct ACMEWorker: Sendable {
     func run() async {
         var schedule = RenewalSchedule()
         var installed: (Issuance.IssuedCertificate?, Issuance.IssuedCertificate?)
-        var delay = Self.pollInterval.busy
+        var delay = Self.pollInterval
         repeat {
             guard let node = daemonState.snapshot.node else { continue }
             let (time, issuance) = (Self.unixTime, node.records.issuance)
@@ -49,16 +52,16 @@ struct ACMEWorker: Sendable {
                 install(issued, previous: issuance.previous)
             }
             if issuance.hasOrphanedParts { mailbox.post(.updateRecords { $0.removeOrphanedIssuanceParts() }) }
-            let notice = issuance.warning(for: desiredCertificate, at: time)?.text
-            if daemonState.snapshot.certificateProblem != notice {
-                daemonState.update { $0.certificateProblem = notice }
+            let warning = issuance.warning(for: desiredCertificate, at: time)?.text
+            if daemonState.snapshot.certificateProblem != warning {
+                daemonState.update { $0.certificateProblem = warning }
             }
             let secondsLeft = time.map { issuance.nextAttempt(for: desiredCertificate, at: $0) - $0 } ?? 0
-            delay = secondsLeft > 0 ? .seconds(min(secondsLeft, Self.pollInterval.idle)) : Self.pollInterval.busy
+            delay = secondsLeft > 0 ? .seconds(min(secondsLeft, Self.idlePollSeconds)) : Self.pollInterval
             if let step = schedule.advance(node, for: desiredCertificate, time: time, at: MonotonicClock.now()) {
-                delay = await execute(step, issuance) ? Self.pollInterval.busy : Self.pollInterval.stuck
+                delay = await execute(step, issuance) ? Self.pollInterval : Self.failureBackoff
             } else if secondsLeft > 0, let time, RenewalSchedule.isCheckDue(node, for: desiredCertificate, time: time) {
-                delay = await refreshRenewalInfo(issuance, at: time) ? Self.pollInterval.busy : Self.pollInterval.stuck
+                delay = await refreshRenewalInfo(issuance, at: time) ? Self.pollInterval : Self.failureBackoff
             }
         } while await sleepUnlessCancelled(delay)
     }
@@ -94,13 +97,13 @@ struct ACMEWorker: Sendable {
             try await RenewalWindow(of: issued, transport: send)
         }
         let retryAfter = window == nil ? Self.renewalInfoRetrySeconds : window?.retryAfter
-        let advice = IssuanceSchedule(issuance, for: desiredCertificate).updatedRenewalInfo(
+        let renewalInfo = IssuanceSchedule(issuance, for: desiredCertificate).updatedRenewalInfo(
             window: window?.period, retryAfter: retryAfter, at: time)
         return await replicate(
             { [desiredCertificate] in
-                $0.updateIssuanceHistory(for: desiredCertificate) { $0.renewalInfo = advice }
+                $0.updateIssuanceHistory(for: desiredCertificate) { $0.renewalInfo = renewalInfo }
             },
-            until: { $0.history?.renewalInfo == advice })
+            until: { $0.history?.renewalInfo == renewalInfo })
     }
 
     // MARK: - ACME steps
@@ -128,9 +131,9 @@ struct ACMEWorker: Sendable {
             return await replicate(outcome, account)
         } catch {
             if error.isAccountDeactivated {
-                let new = Issuance.Account(
+                let newAccount = Issuance.Account(
                     directoryURL: desiredCertificate.directoryURL, key: ACMEClient.generateKey(), url: "")
-                mailbox.post(.updateRecords { $0.write(new, to: .acmeAccount) })
+                mailbox.post(.updateRecords { $0.write(newAccount, to: .acmeAccount) })
             }
             return await recordFailure(error, during: step, issuance.order)
         }
@@ -171,7 +174,7 @@ struct ACMEWorker: Sendable {
         case .issued(let issued):
             let previous = history
             let history = previous.recordingSuccess(at: Int64(Glibc.time(nil)), names: issued.names)
-            log(history, after: previous)
+            logNewFailure(history, after: previous)
             return await replicate(
                 { $0.recordAttempt(history, issued: issued, endsOrder: true) },
                 until: { $0.issued == issued && $0.order == nil })
@@ -195,15 +198,15 @@ struct ACMEWorker: Sendable {
             ? previous.recordingFailure(failure.reason, failure.detail, retryAfter: failure.retryAfter, at: time)
             : IssuanceSchedule(issuance, for: desiredCertificate).history(
                 after: failure.failedNames, retryAfter: failure.retryAfter, at: time)
-        log(next, after: previous)
+        logNewFailure(next, after: previous)
         let invalidatesOrder = step == .finalize && (failure.invalidatesOrder || !failure.failedNames.isEmpty)
         return await replicate(
             { $0.recordAttempt(next, issued: nil, endsOrder: invalidatesOrder) }, until: { $0.history == next })
     }
 
-    private func log(_ next: IssuanceHistory, after previous: IssuanceHistory) {
-        guard let new = next.failure, previous.failure?.reason != new.reason else { return }
-        logger.warning("\(CertificateWarning(new, desiredCertificate, failed: next.failedNames).text)")
+    private func logNewFailure(_ next: IssuanceHistory, after previous: IssuanceHistory) {
+        guard let failure = next.failure, previous.failure?.reason != failure.reason else { return }
+        logger.warning("\(CertificateWarning(failure, desiredCertificate, failed: next.failedNames).text)")
     }
 
     /// Applies a change to the replicated state, and waits up to ten seconds until it is visible locally, because the

@@ -8,10 +8,10 @@ internal import Settings
 /// Handles the commands `bramble certificate` and `bramble certificate renew`.
 struct CertificateCommandHandler {
     private let https: Configuration.HTTPS
-    private let daemonState: DaemonState.Snapshot
+    private let snapshot: DaemonState.Snapshot
 
-    init(_ https: Configuration.HTTPS, daemonState: DaemonState.Snapshot) {
-        (self.https, self.daemonState) = (https, daemonState)
+    init(_ https: Configuration.HTTPS, snapshot: DaemonState.Snapshot) {
+        (self.https, self.snapshot) = (https, snapshot)
     }
 
     private static let httpsOffMessage = "HTTPS is off. Turn it on with enabled = true under [https]."
@@ -23,7 +23,7 @@ struct CertificateCommandHandler {
     }
 
     /// The reason why a renewal is not possible now; nil if it is possible.
-    var renewalRejection: String? {
+    var renewalRejectionReason: String? {
         if !https.isEnabled { return Self.httpsOffMessage }
         if !https.certificateFile.isEmpty {
             return "The certificate comes from \(https.certificateFile). Renew it with your CA, and replace that file."
@@ -41,12 +41,12 @@ struct CertificateCommandHandler {
         var reply = ControlReply.success()
         if let desiredCertificate {
             reply.certificate = Self.makeReport(
-                daemonState.node?.records.issuance ?? Issuance(SharedRecords()), for: desiredCertificate)
+                snapshot.node?.records.issuance ?? Issuance(SharedRecords()), for: desiredCertificate)
         } else {
             let source: CertificateReport.Source = https.certificateFile.isEmpty ? .cluster : .files
             reply.certificate =
-                daemonState.certificate ?? CertificateReport(source, names: [], issuer: nil, expires: nil)
-            reply.certificate?.lastError = daemonState.certificateProblem
+                snapshot.certificate ?? CertificateReport(source, names: [], issuer: nil, expires: nil)
+            reply.certificate?.lastError = snapshot.certificateProblem
         }
         return reply
     }

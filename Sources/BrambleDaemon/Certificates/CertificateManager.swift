@@ -31,8 +31,8 @@ final class CertificateManager: Service {
     private let checkRequests: AsyncStream<Void>
     private let checkContinuation: AsyncStream<Void>.Continuation
 
-    /// The polling interval: `usual`, or `first` while the cluster has no CA yet.
-    private static let pollInterval = (usual: Duration.seconds(30), first: Duration.milliseconds(500))
+    /// The polling interval: `normal`, or `withoutCA` while the cluster has no CA yet.
+    private static let pollInterval = (normal: Duration.seconds(30), withoutCA: Duration.milliseconds(500))
     /// The interval at which the node reissues its certificates from the cluster's CA.
     private static let reissueInterval = Duration.seconds(30 * 86400)
     /// The validity of those certificates. Phones accept at most 825 days.
@@ -58,7 +58,7 @@ final class CertificateManager: Service {
     var httpsConfiguration: HTTPServer.HTTPSConfiguration? {
         guard https.isEnabled else { return nil }
         let (daemonState, logger, port) = (daemonState, logger, https.port)
-        var secure = HTTPServer.HTTPSConfiguration(port: port, certificates: certificates) { result in
+        var configuration = HTTPServer.HTTPSConfiguration(port: port, certificates: certificates) { result in
             switch result {
             case .success:
                 daemonState.update { $0.httpsProblem = nil }
@@ -71,8 +71,8 @@ final class CertificateManager: Service {
                 daemonState.update { $0.httpsProblem = problem }
             }
         }
-        (secure.redirectsHTTP, secure.sendsHSTS) = (https.redirectsHTTP, https.usesHSTS)
-        return secure
+        (configuration.redirectsHTTP, configuration.sendsHSTS) = (https.redirectsHTTP, https.usesHSTS)
+        return configuration
     }
 
     /// The `.local` names of the cluster and of this node, plus `localhost`.
@@ -111,40 +111,41 @@ final class CertificateManager: Service {
 
     /// Reloads the certificate files when they change, because other programs renew them.
     private func watchCertificateFiles() async {
-        var (last, problem): (ServerCertificate?, String?)
+        var (installed, problem): (ServerCertificate?, String?)
         repeat {
-            let found: (certificate: ServerCertificate?, problem: String?) = loadCertificateFiles()
-            if let certificate = found.certificate, certificate != last {
+            let loaded: (certificate: ServerCertificate?, problem: String?) = loadCertificateFiles()
+            if let certificate = loaded.certificate, certificate != installed {
                 certificates.setSource { _ in certificate }
-                if last != nil { logger.notice("there is a new certificate in \(https.certificateFile)") }
-                last = certificate
+                if installed != nil { logger.notice("there is a new certificate in \(https.certificateFile)") }
+                installed = certificate
                 let summary = certificate.leaf.flatMap(CertificateSummary.init)
                 let report = CertificateReport(
                     .files, names: summary?.names ?? [], issuer: summary?.issuer, expires: summary?.notAfter)
                 daemonState.update { $0.certificate = report }
             }
-            if found.problem != problem {
-                problem = found.problem
-                let meanwhile = last == nil ? " Until then, there is no HTTPS." : " The old one is used until then."
-                let text = problem.map { $0 + (found.certificate == nil ? meanwhile : "") }
+            if loaded.problem != problem {
+                problem = loaded.problem
+                let consequence =
+                    installed == nil ? " Until then, there is no HTTPS." : " The old one is used until then."
+                let text = problem.map { $0 + (loaded.certificate == nil ? consequence : "") }
                 if let text { logger.error("\(text)") }
                 daemonState.update { $0.certificateProblem = text }
             }
-        } while await sleepUnlessCancelled(last == nil ? .seconds(5) : Self.pollInterval.usual)
+        } while await sleepUnlessCancelled(installed == nil ? .seconds(5) : Self.pollInterval.normal)
     }
 
     /// Returns the certificate if it is usable, and an error or warning message if there is one.
     private func loadCertificateFiles() -> (ServerCertificate?, String?) {
-        var parts: [[UInt8]] = []
+        var fileContents: [[UInt8]] = []
         for path in [https.certificateFile, https.keyFile] {
             do throws(SystemError) {
-                parts.append(try WholeFile.read(path, limit: 1 << 20))
+                fileContents.append(try WholeFile.read(path, limit: 1 << 20))
             } catch {
                 let advice = error.code == ENOENT ? "Put the file there." : "Make it readable for the user bramble."
                 return (nil, "\(error). HTTPS needs it. \(advice)")
             }
         }
-        let certificate = ServerCertificate(chain: parts[0], key: parts[1])
+        let certificate = ServerCertificate(chain: fileContents[0], key: fileContents[1])
         return switch certificate.warning(at: WallClock.isSynchronized ? Int64(time(nil)) : nil) {
         case nil: (certificate, nil)
         case .unusable(let reason): (nil, "\(https.certificateFile) and \(https.keyFile) can't be used: \(reason).")
@@ -163,8 +164,8 @@ final class CertificateManager: Service {
     /// Creates the cluster's CA when it is this node's turn, and keeps this node's certificates issued by the current
     /// CA.
     private func maintainClusterCA() async {
-        let isUsed = https.isEnabled && https.certificateFile.isEmpty
-        var (usedSecret, issuedAt, clockWasSet): ([UInt8]?, Instant?, Bool) = (nil, nil, false)
+        let usesClusterCA = https.isEnabled && https.certificateFile.isEmpty
+        var (usedSecret, issuedAt, wasClockSet): ([UInt8]?, Instant?, Bool) = (nil, nil, false)
         var usedNames: [String] = []
         var schedule = ClusterCASchedule()
         // Until the cluster has a CA, HTTPS uses this one, which no browser trusts yet.
@@ -172,7 +173,7 @@ final class CertificateManager: Service {
         var timer: Task<Void, Never>?
         checkContinuation.yield()
         for await _ in checkRequests {
-            let (node, now, clockIsSet) = (daemonState.snapshot.node, MonotonicClock.now(), WallClock.isSynchronized)
+            let (node, now, isClockSet) = (daemonState.snapshot.node, MonotonicClock.now(), WallClock.isSynchronized)
             let secret = node?.records.authority
             let authority = secret.flatMap { CertificateAuthority(secret: $0) }
             let names =
@@ -180,19 +181,19 @@ final class CertificateManager: Service {
                 + localNames(
                     of: node?.site.hosts.compactMap(\.site).filter { AppSite.app(of: $0) == nil } ?? [])
             let isDue = issuedAt.map { $0.advanced(by: Self.reissueInterval) <= now } ?? true
-            let needsReissue = isDue || clockIsSet != clockWasSet || names != usedNames
-            if isUsed, let current = authority ?? candidateCA, needsReissue || current.secret != usedSecret {
-                installCertificates(from: current, for: names, clockIsSet)
-                (usedSecret, issuedAt, clockWasSet, usedNames) = (current.secret, now, clockIsSet, names)
+            let needsReissue = isDue || isClockSet != wasClockSet || names != usedNames
+            if usesClusterCA, let current = authority ?? candidateCA, needsReissue || current.secret != usedSecret {
+                installCertificates(from: current, for: names, isClockSet)
+                (usedSecret, issuedAt, wasClockSet, usedNames) = (current.secret, now, isClockSet, names)
             }
-            activeCACertificate.withLock { $0 = isUsed ? authority?.certificateDER : nil }
+            activeCACertificate.withLock { $0 = usesClusterCA ? authority?.certificateDER : nil }
             switch node.flatMap({ schedule.advance($0, at: now) }) {
             case .create:
                 if let candidateCA { mailbox.post(.updateRecords { $0.createAuthority(candidateCA.secret) }) }
             case .recordAge(let age): mailbox.post(.updateRecords { $0.advanceAuthorityAge(limit: age) })
             case nil: break
             }
-            let delay = secret == nil ? Self.pollInterval.first : Self.pollInterval.usual
+            let delay = secret == nil ? Self.pollInterval.withoutCA : Self.pollInterval.normal
             timer?.cancel()
             timer = Task {
                 guard await self.sleepUnlessCancelled(delay) else { return }
@@ -208,13 +209,13 @@ final class CertificateManager: Service {
     }
 
     /// Installs a callback that issues a certificate when a client first connects to one of this node's addresses.
-    private func installCertificates(from authority: CertificateAuthority, for names: [String], _ clockIsSet: Bool) {
+    private func installCertificates(from authority: CertificateAuthority, for names: [String], _ isClockSet: Bool) {
         let logger = logger
         // Backdate by a day for clients with slow clocks. A node whose clock is not set uses the widest possible
         // validity.
-        let start = clockIsSet ? max(WallClock.buildDate, Int64(time(nil)) - 86400) : WallClock.buildDate
-        let end = clockIsSet ? start + Self.validitySeconds : .max
-        let report = CertificateReport(.cluster, names: names, issuer: nil, expires: clockIsSet ? end : nil)
+        let start = isClockSet ? max(WallClock.buildDate, Int64(time(nil)) - 86400) : WallClock.buildDate
+        let end = isClockSet ? start + Self.validitySeconds : .max
+        let report = CertificateReport(.cluster, names: names, issuer: nil, expires: isClockSet ? end : nil)
         daemonState.update { $0.certificate = report }
         certificates.setSource { address in
             do throws(CertificateAuthority.Failure) {

@@ -41,14 +41,14 @@ struct AppCommands {
                 : "is in service there"
             return .success("\(TerminalText.escape(displayName)) doesn't answer. When it comes back, \(app) \(outcome)")
         }
-        let isLast = !appState.upstreams.contains {
+        let isLastUpstream = !appState.upstreams.contains {
             $0.state.node != target && $0.state.problem == nil && !$0.state.isDraining
         }
         var text = "\(app) on \(TerminalText.escape(displayName)) is going back into service"
         if draining {
             text =
                 "\(app) on \(TerminalText.escape(displayName)) is going out of service, until you run `bramble resume --app \(app)\(argument)`"
-            if isLast { text += ". No other copy is in service, so drained copies still get requests" }
+            if isLastUpstream { text += ". No other copy is in service, so drained copies still get requests" }
         }
         var reply = ControlReply.success(text)
         reply.node = "\(target)"

@@ -75,22 +75,22 @@ final class CommandDispatcher {
             return updateRecords(at: now) { TokenCommands.add(name, digest: digest, to: &$0) }
         case .tokens: return TokenCommands.list(driver.node.records)
         case .revokeToken(let name): return updateRecords(at: now) { TokenCommands.revoke(name, in: &$0) }
-        case .certificate: return certificateRequests(at: now).statusReply
+        case .certificate: return makeCertificateHandler(at: now).statusReply
         case .renewCertificate:
-            let requests = certificateRequests(at: now)
-            if let rejection = requests.renewalRejection { return .failure(rejection) }
-            if let renewal = requests.desiredCertificate {
-                driver.perform(driver.node.updateRecords(at: now) { $0.requestRenewal(for: renewal) })
+            let handler = makeCertificateHandler(at: now)
+            if let rejection = handler.renewalRejectionReason { return .failure(rejection) }
+            if let spec = handler.desiredCertificate {
+                driver.perform(driver.node.updateRecords(at: now) { $0.requestRenewal(for: spec) })
             }
-            return certificateRequests(at: now).statusReply
+            return makeCertificateHandler(at: now).statusReply
         case .reload:
             reloader.requestReload()
             return .success("reloading the settings; the log shows the result")
         }
     }
 
-    private func certificateRequests(at now: Instant) -> CertificateCommandHandler {
+    private func makeCertificateHandler(at now: Instant) -> CertificateCommandHandler {
         driver.publishState(at: now)
-        return CertificateCommandHandler(configuration.https, daemonState: daemonState.snapshot)
+        return CertificateCommandHandler(configuration.https, snapshot: daemonState.snapshot)
     }
 }

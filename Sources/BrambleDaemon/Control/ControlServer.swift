@@ -104,7 +104,7 @@ struct ControlServer {
         switch (client.interest, interest) {
         case (nil, let interest?): try poller.add(descriptor, token: .init(token), for: interest)
         case (_?, nil): try poller.remove(descriptor)
-        case (let before?, let interest?) where before != interest:
+        case (let oldInterest?, let interest?) where oldInterest != interest:
             try poller.modify(descriptor, token: .init(token), for: interest)
         default: break
         }

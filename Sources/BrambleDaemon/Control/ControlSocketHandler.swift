@@ -60,7 +60,7 @@ private final class ControlSocketWorker {
     private var server: ControlServer?
     private let poller: Poller
     private let setup: NodeSetup
-    private var visits: VisitCollector
+    private var visitCollector: VisitCollector
     private var lastStatusLine = ""
     /// When to check whether systemd needs a new status line; nil without systemd.
     private var nextStatusCheck: Instant? = Systemd.hasNotifySocket ? .zero : nil
@@ -76,7 +76,7 @@ private final class ControlSocketWorker {
         self.server = server
         self.poller = poller
         self.setup = setup
-        visits = VisitCollector(daemonState: setup.daemonState, exchange: setup.fetcher.exchange)
+        visitCollector = VisitCollector(daemonState: setup.daemonState, exchange: setup.fetcher.exchange)
     }
 
     func registerDescriptors() throws(SystemError) {
@@ -93,14 +93,14 @@ private final class ControlSocketWorker {
                 defer { (pending.responses, pending.notifications) = ([], []) }
                 return pending
             }
-            for response in pending.responses { dispatch(sendReply(from: response)) }
+            for response in pending.responses { dispatch(sendReply(for: response)) }
             for notification in pending.notifications { Systemd.notify(notification) }
             if pending.isClosing { break }
             for event in ready where event.token != Self.inboxToken { dispatch(server?.handle(event, poller: poller)) }
             server?.resumeAccepting(with: poller, at: MonotonicClock.now())
             updateSystemdStatus(at: MonotonicClock.now())
         }
-        visits.cancelAll()
+        visitCollector.cancelAll()
         server = nil
         inbox.markStopped()
     }
@@ -126,13 +126,13 @@ private final class ControlSocketWorker {
 
     /// Completes and sends the node thread's reply, and returns the connection's next request. For a status request,
     /// that thread published its state before replying.
-    private func sendReply(from response: ControlSocketHandler.Response) -> ControlServer.RequestLine? {
+    private func sendReply(for response: ControlSocketHandler.Response) -> ControlServer.RequestLine? {
         if response.request == .visits, response.reply.ok {
             guard response.reply.visits == nil else {
-                visits.finish(response.connection)
+                visitCollector.finish(response.connection)
                 return send(response.reply, to: response.connection)
             }
-            visits.collect(for: response.connection) { [inbox] report in
+            visitCollector.collect(for: response.connection) { [inbox] report in
                 let reply = ControlReply.visits(report)
                 inbox.post {
                     $0.responses.append(.init(connection: response.connection, request: .visits, reply: reply))

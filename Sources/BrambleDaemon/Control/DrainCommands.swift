@@ -42,16 +42,16 @@ struct DrainCommands {
     }
 
     private func drainStartedMessage(_ displayName: String, _ target: NodeID, _ members: [Member]) -> String {
-        let all = members.map(NodeLookup.Candidate.init)
-        let other = target == driver.node.session.node ? nil : all.first { $0.id == "\(target)" }
-        let named = other.map { " " + $0.argument(among: all) } ?? ""
+        let candidates = members.map(NodeLookup.Candidate.init)
+        let remoteNode = target == driver.node.session.node ? nil : candidates.first { $0.id == "\(target)" }
+        let nodeArgument = remoteNode.map { " " + $0.argument(among: candidates) } ?? ""
         let text =
-            "\(displayName) is going out of service. It stays out of service until you run `bramble resume\(named)`, even if it "
+            "\(displayName) is going out of service. It stays out of service until you run `bramble resume\(nodeArgument)`, even if it "
             + "restarts"
-        let others = members.filter {
+        let servingMembers = members.filter {
             $0.id != target && $0.state == .alive && $0.info.isServing && !$0.info.isDraining
         }
-        return others.isEmpty && !driver.floating.isEmpty
+        return servingMembers.isEmpty && !driver.floatingAddresses.isEmpty
             ? text + ". No other node serves the site: until one does, no node has a floating address" : text
     }
 
@@ -62,10 +62,10 @@ struct DrainCommands {
             return .failure("\(TerminalText.escape(address)) isn't an IP address; nothing was changed")
         }
         let held = driver.node.snapshot.floatingAddresses.filter { $0.state == .active }.map(\.address.ip)
-        let desired = address == nil ? held : held.filter { $0 == ip }
-        guard !desired.isEmpty else {
-            let what = address.map { "the floating address \(TerminalText.escape($0))" } ?? "any floating address"
-            return .failure("this node doesn't have \(what), so there is nothing to give up. \(holdersHint)")
+        let toResign = address == nil ? held : held.filter { $0 == ip }
+        guard !toResign.isEmpty else {
+            let subject = address.map { "the floating address \(TerminalText.escape($0))" } ?? "any floating address"
+            return .failure("this node doesn't have \(subject), so there is nothing to give up. \(holdersHint)")
         }
         let successors = driver.node.snapshot.members.filter {
             $0.id != driver.node.session.node && $0.state == .alive && $0.info.isServing && !$0.info.isDraining
@@ -75,9 +75,9 @@ struct DrainCommands {
                 "no other node serves the site, so none could take over; nothing was changed. `bramble status` shows "
                     + "the other nodes")
         }
-        if let rejection = preemptionRejection(desired, among: successors) { return .failure(rejection) }
+        if let rejection = preemptionRejection(toResign, among: successors) { return .failure(rejection) }
         driver.perform(driver.node.resign(ip, at: now) ?? [])
-        return .success("this node is giving up \(HumanFormat.list(desired.map(\.description))) and stays in service")
+        return .success("this node is giving up \(HumanFormat.list(toResign.map(\.description))) and stays in service")
     }
 
     /// A hint that names the current holders, where the command should be run instead.
@@ -94,11 +94,11 @@ struct DrainCommands {
 
     /// Returns an error message if this node would take the addresses straight back, because preemption is on and it
     /// has the highest priority.
-    private func preemptionRejection(_ desired: [IPAddress], among successors: [Member]) -> String? {
+    private func preemptionRejection(_ toResign: [IPAddress], among successors: [Member]) -> String? {
         guard preempts else { return nil }
-        let best = successors.map(\.info.priority).max() ?? 0
+        let highestOtherPriority = successors.map(\.info.priority).max() ?? 0
         let kept = driver.node.snapshot.floatingAddresses.filter {
-            desired.contains($0.address.ip) && $0.priority > best
+            toResign.contains($0.address.ip) && $0.priority > highestOtherPriority
         }
         guard let priority = kept.first?.priority else { return nil }
         return
@@ -114,13 +114,13 @@ enum DrainMessages {
     /// The message for an offline node, which applies the change when it returns.
     static func deferred(_ draining: Bool, _ member: Member?, among members: [Member]) -> String {
         guard let member else { return "" }
-        let all = members.map(NodeLookup.Candidate.init)
+        let candidates = members.map(NodeLookup.Candidate.init)
         let (displayName, name) = (
-            TerminalText.escape(member.info.name), NodeLookup.Candidate(member).argument(among: all)
+            TerminalText.escape(member.info.name), NodeLookup.Candidate(member).argument(among: candidates)
         )
-        let why = member.state == .left ? "bramble is stopped on \(displayName)" : "\(displayName) doesn't answer"
+        let cause = member.state == .left ? "bramble is stopped on \(displayName)" : "\(displayName) doesn't answer"
         return draining
-            ? "\(why). When it comes back, it stays out of service until you run `bramble resume \(name)`"
-            : "\(why). When it comes back, it's in service"
+            ? "\(cause). When it comes back, it stays out of service until you run `bramble resume \(name)`"
+            : "\(cause). When it comes back, it's in service"
     }
 }

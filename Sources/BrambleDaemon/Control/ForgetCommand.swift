@@ -13,24 +13,24 @@ struct ForgetCommand {
         let members = driver.node.snapshot.members
         // These peers aren't listed as members, but `bramble key drop` may ask the user to forget them.
         let unseen = driver.node.unseenPeers.map(NodeLookup.Candidate.init)
-        let gone = members.filter { !$0.state.isPresent }.map(NodeLookup.Candidate.init) + unseen
+        let absent = members.filter { !$0.state.isPresent }.map(NodeLookup.Candidate.init) + unseen
         // If a live node has the same name, the departed one is meant.
-        let isGone = gone.contains { $0.name == name }
-        let candidates = isGone ? gone : members.map(NodeLookup.Candidate.init) + unseen
-        let found = try NodeLookup.find(name, among: candidates)
+        let isAbsent = absent.contains { $0.name == name }
+        let candidates = isAbsent ? absent : members.map(NodeLookup.Candidate.init) + unseen
+        let foundID = try NodeLookup.find(name, among: candidates)
         let displayName = TerminalText.escape(
-            candidates.first { $0.id == found }?.displayName(among: candidates) ?? name)
-        if let member = members.first(where: { "\($0.id)" == found }), member.state.isPresent {
+            candidates.first { $0.id == foundID }?.displayName(among: candidates) ?? name)
+        if let member = members.first(where: { "\($0.id)" == foundID }), member.state.isPresent {
             return .failure(forgetRejectionMessage(of: member, displayName))
         }
-        guard let id = NodeID(found), let actions = driver.node.forget(id, at: now) else {
+        guard let id = NodeID(foundID), let actions = driver.node.forget(id, at: now) else {
             return .failure("can't forget \(displayName): this node is stopping; ask another one")
         }
         driver.perform(actions)
         var reply = ControlReply.success(
             "\(displayName) is forgotten. The other nodes hear of it in a moment. If it ever comes back, it becomes a "
                 + "member again")
-        reply.node = found
+        reply.node = foundID
         return reply
     }
 
@@ -43,8 +43,8 @@ struct ForgetCommand {
                 "\(displayName) stopped answering only a moment ago and may still be there. Nothing was changed; try again "
                 + "in a few seconds"
         }
-        let all = driver.node.snapshot.members.map(NodeLookup.Candidate.init)
-        let name = NodeLookup.Candidate(member).argument(among: all)
+        let candidates = driver.node.snapshot.members.map(NodeLookup.Candidate.init)
+        let name = NodeLookup.Candidate(member).argument(among: candidates)
         return
             "\(displayName) is running, so it stays a member. Nothing was changed. To take it out of service, run "
             + "`bramble drain \(name)`. To forget it, stop bramble there first"

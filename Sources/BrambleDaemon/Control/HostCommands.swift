@@ -29,8 +29,8 @@ struct HostCommands {
                     + "command on another node")
         }
         driver.perform(driver.node.updateSite(at: now) { $0.startRollout(target, at: now) })
-        let what = target.isDraft ? "publishing draft" : "going back to release"
-        return .success("\(what) \(target.edition) of \(AppSite.displayName(host)) on all nodes")
+        let action = target.isDraft ? "publishing draft" : "going back to release"
+        return .success("\(action) \(target.edition) of \(AppSite.displayName(host)) on all nodes")
     }
 
     /// Removes a host's own site, so that the host serves the main site again.

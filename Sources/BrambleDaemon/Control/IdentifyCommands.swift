@@ -22,25 +22,25 @@ struct IdentifyCommands {
         case .left: return .failure("bramble is stopped on \(displayName), so it can't blink")
         default: break
         }
-        guard let id, let (actions, number) = driver.node.identify(id, seconds: seconds, at: now) else {
+        guard let id, let (actions, requestID) = driver.node.identify(id, seconds: seconds, at: now) else {
             return .failure(
                 "can't reach \(displayName): its address isn't known yet, or this node is stopping. Try again in a moment"
             )
         }
         driver.perform(actions)
         var reply = ControlReply.success(
-            number == nil
+            requestID == nil
                 ? IdentifyMessages.done(
                     displayName, seconds, hasLights: hasLights(), isOff: areLightsOff)
                 : IdentifyMessages.pending(displayName))
         reply.node = "\(id)"
-        reply.pending = number
+        reply.pending = requestID
         return reply
     }
 
     /// Returns the progress of the identify request with this number, which was sent to another node.
-    func identifyResult(_ number: UInt32) -> ControlReply {
-        guard let request = driver.node.identifyRequest(number) else {
+    func identifyResult(_ requestID: UInt32) -> ControlReply {
+        guard let request = driver.node.identifyRequest(requestID) else {
             return .failure("this node no longer knows about that request; try again")
         }
         let member = driver.node.snapshot.members.first { $0.id == request.node }
@@ -49,7 +49,7 @@ struct IdentifyCommands {
         switch request.outcome {
         case .pending:
             reply = .success(IdentifyMessages.pending(displayName))
-            reply.pending = number
+            reply.pending = requestID
         case .acknowledged(let hasLights):
             reply = .success(IdentifyMessages.done(displayName, request.seconds, hasLights: hasLights))
         case .timedOut: reply = .failure(IdentifyMessages.timedOut(displayName, request.seconds))
@@ -71,26 +71,26 @@ enum IdentifyMessages {
     /// another node, which only reports that it has none.
     static func done(_ displayName: String, _ seconds: UInt16, hasLights: Bool, isOff: Bool? = nil) -> String {
         guard hasLights else {
-            let why =
+            let cause =
                 switch isOff {
                 case true?: "its lights are switched off ([lights] output)"
                 case false?: "it has no lights that work"
                 case nil: "its lights are switched off ([lights] output) or don't work"
                 }
-            return "\(displayName) can't blink: \(why)"
+            return "\(displayName) can't blink: \(cause)"
         }
         if seconds == 0 { return "\(displayName) has stopped blinking" }
         return "\(displayName) blinks fast for \(seconds == 1 ? "1 second" : "\(seconds) seconds")"
     }
 
     static func timedOut(_ displayName: String, _ seconds: UInt16) -> String {
-        let older =
+        let olderVersionHint =
             seconds == 0
             ? "it can't stop early, but blinks for half a minute at most"
             : "it still blinks, but only for half a minute"
         return
             "\(displayName) didn't answer within \(IdentifyRequest.timeout.components.seconds) seconds. If it has an older "
-            + "version of Bramble, \(older). Otherwise, `bramble status` shows whether it's still running and what may "
+            + "version of Bramble, \(olderVersionHint). Otherwise, `bramble status` shows whether it's still running and what may "
             + "be wrong"
     }
 }

@@ -24,16 +24,16 @@ struct KeyCommands {
     /// Drops every key but the newest.
     func dropKey(force: Bool, at now: Instant) -> ControlReply {
         let ring = driver.node.keyRing
-        let keyless = driver.node.snapshot.membersLackingKey
+        let membersWithoutKey = driver.node.snapshot.membersLackingKey
         do throws(KeyRotationError) {
             driver.perform(try driver.node.dropOldKeys(force: force, at: now))
         } catch {
             return .failure(Self.errorMessage(error))
         }
         var text = "the only cluster key is now \(ring.newest.key.fingerprint)"
-        if !keyless.isEmpty {
+        if !membersWithoutKey.isEmpty {
             text +=
-                ". \(HumanFormat.list(keyless.map { TerminalText.escape($0.name) })) may not have it: before you start "
+                ". \(HumanFormat.list(membersWithoutKey.map { TerminalText.escape($0.name) })) may not have it: before you start "
                 + "bramble there, put the line from `sudo bramble key show` into bramble.toml"
         }
         var reply = ControlReply.success(text)
@@ -48,9 +48,9 @@ struct KeyCommands {
         }
         switch rejection {
         case .rotationInProgress(let names):
-            let whom = names.isEmpty ? "this node's disk" : list(names)
+            let recipients = names.isEmpty ? "this node's disk" : list(names)
             return
-                "the last new key hasn't reached \(whom) yet. Nothing was changed; `bramble status` shows when it has "
+                "the last new key hasn't reached \(recipients) yet. Nothing was changed; `bramble status` shows when it has "
                 + "arrived"
         case .unsupportedMembers(let names):
             return

@@ -53,15 +53,15 @@ struct PairingCommands {
                 "bramble.toml has `pairing = false` in [cluster]. Nothing was changed. Remove that line and restart "
                 + "bramble, or give the other node the key from `sudo bramble key show`"
         case .unknownFingerprint(let fingerprint):
-            let asking = status?.awaitingAdmission ?? []
-            guard !asking.isEmpty else {
+            let applicants = status?.awaitingAdmission ?? []
+            guard !applicants.isEmpty else {
                 return
                     "no node is asking to join, so there is none with the fingerprint \(fingerprint). Nothing was "
                     + "changed. A node asks when it has no key and has found no other nodes. To make any other node "
                     + "ask, run `bramble pair join \(status?.fingerprint ?? "")` there; the nodes that it has found "
                     + "join too"
             }
-            let names = asking.map { "\($0.key.fingerprint) (\(TerminalText.escape($0.name)), \($0.address.ip))" }
+            let names = applicants.map { "\($0.key.fingerprint) (\(TerminalText.escape($0.name)), \($0.address.ip))" }
             return
                 "none of the nodes that are asking to join has the fingerprint \(fingerprint). Nothing was changed. "
                 + "These nodes are asking: "

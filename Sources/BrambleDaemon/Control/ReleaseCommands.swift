@@ -67,8 +67,8 @@ struct ReleaseCommands {
 
     /// Names a release at the start of a reply. After a rollback, one release has several numbers.
     private static func releaseSubject(of release: ReleaseID, in releases: [PublishedRelease]) -> String {
-        let all = releases.filter { $0.edition.release == release }.map(\.edition)
-        guard all.count > 1 else { return "release \(all.first.map { "\($0)" } ?? release.short) is" }
-        return "releases \(HumanFormat.list(all.map { "\($0)" })) are the same site. They are"
+        let editions = releases.filter { $0.edition.release == release }.map(\.edition)
+        guard editions.count > 1 else { return "release \(editions.first.map { "\($0)" } ?? release.short) is" }
+        return "releases \(HumanFormat.list(editions.map { "\($0)" })) are the same site. They are"
     }
 }

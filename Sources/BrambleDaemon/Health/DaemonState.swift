@@ -23,7 +23,7 @@ final class DaemonState: Sendable {
         var nodeUpdatedAt = Instant.zero
         /// Datagrams dropped before they reached the node: duplicates, our own broadcasts, and those that the kernel
         /// dropped (not Bramble's, or the queue was full).
-        var droppedDatagrams: (copies: UInt64, echoes: UInt64, unread: UInt64) = (0, 0, 0)
+        var droppedDatagrams: (duplicates: UInt64, ownBroadcasts: UInt64, kernelDrops: UInt64) = (0, 0, 0)
         /// This node's outbound and inbound lifelines.
         var lifelines = LifelineStats()
         /// Standard-mode advertisements dropped before they reached the node, by reason.
@@ -61,7 +61,7 @@ final class DaemonState: Sendable {
         /// Why the status lights don't work.
         var lightsProblem: String?
         /// The lights' quiet hours, and whether they keep the lights off right now.
-        var quietHours: (standing: QuietHours.Status, hours: QuietHours?) = (.lit, nil)
+        var quietHours: (status: QuietHours.Status, hours: QuietHours?) = (.lit, nil)
         /// Reads the web server's traffic counters; nil without a server.
         var readTraffic: (@Sendable () -> HTTPServer.TrafficStatistics)?
         /// The state of the apps.
@@ -80,7 +80,7 @@ final class DaemonState: Sendable {
         /// The configured services that run beside the web server at the floating addresses.
         var services: [Configuration.Service] = []
         /// The cluster's mDNS name and its status; nil if none is published.
-        var mdnsName: (name: String, standing: MDNSStatus)?
+        var mdnsName: (name: String, status: MDNSStatus)?
         /// The results of the user's hooks.
         var hooks = HookStats()
         /// The errors and warnings in the current configuration file.
@@ -113,12 +113,12 @@ final class DaemonState: Sendable {
     /// Mutates the state under the lock. Compute new values before the call, because the node thread may be waiting.
     /// The old values are deallocated after unlocking.
     func update(_ change: (inout Snapshot) -> Void) {
-        let before = storage.withLock { contents in
-            let before = contents
-            change(&contents)
-            return before
+        let oldSnapshot = storage.withLock { snapshot in
+            let oldSnapshot = snapshot
+            change(&snapshot)
+            return oldSnapshot
         }
-        withExtendedLifetime(before) {}
+        withExtendedLifetime(oldSnapshot) {}
     }
 
     /// Records the configuration file's problems, and whether the file was rejected.
@@ -142,7 +142,7 @@ struct ServedReleaseInfo: Hashable, Sendable {
     var byteCount: UInt64
     var activatedAt: Instant
     /// The files in the site directory that were excluded from the release.
-    var excludedFiles = SkipSummary()
+    var skippedFiles = SkipSummary()
 
     /// The first eight bytes of the release ID, as carried by gossip.
     var shortRelease: UInt64 { UInt64(release.prefix(16), radix: 16) ?? 0 }

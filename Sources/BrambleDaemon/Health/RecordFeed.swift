@@ -26,7 +26,7 @@ final class RecordFeed: Sendable {
     /// Calls `handler` for each existing value of a kind, then for each change, until the task is cancelled. A removed
     /// value is nil.
     func subscribe<Value>(to type: Value.Type, _ handler: (RecordKey<Value>, Value?) -> Void) async {
-        let (states, continuation) = AsyncStream.makeStream(
+        let (updates, continuation) = AsyncStream.makeStream(
             of: SharedRecords.self, bufferingPolicy: .bufferingNewest(1))
         let id = state.withLock { state in
             state.nextID += 1
@@ -36,7 +36,7 @@ final class RecordFeed: Sendable {
         }
         defer { state.withLock { $0.subscribers[id] = nil } }
         var subscription = RecordSubscription<Value>()
-        for await records in states {
+        for await records in updates {
             for (key, value) in subscription.changes(in: records) { handler(key, value) }
         }
     }

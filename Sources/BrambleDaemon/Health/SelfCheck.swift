@@ -20,8 +20,8 @@ struct SelfCheck: Sendable {
     /// The check never uses a floating address, where another node or none may respond. Loopback always works, because
     /// the server listens on it even if only other addresses are configured.
     init(_ http: Configuration.HTTP, floating: [IPAddress], nodeName: String) {
-        let own = http.addresses.first { !floating.contains($0) }
-        address = SocketAddress(ip: own ?? .v4(0x7F00_0001), port: http.port)
+        let localAddress = http.addresses.first { !floating.contains($0) }
+        address = SocketAddress(ip: localAddress ?? .v4(0x7F00_0001), port: http.port)
         self.nodeName = nodeName
         self.http = http
         self.floating = floating
@@ -85,40 +85,43 @@ struct SelfCheck: Sendable {
 
     private func setTimeouts(_ socket: Int32) {
         let (seconds, attoseconds) = timeout.components
-        var limit = timeval(tv_sec: Int(seconds), tv_usec: Int(attoseconds / 1_000_000_000_000))
+        var interval = timeval(tv_sec: Int(seconds), tv_usec: Int(attoseconds / 1_000_000_000_000))
         for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
-            setsockopt(socket, SOL_SOCKET, option, &limit, socklen_t(MemoryLayout<timeval>.size))
+            setsockopt(socket, SOL_SOCKET, option, &interval, socklen_t(MemoryLayout<timeval>.size))
         }
     }
 
     /// Binds the socket to `address`. Returns false if the address isn't local, as another machine would respond there.
     private func bindToLocalAddress(_ socket: Int32) -> Bool {
-        call(Glibc.bind, socket, port: 0) || errno != EADDRNOTAVAIL
+        callSocketFunction(Glibc.bind, socket, port: 0) || errno != EADDRNOTAVAIL
     }
 
-    private func connectToSelf(_ socket: Int32) -> Bool { call(Glibc.connect, socket, port: address.port) }
+    private func connectToSelf(_ socket: Int32) -> Bool {
+        callSocketFunction(Glibc.connect, socket, port: address.port)
+    }
 
     private typealias SocketCall = (Int32, UnsafePointer<sockaddr>, socklen_t) -> Int32
 
     /// Calls `bind` or `connect` with `address` and this port. Returns true on success.
-    private func call(_ function: SocketCall, _ socket: Int32, port: UInt16) -> Bool {
+    private func callSocketFunction(_ function: SocketCall, _ socket: Int32, port: UInt16) -> Bool {
         switch address.ip {
-        case .v4(let number):
+        case .v4(let rawAddress):
             var ipv4 = sockaddr_in()
             ipv4.sin_family = sa_family_t(AF_INET)
             ipv4.sin_port = port.bigEndian
-            ipv4.sin_addr.s_addr = number.bigEndian
-            return call(function, socket, &ipv4)
+            ipv4.sin_addr.s_addr = rawAddress.bigEndian
+            return callSocketFunction(function, socket, &ipv4)
         case .v6:
             var ipv6 = sockaddr_in6()
             ipv6.sin6_family = sa_family_t(AF_INET6)
             ipv6.sin6_port = port.bigEndian
             withUnsafeMutableBytes(of: &ipv6.sin6_addr) { $0.copyBytes(from: address.ip.bytes) }
-            return call(function, socket, &ipv6)
+            return callSocketFunction(function, socket, &ipv6)
         }
     }
 
-    private func call<Address>(_ function: SocketCall, _ socket: Int32, _ address: inout Address) -> Bool {
+    private func callSocketFunction<Address>(_ function: SocketCall, _ socket: Int32, _ address: inout Address) -> Bool
+    {
         withUnsafePointer(to: &address) {
             $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
                 function(socket, $0, socklen_t(MemoryLayout<Address>.size)) == 0

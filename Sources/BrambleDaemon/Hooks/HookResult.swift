@@ -63,7 +63,7 @@ struct HookResult: Hashable, Sendable {
     var endedAt: Instant
 
     /// Returns a sentence for the log and the status that says what happened and what to do.
-    func message(command: [String], deadline: Duration) -> String {
+    func message(command: [String], timeout: Duration) -> String {
         let program = "\(call.kind.key) (\(command.first ?? "?")) for \(call.address)"
         switch outcome {
         case .succeeded: return "hook \(program): done in \(duration.wholeNanoseconds / 1_000_000) ms"
@@ -71,7 +71,7 @@ struct HookResult: Hashable, Sendable {
         case .signalled(let number): return "hook \(program) failed: it was killed by signal \(number)"
         case .timedOut:
             return
-                "hook \(program) failed: it took longer than \(DurationFormat.format(deadline)) and was stopped. Allow "
+                "hook \(program) failed: it took longer than \(DurationFormat.format(timeout)) and was stopped. Allow "
                 + "more time in [hooks] deadline, or let the hook start a service for long work"
         case .notFound:
             return "hook \(program) failed: the program, or the interpreter in its first line, doesn't exist"

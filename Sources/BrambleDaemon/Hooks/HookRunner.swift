@@ -83,7 +83,7 @@ final class HookRunner: ThreadService {
         }
     }
 
-    private func takePendingCalls() -> ([(call: HookCall, nodeID: String)], isEnding: Bool) {
+    private func takePendingCalls() -> ([(call: HookCall, nodeID: String)], isStopping: Bool) {
         wakeUp.clear()
         return inbox.withLock { inbox in
             defer { inbox.calls = [] }
@@ -98,8 +98,8 @@ final class HookRunner: ThreadService {
             let environment = call.environment(nodeName: nodeName, nodeID: supervisor.nodeID)
             if let privilegeError {
                 supervisor.queue.markFinished(call.address)
-                let why = "it would have bramble's privileges: \(privilegeError)"
-                report(HookResult(call: call, outcome: .notStarted(why), duration: .zero, endedAt: now))
+                let reason = "it would have bramble's privileges: \(privilegeError)"
+                report(HookResult(call: call, outcome: .notStarted(reason), duration: .zero, endedAt: now))
                 continue
             }
             do throws(SystemError) {
@@ -115,11 +115,11 @@ final class HookRunner: ThreadService {
     /// Logs the output of running hooks, enforces their deadlines and reports those that have exited.
     private func pollRunning(_ supervisor: inout HookSupervisor) {
         let now = MonotonicClock.now()
-        for index in supervisor.runs.indices.reversed() {
-            logOutput(supervisor.runs[index].readLines(), of: supervisor.runs[index].call)
-            supervisor.runs[index].enforceDeadline(at: now)
-            guard let outcome = supervisor.runs[index].outcome() else { continue }
-            logOutput(supervisor.runs[index].readRemainingLines(), of: supervisor.runs[index].call)
+        for index in supervisor.runningHooks.indices.reversed() {
+            logOutput(supervisor.runningHooks[index].readLines(), of: supervisor.runningHooks[index].call)
+            supervisor.runningHooks[index].enforceDeadline(at: now)
+            guard let outcome = supervisor.runningHooks[index].outcome() else { continue }
+            logOutput(supervisor.runningHooks[index].readRemainingLines(), of: supervisor.runningHooks[index].call)
             let run = supervisor.remove(index)
             report(
                 HookResult(
@@ -133,7 +133,7 @@ final class HookRunner: ThreadService {
 
     private func report(_ result: HookResult) {
         daemonState.update { $0.hooks.record(result) }
-        let text = result.message(command: result.call.kind.command(in: hooks), deadline: hooks.timeout)
+        let text = result.message(command: result.call.kind.command(in: hooks), timeout: hooks.timeout)
         if result.outcome == .succeeded { logger.info("\(text)") } else { logger.warning("\(text)") }
     }
 }

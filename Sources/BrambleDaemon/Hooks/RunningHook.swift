@@ -39,9 +39,9 @@ struct RunningHook {
     mutating func readRemainingLines() -> [String] {
         var lines: [String] = []
         for _ in 0..<16 {
-            let more = isOutputClosed ? nil : child.read()
-            guard let more, !more.isEmpty else { break }
-            lines += output.append(more)
+            let bytes = isOutputClosed ? nil : child.read()
+            guard let bytes, !bytes.isEmpty else { break }
+            lines += output.append(bytes)
         }
         lines += output.finish()
         return output.droppedLineCount > 0 ? lines + ["… and \(output.droppedLineCount) more lines"] : lines
@@ -65,7 +65,7 @@ struct RunningHook {
 /// The hook thread's state: pending calls, running processes, and the poller that watches both.
 struct HookSupervisor {
     var queue = HookQueue()
-    var runs: [RunningHook] = []
+    var runningHooks: [RunningHook] = []
     /// This node's ID as of the latest call. It changes if another node has the same ID.
     var nodeID = ""
     private let poller: Poller
@@ -86,12 +86,12 @@ struct HookSupervisor {
         let descriptors = [run.child.outputDescriptor, run.child.exitDescriptor].compactMap(\.self)
         let watched = descriptors.filter { (try? poller.add($0, token: Self.childToken)) != nil }
         run.isWatched = watched.count == 2
-        runs.append(run)
+        runningHooks.append(run)
     }
 
     /// Removes a finished hook and lets the next call for its address run.
     mutating func remove(_ index: Int) -> RunningHook {
-        let run = runs.remove(at: index)
+        let run = runningHooks.remove(at: index)
         try? poller.remove(run.child.outputDescriptor)
         if let descriptor = run.child.exitDescriptor { try? poller.remove(descriptor) }
         queue.markFinished(run.call.address)
@@ -100,9 +100,9 @@ struct HookSupervisor {
 
     /// Blocks until there is a new call, output, an exit or a deadline.
     func wait() throws(SystemError) {
-        for run in runs where run.isOutputClosed { try? poller.remove(run.child.outputDescriptor) }
-        let needsPolling = runs.contains { !$0.isWatched }
-        var due = runs.compactMap(\.deadline)
+        for run in runningHooks where run.isOutputClosed { try? poller.remove(run.child.outputDescriptor) }
+        let needsPolling = runningHooks.contains { !$0.isWatched }
+        var due = runningHooks.compactMap(\.deadline)
         if needsPolling { due.append(MonotonicClock.now().advanced(by: Self.pollInterval)) }
         _ = try poller.wait(until: due.min())
     }

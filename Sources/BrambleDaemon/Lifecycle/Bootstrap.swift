@@ -75,45 +75,47 @@ struct Bootstrap {
         // Until the node has heard from its peers, it doesn't know whether its release is current.
         site.setSuspensionReason(SiteAccess.awaitingPeers.unavailableMessage)
         let active = try? store.active
-        let holder = ReleaseManager(
+        let releaseManager = ReleaseManager(
             store, site: site, published: SiteReplication.servedRelease(from: savedSiteState, active: active),
             daemonState: daemonState, logger: logger)
         let mailbox: Mailbox
         let selfCheckLoop: SelfCheckLoop
-        let log: AccessLog?
+        let accessLog: AccessLog?
         let releasePortMonitor: ReleasePortMonitor
         let hooks: HookRunner
-        let publisher: FolderPublisher
+        let folderPublisher: FolderPublisher
         let activator: ReleaseActivator
-        let inspector: StoreScrubber
+        let scrubber: StoreScrubber
         let publishServer: PublishSocketServer
-        let names: MDNSService
+        let mdns: MDNSService
         let fileWriter: NodeFileWriter
         do throws(SystemError) {
             mailbox = try Mailbox()
             fileWriter = try NodeFileWriter(files, logger: logger)
-            log = try AccessLog(configuration.http, daemonState: daemonState, logger: logger)
+            accessLog = try AccessLog(configuration.http, daemonState: daemonState, logger: logger)
             hooks = try HookRunner(
                 configuration.hooks, nodeName: configuration.node.name, daemonState: daemonState, logger: logger)
-            names = try MDNSService(
+            mdns = try MDNSService(
                 label: configuration.floating.publishedName, port: configuration.http.port, daemonState: daemonState,
                 logger: logger)
-            let former = savedSiteState.map(SiteReplication.isIntact) ?? false ? nil : try? store.history
-            activator = try ReleaseActivator(holder, legacyHistory: former ?? [], mailbox: mailbox, logger: logger)
-            inspector = try StoreScrubber(holder, mailbox: mailbox, logger: logger)
-            let cluster = ClusterPublisher(
-                releaseManager: holder, activator: activator, mailbox: mailbox, daemonState: daemonState,
+            let legacyHistory = savedSiteState.map(SiteReplication.isIntact) ?? false ? nil : try? store.history
+            activator = try ReleaseActivator(
+                releaseManager, legacyHistory: legacyHistory ?? [], mailbox: mailbox, logger: logger)
+            scrubber = try StoreScrubber(releaseManager, mailbox: mailbox, logger: logger)
+            let clusterPublisher = ClusterPublisher(
+                releaseManager: releaseManager, activator: activator, mailbox: mailbox, daemonState: daemonState,
                 httpPort: configuration.http.port)
-            publisher = try FolderPublisher(
-                directory: configuration.site.directory, listed: SiteReplication.listedReleases(in: savedSiteState),
-                releaseManager: holder,
-                cluster: cluster, daemonState: daemonState, logger: logger)
+            folderPublisher = try FolderPublisher(
+                directory: configuration.site.directory,
+                previouslyListed: SiteReplication.listedReleases(in: savedSiteState),
+                releaseManager: releaseManager,
+                clusterPublisher: clusterPublisher, daemonState: daemonState, logger: logger)
             publishServer = try PublishSocketServer(
                 path: PublishSocket.path(forControlSocket: configuration.node.controlSocket), store: store,
                 logger: logger,
-                freeSpaceAdvice: { [holder] in holder.freeSpaceAdvice() },
-                compare: { [publisher] in publisher.compare($0, on: $1) },
-                publish: { [publisher] in publisher.publish($0, $1, reportProgress: $2) })
+                freeSpaceAdvice: { [releaseManager] in releaseManager.freeSpaceAdvice() },
+                compare: { [folderPublisher] in folderPublisher.compare($0, on: $1) },
+                publish: { [folderPublisher] in folderPublisher.publish($0, $1, reportProgress: $2) })
             releasePortMonitor = try ReleasePortMonitor(daemonState: daemonState, mailbox: mailbox)
             selfCheckLoop = try SelfCheckLoop(
                 check: SelfCheck(
@@ -123,9 +125,10 @@ struct Bootstrap {
             throw StartupError("\(error)", retry: .afterDelay(.seconds(10)), in: configuration, readResult: readResult)
         }
         logger.notice("node \(configuration.node.name) (\(session.node)), start \(session.bootCounter)")
-        site.onSuspectedCorruption { [inspector] in inspector.scheduleVerification($0, isBroken: $1) }
-        let uploads = UploadService(store: store, site: site, daemonState: daemonState, logger: logger) { [publisher] in
-            publisher.publish($0, $1, reportProgress: $2)
+        site.onSuspectedCorruption { [scrubber] in scrubber.scheduleVerification($0, isBroken: $1) }
+        let uploads = UploadService(store: store, site: site, daemonState: daemonState, logger: logger) {
+            [folderPublisher] in
+            folderPublisher.publish($0, $1, reportProgress: $2)
         }
         var endpoints = NodeEndpointProvider(configuration: configuration, daemonState: daemonState, site: site)
             .handlers
@@ -136,7 +139,8 @@ struct Bootstrap {
         endpoints.acmeKeyAuthorization = { certificates.keyAuthorization(forToken: $0) }
         for subscription in site.subscriptions { subscription.apply(configuration) }
         let privatePages = PrivatePages(configuration.protect.map { PrivateArea($0) })
-        let settingsCheck = SiteSettingsMonitor(privatePages, site: site, daemonState: daemonState, logger: logger)
+        let siteSettingsMonitor = SiteSettingsMonitor(
+            privatePages, site: site, daemonState: daemonState, logger: logger)
         let apps = AppHealthMonitor(
             configuration, node: session.node, drained: files.drainedApps, fileWriter: fileWriter,
             daemonState: daemonState,
@@ -154,44 +158,45 @@ struct Bootstrap {
         let drain = DrainSwitch()
         let shutdown = Shutdown(maxDuration: configuration.maxShutdownDuration)
         let web = WebService(
-            configuration.http, tls: certificates.httpsConfiguration, log: log, site: site, endpoints: endpoints,
+            configuration.http, tls: certificates.httpsConfiguration, accessLog: accessLog, site: site,
+            endpoints: endpoints,
             daemonState: daemonState,
-            drain: drain, privatePages: privatePages, apps: apps.apps, logger: logger)
+            drain: drain, privatePages: privatePages, apps: apps.registry, logger: logger)
         let reload = ReloadService(
             reloader: reloader,
             subscribers: [
-                privatePages, daemonState, mailbox, certificates, names, site, apps, programs, services, publisher,
+                privatePages, daemonState, mailbox, certificates, mdns, site, apps, programs, services, folderPublisher,
             ],
             daemonState: daemonState, logger: logger)
         let fetcher = ReleaseFetcher(
             port: configuration.cluster.port, keys: keys.ring?.sealingKeys() ?? keys.sealingKeys, activator: activator,
-            apps: apps.apps, mailbox: mailbox, daemonState: daemonState, logger: logger)
+            apps: apps.registry, mailbox: mailbox, daemonState: daemonState, logger: logger)
         let nodeThread = NodeThread(
             NodeSetup(
                 configuration: configuration, nodeConfiguration: nodeConfiguration, session: session, files: files,
                 fileWriter: fileWriter, daemonState: daemonState, mailbox: mailbox,
                 pairingSecret: keys.pairing?.identity.bytes ?? [],
-                reloader: reloader, hooks: hooks, names: names, drain: drain, site: site, activator: activator,
+                reloader: reloader, hooks: hooks, mdns: mdns, drain: drain, site: site, activator: activator,
                 fetcher: fetcher, apps: apps, programs: programs, shutdown: shutdown, logger: logger))
-        let all: [ServiceGroupConfiguration.ServiceConfiguration?] = [
+        let serviceConfigurations: [ServiceGroupConfiguration.ServiceConfiguration?] = [
             // Stops last, so that it logs the last requests.
-            log.map { .init(service: $0) },
+            accessLog.map { .init(service: $0) },
             // Hooks keep running while the web server drains.
             .init(service: hooks),
-            .init(service: KeptAliveService(names)),
+            .init(service: KeptAliveService(mdns)),
             .init(service: KeptAliveService(StartupMemoryCleanup())),
-            .init(service: KeptAliveService(settingsCheck)),
+            .init(service: KeptAliveService(siteSettingsMonitor)),
             .init(service: web),
             .init(service: KeptAliveService(apps)),
             .init(service: KeptAliveService(programs)),
             .init(service: KeptAliveService(services)),
             .init(service: certificates),
-            .init(service: publisher),
+            .init(service: folderPublisher),
             .init(service: publishServer),
             .init(service: uploads),
             .init(service: fetcher),
             .init(service: activator),
-            .init(service: inspector),
+            .init(service: scrubber),
             .init(service: fileWriter),
             .init(service: releasePortMonitor),
             .init(service: selfCheckLoop),
@@ -200,7 +205,8 @@ struct Bootstrap {
         ]
         let group = ServiceGroup(
             configuration: ServiceGroupConfiguration(
-                services: all.compactMap { $0 }, gracefulShutdownSignals: [.sigterm, .sigint], logger: lifecycleLogger))
+                services: serviceConfigurations.compactMap { $0 }, gracefulShutdownSignals: [.sigterm, .sigint],
+                logger: lifecycleLogger))
         do {
             try await group.run()
         } catch let error where shutdown.isFinal {

@@ -23,7 +23,7 @@ final class NodeFileWriter: ThreadService {
         var lease: LeaseRecord?
         var keys: KeysWrite?
         var pairing: PairingWrite?
-        var site: SiteWrite?
+        var sharedState: SharedStateWrite?
         var identityCompletion: (@Sendable (RenewedIdentity) -> Void)?
         var isStopping = false
     }
@@ -41,7 +41,7 @@ final class NodeFileWriter: ThreadService {
     }
 
     /// Encoded shared records to write, and the callback for the result.
-    private struct SiteWrite: Sendable {
+    private struct SharedStateWrite: Sendable {
         let bytes: [UInt8]
         let completion: @Sendable (Bool) -> Void
     }
@@ -77,8 +77,8 @@ final class NodeFileWriter: ThreadService {
 
     /// Queues a write of the shared records. `completion` receives whether it succeeded, and isn't called if a later
     /// write replaces this one.
-    func save(site bytes: [UInt8], then completion: @escaping @Sendable (Bool) -> Void) {
-        enqueue { $0.site = SiteWrite(bytes: bytes, completion: completion) }
+    func save(sharedState bytes: [UInt8], then completion: @escaping @Sendable (Bool) -> Void) {
+        enqueue { $0.sharedState = SharedStateWrite(bytes: bytes, completion: completion) }
     }
 
     /// Queues the creation of a new node identity, which is passed to `completion`.
@@ -117,7 +117,9 @@ final class NodeFileWriter: ThreadService {
         if let apps = batch.drainedApps { write(drainedApps: apps) }
         if let lease = batch.lease { write(lease) }
         // The shared records also contain the drain state and must never be written first; see `Node.restoreDraining`.
-        if let site = batch.site { isDrainStateSaved ? write(site) : site.completion(false) }
+        if let sharedState = batch.sharedState {
+            isDrainStateSaved ? write(sharedState) : sharedState.completion(false)
+        }
         // Without its keys, the pairing record would name a different cluster than the stored keys do.
         let areKeysSaved = batch.keys.map(write) ?? true
         if let pairing = batch.pairing { areKeysSaved ? write(pairing) : pairing.completion(false) }
@@ -177,13 +179,13 @@ final class NodeFileWriter: ThreadService {
         }
     }
 
-    private func write(_ site: SiteWrite) {
+    private func write(_ sharedState: SharedStateWrite) {
         do {
-            try files.save(sharedState: site.bytes)
-            site.completion(true)
+            try files.save(sharedState: sharedState.bytes)
+            sharedState.completion(true)
         } catch {
             logger.error("\(error) Until then this node can't get a new release.")
-            site.completion(false)
+            sharedState.completion(false)
         }
     }
 

@@ -32,13 +32,13 @@ struct NodeThread: ThreadService {
     func requestStop() { setup.mailbox.post(.stop) }
 
     func threadMain() -> NodeLoop.ExitReason {
-        let grant = RealTime.request(priority: Self.realTimePriority)
-        let warnings = grant.isComplete ? [] : ["\(grant)"]
+        let realTimeStatus = RealTime.request(priority: Self.realTimePriority)
+        let warnings = realTimeStatus.isComplete ? [] : ["\(realTimeStatus)"]
         setup.daemonState.update {
-            $0.isRealTime = grant.priority != nil
+            $0.isRealTime = realTimeStatus.priority != nil
             $0.warnings += warnings
         }
-        if !grant.isComplete { setup.logger.warning("\(grant)") }
+        if !realTimeStatus.isComplete { setup.logger.warning("\(realTimeStatus)") }
         do {
             return try NodeLoop(setup).run()
         } catch {

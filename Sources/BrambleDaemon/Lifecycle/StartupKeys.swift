@@ -32,11 +32,13 @@ struct StartupKeys {
                 storedRing = nil
                 warnings.append("\(error)")
             }
-            let file = try files.loadOrCreatePairing(matching: storedRing)
-            guard let identity = file.identity else { throw .corruptPairing(files.directory + "/pairing") }
-            (sealingKeys, ring) = (SealingKeys(file.record.key), storedRing?.isRotated == true ? storedRing : nil)
-            pairing = PairingSetup(identity: identity, record: file.record, makeNonce: Self.makeNonce)
-            if file.record.isConfigured { handleRemovedKey() }
+            let pairingFile = try files.loadOrCreatePairing(matching: storedRing)
+            guard let identity = pairingFile.identity else { throw .corruptPairing(files.directory + "/pairing") }
+            (sealingKeys, ring) = (
+                SealingKeys(pairingFile.record.key), storedRing?.isRotated == true ? storedRing : nil
+            )
+            pairing = PairingSetup(identity: identity, record: pairingFile.record, makeNonce: Self.makeNonce)
+            if pairingFile.record.isConfigured { handleRemovedKey() }
         }
     }
 
@@ -65,9 +67,9 @@ struct StartupKeys {
             let record = PairingRecord(configured: ring?.newest.key ?? sealingKeys.newest)
             let stored = configuration.cluster.allowsPairing ? try files.loadOrCreatePairing() : try files.loadPairing()
             guard let stored else { return }
-            let file = PairingFile(secret: stored.secret, record: record)
-            if file != stored { try files.save(file) }
-            guard configuration.cluster.allowsPairing, let identity = file.identity else { return }
+            let pairingFile = PairingFile(secret: stored.secret, record: record)
+            if pairingFile != stored { try files.save(pairingFile) }
+            guard configuration.cluster.allowsPairing, let identity = pairingFile.identity else { return }
             pairing = PairingSetup(identity: identity, key: record.key, makeNonce: Self.makeNonce)
         } catch {
             warnings.append("\(error) Until then this node lets nobody in.")

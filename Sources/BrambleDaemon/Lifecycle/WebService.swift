@@ -11,7 +11,7 @@ internal import WebServer
 struct WebService: Service {
     private let http: Configuration.HTTP
     private let tls: HTTPServer.HTTPSConfiguration?
-    private let log: AccessLog?
+    private let accessLog: AccessLog?
     private let site: ServedSite
     private let endpoints: NodeEndpoints
     private let daemonState: DaemonState
@@ -23,7 +23,8 @@ struct WebService: Service {
     private static let bindRetryDelay = Duration.seconds(2)
 
     init(
-        _ http: Configuration.HTTP, tls: HTTPServer.HTTPSConfiguration? = nil, log: AccessLog? = nil, site: ServedSite,
+        _ http: Configuration.HTTP, tls: HTTPServer.HTTPSConfiguration? = nil, accessLog: AccessLog? = nil,
+        site: ServedSite,
         endpoints: NodeEndpoints, daemonState: DaemonState,
         drain: DrainSwitch = DrainSwitch(), privatePages: PrivatePages = PrivatePages(),
         apps: AppRegistry = AppRegistry(),
@@ -32,7 +33,7 @@ struct WebService: Service {
         (self.privatePages, self.apps) = (privatePages, apps)
         self.drain = drain
         self.http = http
-        (self.tls, self.log) = (tls, log)
+        (self.tls, self.accessLog) = (tls, accessLog)
         self.site = site
         self.endpoints = endpoints
         self.daemonState = daemonState
@@ -55,7 +56,7 @@ struct WebService: Service {
                 configuration.trustedProxies = http.trustedProxies
                 configuration.signInProxies = http.signInProxies
                 (configuration.privatePages, configuration.apps) = (privatePages, apps)
-                if let log { configuration.accessLog = { log.add($0) } }
+                if let accessLog { configuration.accessLog = { accessLog.add($0) } }
                 configuration.visits = daemonState.visits
                 let daemonState = daemonState
                 let server = HTTPServer(
@@ -69,15 +70,15 @@ struct WebService: Service {
                 // Capture the reader rather than the server, which references `DaemonState` and would form a retain
                 // cycle.
                 let traffic = server.trafficReader
-                let (apps, limit) = (apps, http.drainTimeout)
+                let (apps, drainTimeout) = (apps, http.drainTimeout)
                 daemonState.update {
                     $0.readTraffic = { [weak drain] in
-                        var now = traffic()
+                        var statistics = traffic()
                         // App requests proxied from other nodes get the same drain timeout as this node's own clients.
-                        if let time = drain?.timeOutOfService, time < limit {
-                            now.requestsInFlight += apps.inboundTunnelCount()
+                        if let time = drain?.timeOutOfService, time < drainTimeout {
+                            statistics.requestsInFlight += apps.inboundTunnelCount()
                         }
-                        return now
+                        return statistics
                     }
                 }
                 drain.server = server

@@ -23,7 +23,7 @@ struct AccessLogFormatter {
     }
 
     func line(_ entry: AccessLogEntry) -> String {
-        let address = entry.address.map { anonymizesAddresses ? Self.network(of: $0) : $0 }
+        let address = entry.address.map { anonymizesAddresses ? Self.anonymized($0) : $0 }
         switch format {
         case .combined:
             return
@@ -41,7 +41,7 @@ struct AccessLogFormatter {
     }
 
     /// Truncates an address to its network prefix, which shows where a client is but not who.
-    private static func network(of address: IPAddress) -> IPAddress {
+    private static func anonymized(_ address: IPAddress) -> IPAddress {
         IPNetwork(address, prefix: address.isIPv4 ? 24 : 48).networkAddress
     }
 

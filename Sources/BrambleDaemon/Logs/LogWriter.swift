@@ -68,7 +68,7 @@ final class LogWriter: Sendable {
 
     private func threadMain() {
         guard let poller = try? Poller(), (try? poller.add(wakeUp.descriptor, token: .init(0))) != nil else { return }
-        var lost = 0
+        var lostCount = 0
         while true {
             _ = try? poller.wait(until: nil)
             wakeUp.clear()
@@ -78,19 +78,19 @@ final class LogWriter: Sendable {
             }
             // Write line by line, so that a full disk loses as few lines as possible.
             for entry in batch.entries {
-                if lost > 0, write(Self.droppedLinesEntry(count: lost)) { lost = 0 }
-                if lost > 0 || !write(entry) { lost += 1 }
+                if lostCount > 0, write(Self.droppedLinesEntry(count: lostCount)) { lostCount = 0 }
+                if lostCount > 0 || !write(entry) { lostCount += 1 }
             }
-            lost += batch.droppedCount
-            if lost > 0, write(Self.droppedLinesEntry(count: lost)) { lost = 0 }
+            lostCount += batch.droppedCount
+            if lostCount > 0, write(Self.droppedLinesEntry(count: lostCount)) { lostCount = 0 }
             if batch.isStopping { break }
         }
         stopped.signal()
     }
 
     /// Returns the entry that replaces dropped lines.
-    static func droppedLinesEntry(count lost: Int) -> Entry {
-        let lines = lost == 1 ? "1 line is" : "\(lost) lines are"
+    static func droppedLinesEntry(count lostCount: Int) -> Entry {
+        let lines = lostCount == 1 ? "1 line is" : "\(lostCount) lines are"
         return Entry(level: .warning, message: "\(lines) missing here: the log couldn't be written fast enough")
     }
 

@@ -110,7 +110,7 @@ struct MDNSStateMachine: Sendable {
 
     /// Records a successful connection to avahi-daemon.
     mutating func didConnect(_ state: AvahiClient.ServerState, at now: Instant) {
-        transition(.connected(state))
+        resetConnection(to: .connected(state))
         connectedAt = now
     }
 
@@ -121,7 +121,7 @@ struct MDNSStateMachine: Sendable {
         connectedAt = nil
         let isWithoutBus = if case .noBus = problem { true } else { false }
         let delay = isWithoutBus ? Self.noBusBackoff.currentDelay(&random) : reconnectBackoff.nextDelay(&random)
-        transition(.disconnected(problem, nextAttempt: now.advanced(by: delay)))
+        resetConnection(to: .disconnected(problem, nextAttempt: now.advanced(by: delay)))
     }
 
     mutating func handle(_ event: AvahiClient.Event, at now: Instant) {
@@ -162,7 +162,7 @@ struct MDNSStateMachine: Sendable {
         backOffAfterConflict(at: now)
     }
 
-    private mutating func transition(_ connection: ConnectionState) {
+    private mutating func resetConnection(to connection: ConnectionState) {
         self.connection = connection
         (completedLookups, observedRecords, published, publishedSince) = ([], [], [:], nil)
         (publishProblem, rejectedServices) = (nil, [])
@@ -210,25 +210,25 @@ struct MDNSStateMachine: Sendable {
     /// The record groups that should be published now, in order.
     private func desiredGroups(at now: Instant) -> [RecordGroup] {
         guard case .connected(let state) = connection, !hasNameConflict, holdOffUntil <= now else { return [] }
-        var all: [RecordGroup] = desired.held.map { .address($0.ip, interface: $0.interface) }
+        var groups: [RecordGroup] = desired.held.map { .address($0.ip, interface: $0.interface) }
         // Many resolvers query A and AAAA together, and wait for seconds if one is unanswered. Avahi cannot send a
         // negative response (RFC 6762 §6.1), so publish the IPv4-mapped address as the AAAA record.
         for held in desired.held where held.ip.isIPv4 && !desired.unmappedInterfaces.contains(held.interface) {
-            all.append(.address(held.ip.mapped, interface: held.interface))
+            groups.append(.address(held.ip.mapped, interface: held.interface))
         }
         for held in desired.held where !hasServiceConflict {
             let service = RecordGroup.httpService(interface: held.interface)
-            if !all.contains(service), !rejectedServices.contains(service) { all.append(service) }
+            if !groups.contains(service), !rejectedServices.contains(service) { groups.append(service) }
         }
         // Add nothing while Avahi is registering its own host name, or before the conflict lookups are complete.
         let isReady = state == .running && completedLookups.isSuperset(of: watchedKeys)
-        return isReady ? all : all.filter { published[$0] != nil }
+        return isReady ? groups : groups.filter { published[$0] != nil }
     }
 
     /// The next step to execute; nil if there is none until an event arrives or `nextDeadline` is reached.
     func nextStep(at now: Instant) -> Step? {
-        if case .disconnected(_, let attempt) = connection {
-            guard let attempt, attempt <= now else { return nil }
+        if case .disconnected(_, let nextAttempt) = connection {
+            guard let nextAttempt, nextAttempt <= now else { return nil }
             return .connect
         }
         let groups = desiredGroups(at: now)
@@ -239,7 +239,7 @@ struct MDNSStateMachine: Sendable {
     /// When to call `nextStep` again if no event arrives, given that it returned nil at `now`.
     func nextDeadline(after now: Instant) -> Instant? {
         switch connection {
-        case .disconnected(_, let attempt): attempt
+        case .disconnected(_, let nextAttempt): nextAttempt
         case .connected: now < holdOffUntil ? holdOffUntil : nil
         }
     }

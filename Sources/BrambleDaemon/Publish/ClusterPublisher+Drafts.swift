@@ -36,11 +36,11 @@ extension ClusterPublisher {
                     + "`bramble rollback\(draft.commandArguments)`."
                 return .finished(nil, .rejected(reason))
             }
-            let (now, all) = (MonotonicClock.now(), node.site.nodes.count)
-            let holders = node.site.nodes.count { $0.holds(id) }
-            if holders != nodes { (nodes, lastProgressAt) = (holders, now) }
-            let progress = PublishProgress.staged(nodes: nodes, of: all)
-            guard nodes == all && nodes > 0 || lastProgressAt.advanced(by: timeout) <= now else {
+            let (now, nodeCount) = (MonotonicClock.now(), node.site.nodes.count)
+            let replicaCount = node.site.nodes.count { $0.holds(id) }
+            if replicaCount != nodes { (nodes, lastProgressAt) = (replicaCount, now) }
+            let progress = PublishProgress.staged(nodes: nodes, of: nodeCount)
+            guard nodes == nodeCount && nodes > 0 || lastProgressAt.advanced(by: timeout) <= now else {
                 return .waiting(progress)
             }
             let url = "\(SiteURL.make(daemonState.snapshot, port: httpPort))/.bramble/draft/\(key)"

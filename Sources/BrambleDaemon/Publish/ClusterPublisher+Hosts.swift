@@ -14,7 +14,7 @@ extension ClusterPublisher {
 
     /// Publishes an imported site for a virtual host, and waits until it is live.
     func publish(
-        _ site: ImportedSite, _ request: PublishOptions, at host: HostName,
+        _ site: ImportedSite, _ options: PublishOptions, at host: HostName,
         reportProgress: @Sendable (PublishProgress) -> Bool
     ) -> PublishOutcome {
         let id = site.manifest.id
@@ -39,7 +39,7 @@ extension ClusterPublisher {
         } catch {
             return reject(id, error)
         }
-        if !request.isForced,
+        if !options.isForced,
             let reason = SiteGenerator.detect(site.manifest, in: releaseManager.store)?.rejectionMessage
                 ?? releaseManager.rejectionReason(for: site.manifest, replacing: current?.release)
                 ?? releaseManager.firstSiteRejectionReason(for: site.manifest, replacing: current?.release)
@@ -55,10 +55,10 @@ extension ClusterPublisher {
         guard reportProgress(.staged(nodes: 1, of: report.nodes.count)) else {
             return reject(id, Self.clientGoneMessage)
         }
-        var release = Self.makeRelease(site.manifest, origin: request.origin)
+        var release = Self.makeRelease(site.manifest, origin: options.origin)
         release.site = host
         var outcome: PublishOutcome
-        if request.isDraft == true {
+        if options.isDraft == true {
             outcome = publishDraft(release, reportProgress: reportProgress)
         } else if let current, current.release == id {
             outcome = .published(

@@ -56,21 +56,21 @@ struct ClusterPublisher: Sendable {
     /// Publishes an imported site and waits until it is live. `reportProgress` returns whether the client is still
     /// connected.
     func publish(
-        _ site: ImportedSite, _ request: PublishOptions, isSiteFolder: Bool,
+        _ site: ImportedSite, _ options: PublishOptions, isSiteFolder: Bool,
         reportProgress: @Sendable (PublishProgress) -> Bool
     ) -> PublishOutcome {
-        if let name = request.site {
+        if let name = options.site {
             guard let host = HostName(name) else { return .rejected(Self.invalidHostMessage) }
-            return publish(site, request, at: host, reportProgress: reportProgress)
+            return publish(site, options, at: host, reportProgress: reportProgress)
         }
         let manifest = site.manifest
         releaseManager.pin(manifest.id)
         do throws(StoreError) {
             try releaseManager.store.save(manifest)
-            if !request.isForced, let reason = rejectionReason(for: manifest, isFolder: request.isFolder) {
+            if !options.isForced, let reason = rejectionReason(for: manifest, isFolder: options.isFolder) {
                 return reject(manifest.id, reason.prefix(1).uppercased() + reason.dropFirst())
             }
-            if request.isDraft != true { try releaseManager.stage(manifest) }
+            if options.isDraft != true { try releaseManager.stage(manifest) }
         } catch {
             return reject(manifest.id, error)
         }
@@ -79,8 +79,8 @@ struct ClusterPublisher: Sendable {
         guard reportProgress(.staged(nodes: 1, of: daemonState.snapshot.node?.site.nodes.count ?? 1)) else {
             return reject(manifest.id, Self.clientGoneMessage)
         }
-        releaseManager.recordLeftOut(site.skippedFiles, of: manifest.id)
-        if request.isDraft != true, isSiteFolder { setFolderBaseline(manifest.id) }
+        releaseManager.recordSkippedFiles(site.skippedFiles, of: manifest.id)
+        if options.isDraft != true, isSiteFolder { setFolderBaseline(manifest.id) }
         if let node = daemonState.snapshot.node, let served = node.site.served, served.release == manifest.id,
             !node.site.isChanging
         {
@@ -88,8 +88,8 @@ struct ClusterPublisher: Sendable {
                 number: served.number, release: manifest.id, nodes: node.site.liveCount,
                 missing: LaggingNodes.list(notServing: served, in: node), isUnchanged: true)
         }
-        let release = Self.makeRelease(manifest, origin: request.origin)
-        return request.isDraft == true
+        let release = Self.makeRelease(manifest, origin: options.origin)
+        return options.isDraft == true
             ? publishDraft(release, reportProgress: reportProgress) : publish(release, reportProgress: reportProgress)
     }
 
@@ -132,12 +132,12 @@ struct ClusterPublisher: Sendable {
             }
             let site = node.site
             let now = MonotonicClock.now()
-            let all = site.nodes.count
+            let nodeCount = site.nodes.count
             if site.served == edition {
-                let progress = PublishProgress.live(nodes: site.liveCount, of: all)
+                let progress = PublishProgress.live(nodes: site.liveCount, of: nodeCount)
                 let since = liveSince ?? now
                 liveSince = since
-                guard site.liveCount == all || since.advanced(by: Self.gracePeriod) <= now else {
+                guard site.liveCount == nodeCount || since.advanced(by: Self.gracePeriod) <= now else {
                     return .waiting(progress)
                 }
                 let missing = LaggingNodes.list(notServing: edition, in: node)
@@ -146,7 +146,7 @@ struct ClusterPublisher: Sendable {
                     .published(
                         number: edition.number, release: edition.release, nodes: site.liveCount, missing: missing))
             }
-            let progress = PublishProgress.staged(nodes: site.readyCount, of: all)
+            let progress = PublishProgress.staged(nodes: site.readyCount, of: nodeCount)
             // The snapshot may be slightly stale, so allow a grace period.
             supersededSince = site.target?.edition == edition ? nil : supersededSince ?? now
             if let supersededSince, supersededSince.advanced(by: Self.gracePeriod) <= now {
@@ -199,15 +199,17 @@ struct ClusterPublisher: Sendable {
             let baseline = try? releaseManager.store.manifest(base),
             let latest = try? releaseManager.store.manifest(current)
         {
-            let undo = RevertedFiles(publishing: folder, since: baseline, over: latest)
-            if !undo.isEmpty { return Self.message(undo) }
+            let reverted = RevertedFiles(publishing: folder, since: baseline, over: latest)
+            if !reverted.isEmpty { return Self.message(reverted) }
         }
         return releaseManager.rejectionReason(for: folder)
     }
 
-    private static func message(_ undo: RevertedFiles) -> String {
-        let more = undo.count - undo.paths.count
-        let paths = undo.paths.map(TerminalText.escape).joined(separator: ", ") + (more > 0 ? " and \(more) more" : "")
+    private static func message(_ reverted: RevertedFiles) -> String {
+        let omittedCount = reverted.count - reverted.paths.count
+        let paths =
+            reverted.paths.map(TerminalText.escape).joined(separator: ", ")
+            + (omittedCount > 0 ? " and \(omittedCount) more" : "")
         return
             "the site folder would undo newer changes. In the current release, these files have changed or are gone: "
             + "\(paths). Nothing was published. To get the current release into the folder, run `bramble checkout`. To publish the "

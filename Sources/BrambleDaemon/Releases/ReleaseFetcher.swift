@@ -82,18 +82,18 @@ final class ReleaseFetcher: Service {
     }
 
     func run() async throws {
-        let wishes = requests
+        let fetchRequests = requests
         await cancelWhenGracefulShutdown {
             await withTaskGroup { group in
                 group.addTask { await self.listen() }
-                var current: Task<Void, Never>?
-                for await request in wishes {
-                    current?.cancel()
+                var fetchTask: Task<Void, Never>?
+                for await request in fetchRequests {
+                    fetchTask?.cancel()
                     // Wait for the previous fetch to stop, because both write to the same disk.
-                    await current?.value
-                    current = request.release.map { release in Task { await self.execute(request, release) } }
+                    await fetchTask?.value
+                    fetchTask = request.release.map { release in Task { await self.execute(request, release) } }
                 }
-                current?.cancel()
+                fetchTask?.cancel()
                 group.cancelAll()
             }
         }

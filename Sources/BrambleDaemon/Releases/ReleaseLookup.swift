@@ -24,10 +24,11 @@ enum ReleaseLookup: Hashable, Sendable {
             }
             if let earlier { return .found(earlier) }
             // Before the first numbered release, there are only unnumbered ones.
-            let others = list.filter {
+            let unnumbered = list.filter {
                 $0.edition.number == 0 && !$0.isDraft && $0.edition.release != current?.release
             }
-            return others.count == 1 ? .found(others[0]) : .failed(noEarlierReleaseMessage(among: others, host))
+            return unnumbered.count == 1
+                ? .found(unnumbered[0]) : .failed(noEarlierReleaseMessage(among: unnumbered, host))
         }
         let byNumber = list.filter { $0.edition.number > 0 && "\($0.edition.number)" == name }
         let digits = name.lowercased()
@@ -48,8 +49,8 @@ enum ReleaseLookup: Hashable, Sendable {
 
     /// The message when no earlier numbered release exists. Unnumbered releases have no order, so the user must choose
     /// one.
-    private static func noEarlierReleaseMessage(among others: [PublishedRelease], _ host: HostName?) -> String {
-        guard let other = others.first else {
+    private static func noEarlierReleaseMessage(among unnumbered: [PublishedRelease], _ host: HostName?) -> String {
+        guard let other = unnumbered.first else {
             return "there is no earlier release to go back to. `\(host.listReleasesCommand)` shows those that there are"
         }
         return

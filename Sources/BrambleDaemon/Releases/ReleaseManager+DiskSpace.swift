@@ -9,12 +9,12 @@ extension ReleaseManager {
     /// The stored, listed releases that are not required, without duplicates. Ordered by priority: drafts, which
     /// someone is waiting for, then newest first.
     private func evictableReleases(in site: SiteReport) -> [PublishedRelease] {
-        let present = Set((try? store.releases) ?? [])
+        let stored = Set((try? store.releases) ?? [])
         var seen = Set(requiredReleases(in: site))
         let all = site.allReleases
         let listed = all.filter { $0.draftKey != nil } + all.filter { $0.draftKey == nil }
         return listed.filter { release in
-            present.contains(release.edition.release) && seen.insert(release.edition.release).inserted
+            stored.contains(release.edition.release) && seen.insert(release.edition.release).inserted
         }
     }
 
@@ -29,15 +29,15 @@ extension ReleaseManager {
 
     /// The older releases that exceed the disk budget, and in any case the `count` oldest.
     func releasesToEvict(in site: SiteReport, atLeast count: Int) -> [PublishedRelease] {
-        let older = evictableReleases(in: site)
-        guard let free = Directory.freeBytes(in: store.path), !older.isEmpty else { return [] }
-        var kept = older.count
+        let evictable = evictableReleases(in: site)
+        guard let free = Directory.freeBytes(in: store.path), !evictable.isEmpty else { return [] }
+        var keptCount = evictable.count
         // Skip measuring every file if even the upper bound fits, as it does on most disks.
-        if ReleaseRetention.saturatingSum(older.map(\.maxDiskUsage)) > free {
-            let sizes = store.diskUsage(of: older.map(\.edition.release), excluding: requiredReleases(in: site))
-            kept = ReleaseRetention.retainedCount(sizes: sizes, free: free)
+        if ReleaseRetention.saturatingSum(evictable.map(\.maxDiskUsage)) > free {
+            let sizes = store.diskUsage(of: evictable.map(\.edition.release), excluding: requiredReleases(in: site))
+            keptCount = ReleaseRetention.retainedCount(sizes: sizes, free: free)
         }
-        return Array(older.dropFirst(min(kept, max(0, older.count - count))))
+        return Array(evictable.dropFirst(min(keptCount, max(0, evictable.count - count))))
     }
 
     /// The number of bytes that a background fetch of `release` may write.
@@ -47,11 +47,11 @@ extension ReleaseManager {
         }
         // Repairing a required release has no limit.
         if requiredReleases(in: site).contains(release.edition.release) { return .max }
-        let older = evictableReleases(in: site)
+        let evictable = evictableReleases(in: site)
         let minBudget = ReleaseRetention.fetchLimit(
-            used: ReleaseRetention.saturatingSum(older.map(\.maxDiskUsage)), free: free)
+            used: ReleaseRetention.saturatingSum(evictable.map(\.maxDiskUsage)), free: free)
         if release.maxDiskUsage <= minBudget { return minBudget }
-        let sizes = store.diskUsage(of: older.map(\.edition.release), excluding: requiredReleases(in: site))
+        let sizes = store.diskUsage(of: evictable.map(\.edition.release), excluding: requiredReleases(in: site))
         return ReleaseRetention.fetchLimit(used: ReleaseRetention.saturatingSum(sizes), free: free)
     }
 
@@ -65,19 +65,19 @@ extension ReleaseManager {
     /// A message that suggests which releases to remove from a full disk; nil if that would free too little.
     func freeSpaceAdvice() -> String? {
         guard let site = daemonState.snapshot.node?.site else { return nil }
-        let (older, needed) = (evictableReleases(in: site), requiredReleases(in: site))
-        let sizes = store.diskUsage(of: older.map(\.edition.release), excluding: needed)
+        let (evictable, requiredIDs) = (evictableReleases(in: site), requiredReleases(in: site))
+        let sizes = store.diskUsage(of: evictable.map(\.edition.release), excluding: requiredIDs)
         let target = max(ReleaseRetention.saturatingSum(sizes) / 4, 1 << 20)
         // Pick the oldest releases that add up to the target. Suggest only the large ones, unless the small ones share
         // their files.
-        var first = older.count
+        var first = evictable.count
         while first > 0, ReleaseRetention.saturatingSum(sizes[first...]) < target { first -= 1 }
-        let oldest = Array(older[first...])
+        let oldest = Array(evictable[first...])
         let large = zip(oldest, sizes[first...]).filter { $0.1 >= target / 10 }.map(\.0)
         for chosen in [large, oldest] {
-            let others = older.filter { !chosen.contains($0) }.map(\.edition.release)
+            let others = evictable.filter { !chosen.contains($0) }.map(\.edition.release)
             let freed = ReleaseRetention.saturatingSum(
-                store.diskUsage(of: chosen.map(\.edition.release), excluding: needed + others))
+                store.diskUsage(of: chosen.map(\.edition.release), excluding: requiredIDs + others))
             guard freed >= target else { continue }
             let commands = chosen.reversed().map { "`bramble releases remove\($0.commandArguments)`" }
             return "To free \(HumanFormat.size(freed)) that old releases take up, run \(HumanFormat.list(commands))."

@@ -8,28 +8,28 @@ internal import Wire
 extension ReleaseManager {
     /// The stored releases that have no known missing objects.
     var intactReleases: [ReleaseID] {
-        let missingObjects = daemonState.snapshot.incompleteReleases
-        return ((try? store.releases) ?? []).filter { missingObjects[$0] == nil }
+        let incomplete = daemonState.snapshot.incompleteReleases
+        return ((try? store.releases) ?? []).filter { incomplete[$0] == nil }
     }
 
     /// Whether another reachable node serves the same release.
-    var hasReplica: Bool {
+    var isServedByAnotherNode: Bool {
         guard let node = daemonState.snapshot.node, let served = node.site.served else { return false }
         return node.site.nodes.contains { $0.node != node.session.node && $0.served == served }
     }
 
     /// Scans all stored releases for missing objects. Returns whether the set of affected releases has changed.
     func scanForMissingObjects() -> Bool {
-        var missingObjects: [ReleaseID: String] = [:]
+        var incomplete: [ReleaseID: String] = [:]
         for release in (try? store.releases) ?? [] {
             // A release with a damaged manifest is removed by `collectGarbage`.
-            if let path = try? store.firstMissingPath(in: release) { missingObjects[release] = path }
+            if let path = try? store.firstMissingPath(in: release) { incomplete[release] = path }
         }
         let previous = daemonState.snapshot.incompleteReleases
-        guard Set(missingObjects.keys) != Set(previous.keys) else { return false }
-        let found = missingObjects
+        guard Set(incomplete.keys) != Set(previous.keys) else { return false }
+        let found = incomplete
         daemonState.update { $0.incompleteReleases = found }
-        for (release, path) in missingObjects.sorted(by: { $0.key < $1.key }) where previous[release] == nil {
+        for (release, path) in incomplete.sorted(by: { $0.key < $1.key }) where previous[release] == nil {
             logger.warning(
                 "a file of release \(release.short) is damaged on this node's disk: \(path). The node gets it from another one. If this happens again, replace the card"
             )
@@ -42,7 +42,7 @@ extension ReleaseManager {
         let damaged = daemonState.snapshot.incompleteReleases
         guard !damaged.isEmpty else { return }
         let repaired = damaged.keys.filter { $0 == release || (try? store.firstMissingPath(in: $0)) == nil }
-        daemonState.update { contents in for release in repaired { contents.incompleteReleases[release] = nil } }
+        daemonState.update { snapshot in for release in repaired { snapshot.incompleteReleases[release] = nil } }
         for release in repaired.sorted() {
             logger.notice("release \(release.short) is whole again on this node's disk")
         }

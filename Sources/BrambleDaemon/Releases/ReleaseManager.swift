@@ -19,7 +19,7 @@ final class ReleaseManager: Sendable {
         /// Releases that are about to be published and are protected from garbage collection, with the time of pinning.
         var pinned: [ReleaseID: Instant] = [:]
         /// The files of the folder that were left out of its release.
-        var leftOut: (release: ReleaseID, files: SkipSummary)?
+        var skippedFiles: (release: ReleaseID, files: SkipSummary)?
         /// The staged release, which is activated as soon as all nodes have it.
         var staged: LoadedRelease?
     }
@@ -67,10 +67,10 @@ final class ReleaseManager: Sendable {
                 let manifest = try store.manifest(id)
                 do throws(StoreError) {
                     site.activate(try load(manifest).site)
-                    recordActive(manifest, leftOut: SkipSummary())
+                    recordActive(manifest, skippedFiles: SkipSummary())
                 } catch .objectMissing, .objectCorrupt {
                     try site.activateRemainder(of: manifest, in: store)
-                    recordActive(manifest, leftOut: SkipSummary())
+                    recordActive(manifest, skippedFiles: SkipSummary())
                 }
                 return nil
             } catch {
@@ -88,15 +88,15 @@ final class ReleaseManager: Sendable {
 
     /// Serves a release from the site folder, unless something has been published in the meantime. Returns whether it
     /// is served.
-    func serveLocalSite(_ loaded: LoadedRelease, leftOut: SkipSummary) throws(StoreError) -> Bool {
+    func serveLocalSite(_ loaded: LoadedRelease, skippedFiles: SkipSummary) throws(StoreError) -> Bool {
         try state.withLock { state throws(StoreError) in
-            state.leftOut = (loaded.manifest.id, leftOut)
+            state.skippedFiles = (loaded.manifest.id, skippedFiles)
             if let published = state.published {
                 try store.activate(published)
                 return false
             }
             site.activate(loaded.site)
-            recordActive(loaded.manifest, leftOut: leftOut)
+            recordActive(loaded.manifest, skippedFiles: skippedFiles)
             return true
         }
     }
@@ -155,8 +155,8 @@ final class ReleaseManager: Sendable {
             // The active release is never collected, so it needs no pin.
             state.pinned[release] = nil
             store.unpin(release)
-            let leftOut = state.leftOut.flatMap { $0.release == release ? $0.files : nil }
-            recordActive(next.manifest, leftOut: leftOut ?? SkipSummary())
+            let skippedFiles = state.skippedFiles.flatMap { $0.release == release ? $0.files : nil }
+            recordActive(next.manifest, skippedFiles: skippedFiles ?? SkipSummary())
         }
     }
 
@@ -167,9 +167,9 @@ final class ReleaseManager: Sendable {
     }
 
     /// Records the files that were left out of a release. The status shows them while that release is served.
-    func recordLeftOut(_ leftOut: SkipSummary, of release: ReleaseID) {
-        state.withLock { $0.leftOut = (release, leftOut) }
-        daemonState.update { if $0.site?.release == release.description { $0.site?.excludedFiles = leftOut } }
+    func recordSkippedFiles(_ skippedFiles: SkipSummary, of release: ReleaseID) {
+        state.withLock { $0.skippedFiles = (release, skippedFiles) }
+        daemonState.update { if $0.site?.release == release.description { $0.site?.skippedFiles = skippedFiles } }
     }
 
     /// Protects a release from garbage collection until it is on the release list.
@@ -203,14 +203,14 @@ final class ReleaseManager: Sendable {
         site.evict(unlisted)
         // The node thread's snapshot of the release list may be slightly stale.
         let evicted = releasesToEvict(in: report, atLeast: count)
-        let unwanted = unlisted + evicted.map(\.edition.release)
+        let toDelete = unlisted + evicted.map(\.edition.release)
         let listed = report.allReleases.map(\.edition.release) + [report.folderRelease].compactMap { $0 }
         let needed = [report.served?.release, report.target?.edition.release].compactMap { $0 }
-        let kept = listed.filter { !unwanted.contains($0) } + needed
+        let kept = listed.filter { !toDelete.contains($0) } + needed
         do throws(StoreError) {
-            guard try store.removeUnreferencedIfIdle(keeping: kept, evicting: unwanted) != nil else { return false }
+            guard try store.removeUnreferencedIfIdle(keeping: kept, evicting: toDelete) != nil else { return false }
             if !daemonState.snapshot.incompleteReleases.isEmpty {
-                daemonState.update { for release in unwanted { $0.incompleteReleases[release] = nil } }
+                daemonState.update { for release in toDelete { $0.incompleteReleases[release] = nil } }
             }
             if !evicted.isEmpty {
                 let names = HumanFormat.list(evicted.map { "\($0.edition)" })
@@ -225,13 +225,13 @@ final class ReleaseManager: Sendable {
         }
     }
 
-    private func recordActive(_ manifest: Manifest, leftOut: SkipSummary) {
+    private func recordActive(_ manifest: Manifest, skippedFiles: SkipSummary) {
         let previous = daemonState.snapshot.site
         let isSame = previous?.release == manifest.id.description
         let now = MonotonicClock.now()
         let new = ServedReleaseInfo(
             release: manifest.id.description, fileCount: manifest.files.count, byteCount: manifest.totalSize,
-            activatedAt: isSame ? previous?.activatedAt ?? now : now, excludedFiles: leftOut)
+            activatedAt: isSame ? previous?.activatedAt ?? now : now, skippedFiles: skippedFiles)
         daemonState.update {
             $0.site = new
             $0.siteProblem = nil

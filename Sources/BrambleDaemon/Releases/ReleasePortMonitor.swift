@@ -26,13 +26,15 @@ final class ReleasePortMonitor: ThreadService {
     func requestStop() { stopSignal.signal() }
 
     func threadMain() {
-        var (probed, suspected, closed): (Set<SocketAddress>, Set<SocketAddress>, Set<SocketAddress>) = ([], [], [])
-        var (probedAt, wasCutOff) = (Instant.zero, false)
+        var (probed, failedLastProbe, closed): (Set<SocketAddress>, Set<SocketAddress>, Set<SocketAddress>) = (
+            [], [], []
+        )
+        var (probedAt, wereAllClosed) = (Instant.zero, false)
         while !stopSignal.wait(until: MonotonicClock.now().advanced(by: Self.pollInterval)) {
             let members = daemonState.snapshot.node?.releaseSources ?? []
-            let addresses = Set(members.map(\.door))
+            let addresses = Set(members.map(\.address))
             let isDue = probedAt.advanced(by: Self.probeInterval) <= MonotonicClock.now()
-            guard isDue || addresses != probed || !suspected.isEmpty else { continue }
+            guard isDue || addresses != probed || !failedLastProbe.isEmpty else { continue }
             guard let results = PortProbeBatch.run(addresses: Array(addresses), cancelledBy: stopSignal) else {
                 continue
             }
@@ -40,20 +42,20 @@ final class ReleasePortMonitor: ThreadService {
             // Require two failures in a row: a node that is starting or stopping is not behind a firewall.
             let unanswered = Set(results.filter { $0.value != .accepted }.keys)
             let previouslyClosed = closed
-            (closed, suspected) = (unanswered.intersection(suspected), unanswered)
-            let isCutOff = !addresses.isEmpty && closed == addresses
-            guard closed != previouslyClosed || isCutOff != wasCutOff else { continue }
-            wasCutOff = isCutOff
-            let names = members.filter { closed.contains($0.door) }.map(\.name).sorted(by: NameOrder.isBefore)
+            (closed, failedLastProbe) = (unanswered.intersection(failedLastProbe), unanswered)
+            let areAllClosed = !addresses.isEmpty && closed == addresses
+            guard closed != previouslyClosed || areAllClosed != wereAllClosed else { continue }
+            wereAllClosed = areAllClosed
+            let names = members.filter { closed.contains($0.address) }.map(\.name).sorted(by: NameOrder.isBefore)
             daemonState.update { $0.unreachablePeers = names }
-            mailbox.post(.setReleasesUnreachable(isCutOff))
+            mailbox.post(.setReleasesUnreachable(areAllClosed))
         }
     }
 }
 
 extension NodeSnapshot {
-    /// The members that this node could fetch a release from. `door` is the address of a member's release port.
-    fileprivate var releaseSources: [(name: String, door: SocketAddress)] {
+    /// The members that this node could fetch a release from. `address` is the address of a member's release port.
+    fileprivate var releaseSources: [(name: String, address: SocketAddress)] {
         members.compactMap { member in
             guard member.id != session.node, member.state == .alive, member.info.replicatesSite,
                 let address = member.address

@@ -14,10 +14,10 @@ enum ReleaseStatusBuilder {
     }
 
     /// Warnings about other nodes that serve a different release, lack the newest one or cannot fetch the next. This
-    /// node's own reason for not serving is reported elsewhere. `closed` names the nodes whose TCP `port` this node
-    /// cannot connect to.
+    /// node's own reason for not serving is reported elsewhere. `unreachablePeers` names the nodes whose TCP `port`
+    /// this node cannot connect to.
     static func replicationWarnings(
-        _ node: NodeSnapshot, _ names: [NodeID: String], closed: [String], port: UInt16
+        _ node: NodeSnapshot, _ names: [NodeID: String], unreachablePeers: [String], port: UInt16
     ) -> [String] {
         let current = node.site.nodes.compactMap(\.served).max()
         let behind = node.site.nodes.filter { $0.node != node.session.node && $0.served != current }
@@ -28,13 +28,13 @@ enum ReleaseStatusBuilder {
         // Nodes with an older version of Bramble, which serve their own folder.
         let legacyNodes = node.problems.filter { if case .releaseMismatch = $0.problem { true } else { false } }
             .map { StatusBuilder.sentence($0.text) }
-        return others + legacyNodes + firewallWarnings(node, closed, port)
+        return others + legacyNodes + firewallWarnings(node, unreachablePeers, port)
     }
 
     /// Warnings about damaged files on this node's disk, and how they get repaired.
-    static func warnings(of missingObjects: [ReleaseID: String], _ node: NodeSnapshot) -> [String] {
+    static func warnings(of incompleteReleases: [ReleaseID: String], _ node: NodeSnapshot) -> [String] {
         let site = node.site
-        return missingObjects.sorted { $0.key < $1.key }.map { release, path in
+        return incompleteReleases.sorted { $0.key < $1.key }.map { release, path in
             let edition = site.allReleases.first { $0.edition.release == release }?.edition
             let file =
                 "A file of release \(edition.map { "\($0)" } ?? release.short) is damaged on this node's disk: \(path)."
@@ -65,36 +65,37 @@ enum ReleaseStatusBuilder {
         guard !replicas.isEmpty, !replicas.contains(where: { $0.info.isServing && !$0.info.isDraining }) else {
             return nil
         }
-        let all = node.members.map(NodeLookup.Candidate.init)
+        let candidates = node.members.map(NodeLookup.Candidate.init)
         let replica = replicas.first(where: \.info.isDraining) ?? replicas[0]
         let candidate = NodeLookup.Candidate(replica)
-        let title = TerminalText.escape(candidate.displayName(among: all))
+        let displayName = TerminalText.escape(candidate.displayName(among: candidates))
         let remedy =
             replica.info.isDraining
-            ? "it's out of service. To put it back, run `bramble resume \(candidate.argument(among: all))`."
+            ? "it's out of service. To put it back, run `bramble resume \(candidate.argument(among: candidates))`."
             : "it can't serve the site now. `bramble status` there says why."
-        let older = node.site.served.map {
+        let rollbackHint = node.site.served.map {
             " If you'd rather show the older version that this node has, run `bramble rollback \($0.number)` here."
         }
-        return "No node serves the site: the newest release is on \(title), and \(remedy)\(older ?? "")"
+        return "No node serves the site: the newest release is on \(displayName), and \(remedy)\(rollbackHint ?? "")"
     }
 
     /// Warnings about blocked release ports, found by this node or reported by others.
-    private static func firewallWarnings(_ node: NodeSnapshot, _ closed: [String], _ port: UInt16) -> [String] {
+    private static func firewallWarnings(_ node: NodeSnapshot, _ unreachablePeers: [String], _ port: UInt16) -> [String]
+    {
         let others = node.members.filter {
             $0.id != node.session.node && $0.state == .alive && $0.info.cannotFetchReleases
         }
         var warnings: [String] = []
-        if !closed.isEmpty {
-            let isCutOff = node.members.contains { $0.id == node.session.node && $0.info.cannotFetchReleases }
+        if !unreachablePeers.isEmpty {
+            let cannotFetch = node.members.contains { $0.id == node.session.node && $0.info.cannotFetchReleases }
             let effect =
-                !isCutOff
+                !cannotFetch
                 ? "and gets new versions of your site from the other nodes"
                 : node.siteAccess == .behind
                     ? "so it can't get the newest version of your site"
                     : "so it can't get the next version of your site. Until you publish one, it goes on serving"
             warnings.append(
-                "This node can't connect to TCP port \(port) of \(HumanFormat.list(closed.map { TerminalText.escape($0) })), \(effect). "
+                "This node can't connect to TCP port \(port) of \(HumanFormat.list(unreachablePeers.map { TerminalText.escape($0) })), \(effect). "
                     + "Open this port in the firewalls of these nodes, and for outgoing connections on this one.")
         }
         return warnings
@@ -115,13 +116,13 @@ extension ReleaseStatusBuilder {
 
     /// The release list of a site. A nil `host` means the main site.
     static func releases(_ node: NodeSnapshot, of host: HostName? = nil) -> [ReleaseStatus] {
-        let names = node.names
+        let names = node.memberNames
         let current = host == nil ? node.site.served : node.site.hosts.first { $0.site == host }?.current?.edition
         return node.site.releases(of: host).map { release in
             let replicas = node.site.nodes.filter {
                 $0.served?.release == release.edition.release || $0.holds(release.edition.release)
             }
-            let full = node.site.nodes.filter { $0.lacksSpace(for: release.edition.release) }
+            let nodesWithoutSpace = node.site.nodes.filter { $0.lacksSpace(for: release.edition.release) }
             func list(_ nodes: [SiteReport.Node]) -> [String] {
                 nodes.map { names[$0.node] ?? $0.node.short }.sorted(by: NameOrder.isBefore)
             }
@@ -131,7 +132,7 @@ extension ReleaseStatusBuilder {
                 isCurrent: release.edition == current,
                 time: release.isTimeKnown ? release.time : nil, origin: release.origin, files: release.files,
                 bytes: release.bytes,
-                nodes: list(replicas), full: full.isEmpty ? nil : list(full))
+                nodes: list(replicas), full: nodesWithoutSpace.isEmpty ? nil : list(nodesWithoutSpace))
         }
     }
 }

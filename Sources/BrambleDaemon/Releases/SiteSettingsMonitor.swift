@@ -20,11 +20,11 @@ struct SiteSettingsMonitor: Service {
 
     func run() async throws {
         try? await cancelWhenGracefulShutdown {
-            var seen: (areas: [PrivateArea], releases: Set<ReleaseID>, options: Set<SiteOptions>) = ([], [], [])
+            var checked: (areas: [PrivateArea], releases: Set<ReleaseID>, options: Set<SiteOptions>) = ([], [], [])
             while true {
-                let now = (self.privatePages.all, self.site.releases, self.site.allOptions)
+                let current = (self.privatePages.all, self.site.releases, self.site.allOptions)
                 // Check only after a change, because searching a large site is slow.
-                if now != seen, self.updateWarnings() { seen = now }
+                if current != checked, self.updateWarnings() { checked = current }
                 try await Task.sleep(for: Self.pollInterval)
             }
         }
@@ -36,7 +36,7 @@ struct SiteSettingsMonitor: Service {
             return false
         }
         let warnings =
-            [Self.unusedProtectionWarning(paths)].compactMap { $0 } + fallbacks.map(Self.warning(ofFallback:))
+            [Self.unusedProtectionWarning(paths)].compactMap { $0 } + fallbacks.map(Self.missingFallbackWarning)
         let previous = daemonState.snapshot.siteSettingsWarnings
         for warning in warnings where !previous.contains(warning) { logger.warning("\(warning)") }
         daemonState.update { $0.siteSettingsWarnings = warnings }
@@ -50,7 +50,7 @@ struct SiteSettingsMonitor: Service {
             + "mistake, the page you meant is open to everybody."
     }
 
-    private static func warning(ofFallback page: String) -> String {
+    private static func missingFallbackWarning(_ page: String) -> String {
         "Your site has no \(page), so `fallback` has no effect. Write the path of a page that is there."
     }
 }

@@ -24,8 +24,8 @@ final class StoreScrubber: Service {
 
     /// The interval between two of the store's 256 shards, so that a full pass takes a day.
     private static let shardInterval = Duration.seconds(24 * 3600 / 256)
-    /// After reading `bytes`, the scrubber sleeps for `rest` microseconds. Each object counts as `file` extra bytes.
-    private static let throttle = (bytes: 512 << 10, file: 16 << 10, rest: 200_000 as UInt32)
+    /// The read throttle: the scrubber pauses after each batch. Opening an object counts as some extra bytes.
+    private static let throttle = (batchBytes: 512 << 10, bytesPerObject: 16 << 10, pauseMicroseconds: UInt32(200_000))
     /// The limit on queued objects, so that a client that requests thousands of files cannot exhaust memory.
     private static let maxPendingObjects = 1000
 
@@ -62,7 +62,7 @@ final class StoreScrubber: Service {
             return
         }
         // Start at a random shard, so that a node that restarts daily still covers all of them.
-        var next = (byte: UInt8.random(in: .min ... .max), at: MonotonicClock.now().advanced(by: Self.shardInterval))
+        var next = (shard: UInt8.random(in: .min ... .max), at: MonotonicClock.now().advanced(by: Self.shardInterval))
         while (try? poller.wait(until: next.at)) != nil {
             inbox.wakeUp.clear()
             let (broken, unverified) = inbox.withLock { work in
@@ -73,12 +73,12 @@ final class StoreScrubber: Service {
             verifyObjects(in: unverified)
             if inbox.withLock({ $0.isStopping }) { return }
             // Throttle, so that repeated requests for a lost file cannot monopolize the disk.
-            if !broken.isEmpty { usleep(Self.throttle.rest) }
+            if !broken.isEmpty { usleep(Self.throttle.pauseMicroseconds) }
             guard next.at <= MonotonicClock.now() else { continue }
-            verifyObjects(in: (try? releaseManager.store.objects(inShard: next.byte)) ?? [])
+            verifyObjects(in: (try? releaseManager.store.objects(inShard: next.shard)) ?? [])
             // Deleted objects do not appear in any shard, so check the manifests once per pass.
-            if next.byte == 0 { reportMissingObjects() }
-            next = (next.byte &+ 1, MonotonicClock.now().advanced(by: Self.shardInterval))
+            if next.shard == 0 { reportMissingObjects() }
+            next = (next.shard &+ 1, MonotonicClock.now().advanced(by: Self.shardInterval))
         }
     }
 
@@ -86,18 +86,18 @@ final class StoreScrubber: Service {
         var (bytesRead, hasScanned) = (0, false)
         let isStopping = { [inbox] in inbox.withLock { $0.isStopping } }
         for object in objects {
-            bytesRead += Self.throttle.file
+            bytesRead += Self.throttle.bytesPerObject
             let result = try? releaseManager.store.verify(object) { count in
                 bytesRead += count
-                if bytesRead >= Self.throttle.bytes {
+                if bytesRead >= Self.throttle.batchBytes {
                     bytesRead = 0
-                    usleep(Self.throttle.rest)
+                    usleep(Self.throttle.pauseMicroseconds)
                 }
                 return !isStopping()
             }
             switch result {
             case .corrupt: reportMissingObjects()
-            case .unreadable where releaseManager.hasReplica:
+            case .unreadable where releaseManager.isServedByAnotherNode:
                 try? releaseManager.store.discard(object)
                 reportMissingObjects()
             case .unreadable: logger.warning("a stored file can't be read: \(object). The card may be failing")

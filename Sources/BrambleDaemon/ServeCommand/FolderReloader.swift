@@ -40,19 +40,19 @@ final class FolderReloader: ThreadService {
     private var isRunning: Bool { !isStopped.load(ordering: .acquiring) }
 
     func threadMain() {
-        var loadedSurvey: SiteScan?
+        var loadedScan: SiteScan?
         var lastProblems: [String]?
         var rereadAt: Instant?
         while isRunning {
             let start = MonotonicClock.now()
             // If the scan fails, the import fails too and reports the reason.
-            let survey = try? SiteScan(of: folder)
+            let scan = try? SiteScan(of: folder)
             let scannedAt = MonotonicClock.now()
-            if survey == nil || survey != loadedSurvey || rereadAt.map({ $0 <= start }) ?? false {
+            if scan == nil || scan != loadedScan || rereadAt.map({ $0 <= start }) ?? false {
                 let (problems, isComplete) = reload()
                 guard isRunning else { return }
-                rereadAt = survey != loadedSurvey ? scannedAt.advanced(by: Self.rereadDelay) : nil
-                loadedSurvey = isComplete ? survey : nil
+                rereadAt = scan != loadedScan ? scannedAt.advanced(by: Self.rereadDelay) : nil
+                loadedScan = isComplete ? scan : nil
                 while lastProblems == nil, isRunning,
                     !listening.wait(until: MonotonicClock.now().advanced(by: Self.minPollInterval))
                 {}
@@ -67,7 +67,7 @@ final class FolderReloader: ThreadService {
 
     /// Imports and serves the folder. Returns the problems to report, and whether the import was complete and need not
     /// be repeated.
-    private func reload() -> (problems: [String], isWhole: Bool) {
+    private func reload() -> (problems: [String], isComplete: Bool) {
         var prepared: ServedSite.PreparedRelease?
         do throws(ImportError) {
             let result = try store.importAndActivate(
@@ -76,8 +76,8 @@ final class FolderReloader: ThreadService {
                 manifest throws(StoreError) in prepared = try site.prepare(manifest, from: store)
             }
             if let prepared { site.activate(prepared) }
-            let faults = result.skippedFiles.problems.files.map { "\($0)" }
-            return (result.warnings.map { "\($0)" } + faults, !result.skippedFiles.hasChangingFiles)
+            let fileProblems = result.skippedFiles.problems.files.map { "\($0)" }
+            return (result.warnings.map { "\($0)" } + fileProblems, !result.skippedFiles.hasChangingFiles)
         } catch {
             let isServing = site.release != nil
             if !isServing { site.markUnavailable(reason: error.summary + ".") }

@@ -144,7 +144,7 @@ import Wire
         let facts = try await run(hooks([path], deadline: .seconds(5)))
         let result = try #require(facts.lastResults[.leader])
         #expect(result.outcome == .timedOut)
-        #expect(result.message(command: [path], deadline: .seconds(5)).contains("deadline"))
+        #expect(result.message(command: [path], timeout: .seconds(5)).contains("deadline"))
         let numbers = try TestFiles.read(pids).split(separator: "\n").compactMap { pid_t($0) }
         #expect(numbers.count == 2)
         for number in numbers { #expect(Self.isGone(number), "\(number) still runs") }

@@ -22,8 +22,8 @@ struct MDNSReportTests {
             ),
             (.unavailable(.failed("no")), "this node can't publish n.local: no"),
         ] as [(MDNSStatus, String)])
-    func name(standing: MDNSStatus, line: String) {
-        #expect(MDNSReport("n.local", standing).text == line)
+    func name(status: MDNSStatus, line: String) {
+        #expect(MDNSReport("n.local", status).text == line)
     }
 
     @Test("a machine with the cluster's name as its own is told so", arguments: ["bramble", "Bramble.lan", "pi"])

@@ -5,10 +5,10 @@ import Wire
 @testable import BrambleDaemon
 
 struct MDNSStateMachineTests {
-    private let stranger = NameBench.record("10.0.0.99")
+    private let stranger = MDNSTestDriver.record("10.0.0.99")
 
-    private static func joined(_ held: String...) -> NameBench {
-        var bench = NameBench()
+    private static func joined(_ held: String...) -> MDNSTestDriver {
+        var bench = MDNSTestDriver()
         bench.want(held)
         bench.search()
         return bench
@@ -16,14 +16,14 @@ struct MDNSStateMachineTests {
 
     @Test("the holder publishes the address and the website, once it has looked for strangers")
     func publishes() {
-        var bench = NameBench(held: "10.0.0.250")
+        var bench = MDNSTestDriver(held: "10.0.0.250")
         #expect(bench.published.isEmpty && bench.keeper.status == .starting)
         bench.search()
         #expect(
             Set(bench.published.values) == [
-                .address(.v4(0x0A00_00FA), interface: NameBench.eth0),
-                .address(IPAddress.v4(0x0A00_00FA).mapped, interface: NameBench.eth0),
-                .httpService(interface: NameBench.eth0),
+                .address(.v4(0x0A00_00FA), interface: MDNSTestDriver.eth0),
+                .address(IPAddress.v4(0x0A00_00FA).mapped, interface: MDNSTestDriver.eth0),
+                .httpService(interface: MDNSTestDriver.eth0),
             ])
         #expect(bench.keeper.status == .published([.v4(0x0A00_00FA)]))
     }
@@ -32,7 +32,7 @@ struct MDNSStateMachineTests {
     func takesOver() {
         var bench = Self.joined()
         #expect(bench.published.isEmpty && bench.keeper.status == .watching([]))
-        bench.hear(.recordAdded(NameBench.record("10.0.0.250")))
+        bench.hear(.recordAdded(MDNSTestDriver.record("10.0.0.250")))
         #expect(bench.keeper.status == .watching([.v4(0x0A00_00FA)]))
         bench.want(["10.0.0.250"])
         #expect(bench.addresses == ["10.0.0.250"])
@@ -44,23 +44,23 @@ struct MDNSStateMachineTests {
     func bothForms() {
         var bench = Self.joined("10.0.0.250")
         #expect(bench.allAddresses == ["10.0.0.250", "::ffff:10.0.0.250"])
-        bench.hear(.recordAdded(NameBench.record("::ffff:10.0.0.250", interface: 2, version: 1)))
+        bench.hear(.recordAdded(MDNSTestDriver.record("::ffff:10.0.0.250", interface: 2, version: 1)))
         #expect(bench.allAddresses.count == 2, "another member says the same")
         let both = ["10.0.0.250", "fd00::250"]
-        bench.want(["10.0.0.250"], floating: both, withIPv6: [NameBench.eth0 + 1])
+        bench.want(["10.0.0.250"], floating: both, withIPv6: [MDNSTestDriver.eth0 + 1])
         #expect(bench.allAddresses.count == 2, "not in this network")
-        bench.want(["10.0.0.250"], floating: both, withIPv6: [NameBench.eth0])
+        bench.want(["10.0.0.250"], floating: both, withIPv6: [MDNSTestDriver.eth0])
         #expect(bench.allAddresses == ["10.0.0.250"])
-        bench.want(both, floating: both, withIPv6: [NameBench.eth0])
+        bench.want(both, floating: both, withIPv6: [MDNSTestDriver.eth0])
         #expect(bench.allAddresses == both)
-        bench.want([], floating: both, withIPv6: [NameBench.eth0])
+        bench.want([], floating: both, withIPv6: [MDNSTestDriver.eth0])
         #expect(bench.published.isEmpty)
     }
 
     @Test("several addresses come and go one by one")
     func several() {
         let both = ["10.0.0.250", "10.0.0.251"]
-        var bench = NameBench(held: "10.0.0.250", floating: both)
+        var bench = MDNSTestDriver(held: "10.0.0.250", floating: both)
         bench.search()
         let first = bench.published
         bench.want(both, floating: both)
@@ -68,14 +68,14 @@ struct MDNSStateMachineTests {
         #expect(first.allSatisfy { bench.published[$0.key] == $0.value }, "what was said is not said anew")
         bench.want(["10.0.0.251"], floating: both)
         #expect(bench.addresses == ["10.0.0.251"])
-        #expect(bench.published.values.contains(.httpService(interface: NameBench.eth0)))
+        #expect(bench.published.values.contains(.httpService(interface: MDNSTestDriver.eth0)))
     }
 
     @Test("what other members say is no conflict, nor what was the cluster's address before")
     func members() {
-        var bench = NameBench(held: "10.0.0.250", floating: ["10.0.0.250", "fd00::250"])
+        var bench = MDNSTestDriver(held: "10.0.0.250", floating: ["10.0.0.250", "fd00::250"])
         bench.search()
-        bench.hear(.recordAdded(NameBench.record("10.0.0.250")), .recordAdded(NameBench.record("fd00::250")))
+        bench.hear(.recordAdded(MDNSTestDriver.record("10.0.0.250")), .recordAdded(MDNSTestDriver.record("fd00::250")))
         #expect(bench.addresses == ["10.0.0.250"])
         bench.want(["10.0.0.8"], floating: ["10.0.0.8"])
         #expect(bench.addresses == ["10.0.0.8"])
@@ -83,7 +83,7 @@ struct MDNSStateMachineTests {
 
     @Test("a stranger's name is left alone, until it has been gone for a while")
     func leavesAlone() {
-        var bench = NameBench(held: "10.0.0.250")
+        var bench = MDNSTestDriver(held: "10.0.0.250")
         bench.hear(.recordAdded(stranger))
         bench.search()
         bench.pass(.seconds(3600))
@@ -97,15 +97,15 @@ struct MDNSStateMachineTests {
 
     @Test("in a network where the cluster has no address, the name may be anyone's")
     func otherNetwork() {
-        var bench = NameBench(held: "10.0.0.250")
-        bench.hear(.recordAdded(NameBench.record("10.0.0.99", interface: 3)))
+        var bench = MDNSTestDriver(held: "10.0.0.250")
+        bench.hear(.recordAdded(MDNSTestDriver.record("10.0.0.99", interface: 3)))
         bench.search()
         #expect(bench.addresses == ["10.0.0.250"])
     }
 
     @Test("a pause ends though the clock goes on between two looks at it")
     func pauseEnds() {
-        var bench = NameBench(held: "10.0.0.250")
+        var bench = MDNSTestDriver(held: "10.0.0.250")
         bench.hear(.recordAdded(stranger))
         bench.search()
         bench.hear(.recordRemoved(stranger))
@@ -116,8 +116,8 @@ struct MDNSStateMachineTests {
 
     @Test("who says thousands of addresses for the name is remembered with a few, and has it")
     func flood() {
-        var bench = NameBench(held: "10.0.0.250")
-        let records = (0..<5000).map { NameBench.record("10.1.\($0 / 250).\($0 % 250)") }
+        var bench = MDNSTestDriver(held: "10.0.0.250")
+        let records = (0..<5000).map { MDNSTestDriver.record("10.1.\($0 / 250).\($0 % 250)") }
         for record in records { bench.hear(.recordAdded(record)) }
         guard case .conflict(let addresses) = bench.keeper.status else {
             Issue.record("the name is taken")
@@ -132,8 +132,8 @@ struct MDNSStateMachineTests {
 
     @Test("a stranger is heard by both versions of IP, and is there until it is heard by none")
     func bothVersions() {
-        let second = NameBench.record("10.0.0.99", version: 1)
-        var bench = NameBench(held: "10.0.0.250")
+        let second = MDNSTestDriver.record("10.0.0.99", version: 1)
+        var bench = MDNSTestDriver(held: "10.0.0.250")
         bench.hear(.recordAdded(stranger), .recordAdded(second), .recordRemoved(stranger))
         bench.search()
         bench.pass(.seconds(60))
@@ -165,7 +165,9 @@ struct MDNSStateMachineTests {
 
     @Test("of two clusters that began at the same time, one has the name in the end", arguments: 1...20)
     func twoClusters(seed: UInt64) {
-        var benches = [NameBench(held: "10.0.0.250"), NameBench(held: "10.0.0.251", floating: ["10.0.0.251"])]
+        var benches = [
+            MDNSTestDriver(held: "10.0.0.250"), MDNSTestDriver(held: "10.0.0.251", floating: ["10.0.0.251"]),
+        ]
         for index in benches.indices {
             benches[index].keeper = MDNSStateMachine(
                 label: "bramble", port: 80, random: SeededGenerator(seed: seed &* 2 &+ UInt64(index)))
@@ -178,10 +180,10 @@ struct MDNSStateMachineTests {
             let said = benches.map(\.addresses)
             for (index, other) in [(0, 1), (1, 0)] {
                 for address in said[other] where !heard[index].contains(address) {
-                    benches[index].hear(.recordAdded(NameBench.record(address)))
+                    benches[index].hear(.recordAdded(MDNSTestDriver.record(address)))
                 }
                 for address in heard[index] where !said[other].contains(address) {
-                    benches[index].hear(.recordRemoved(NameBench.record(address)))
+                    benches[index].hear(.recordRemoved(MDNSTestDriver.record(address)))
                 }
                 heard[index] = said[other]
                 benches[index].pass(.milliseconds(50))
@@ -193,7 +195,7 @@ struct MDNSStateMachineTests {
 
     @Test("without Avahi it tries again, ever more seldom, and at once when Avahi appears")
     func absent() {
-        var bench = NameBench()
+        var bench = MDNSTestDriver()
         bench.keeper.handle(.daemonStopped, at: bench.now)
         bench.state = nil
         bench.want(["10.0.0.250"])
@@ -269,13 +271,15 @@ struct MDNSStateMachineTests {
     @Test("what Avahi withdraws is tried again later, but a website only after Avahi has begun anew")
     func withdrawn() throws {
         var bench = Self.joined("10.0.0.250")
-        let address = try #require(bench.published.first { $0.value != .httpService(interface: NameBench.eth0) }?.key)
+        let address = try #require(
+            bench.published.first { $0.value != .httpService(interface: MDNSTestDriver.eth0) }?.key)
         bench.hear(.withdrawn(address))
         #expect(bench.published.isEmpty)
         #expect(bench.keeper.status == .unavailable(.failed("avahi-daemon has withdrawn the name")))
         bench.pass(.seconds(3))
         #expect(bench.allAddresses.count == 2 && bench.published.count == 3)
-        let website = try #require(bench.published.first { $0.value == .httpService(interface: NameBench.eth0) }?.key)
+        let website = try #require(
+            bench.published.first { $0.value == .httpService(interface: MDNSTestDriver.eth0) }?.key)
         bench.hear(.withdrawn(website))
         bench.pass(.seconds(3600))
         #expect(bench.allAddresses.count == 2 && bench.published.count == 2)
@@ -287,7 +291,7 @@ struct MDNSStateMachineTests {
 
     @Test("a service of this name that leads elsewhere is left alone, and the address is published all the same")
     func serviceTaken() {
-        var bench = NameBench(held: "10.0.0.250")
+        var bench = MDNSTestDriver(held: "10.0.0.250")
         let key = MulticastRecordKey("bramble._http._tcp.local", .srv)
         func service(_ host: [UInt8]) -> DiscoveredRecord {
             DiscoveredRecord(key: key, data: [0, 0, 0, 0, 31, 144] + host, interface: 2, ipProtocol: 0)

@@ -53,7 +53,7 @@ struct LightsDriverTests {
         let contents = facts.snapshot
         #expect(contents.lightOutputNames == "gpio" && contents.lightsProblem?.contains("set the GPIO line") == true)
         // In these hours, or while nobody knows the hour, another one would have been told.
-        #expect(contents.quietHours.standing == .lit && contents.quietHours.hours == nil)
+        #expect(contents.quietHours.status == .lit && contents.quietHours.hours == nil)
     }
 
     @Test("while a light hangs nobody waits for it, people are told, and only what is wanted last is shown then")
@@ -135,7 +135,8 @@ struct LightsDriverTests {
                 }
             ], at: began)
         #expect(
-            outputs.problem?.contains("take the GPIO line") == true && outputs.name == "gpio" && !outputs.isAvailable)
+            outputs.problem?.contains("take the GPIO line") == true && outputs.outputNames == "gpio"
+                && !outputs.isAvailable)
         for second in 0...3600 { _ = outputs.openMissing(at: began.advanced(by: .seconds(second))) }
         #expect(looks == 13)
     }

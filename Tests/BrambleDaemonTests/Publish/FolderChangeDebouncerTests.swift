@@ -22,9 +22,9 @@ struct FolderChangeDebouncerTests {
 
     /// When a look each second finds that a copy is finished; nil if none does for an hour.
     private mutating func finish(from start: Int64) throws -> Int64? {
-        let survey = try SiteScan(of: folder.path)
+        let scan = try SiteScan(of: folder.path)
         return (start...start + 3600).first { second in
-            watch.recordScan(survey, at: Instant.zero.advanced(by: .seconds(second)))
+            watch.recordScan(scan, at: Instant.zero.advanced(by: .seconds(second)))
         }
     }
 

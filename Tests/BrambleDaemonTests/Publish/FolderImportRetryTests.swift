@@ -6,7 +6,7 @@ import Wire
 @testable import TestSupport
 
 struct FolderImportRetryTests {
-    private let missing = FolderImportRetry.Snapshot(survey: .failure(.missing(directory: "/site")), freeBytes: 1000)
+    private let missing = FolderImportRetry.Snapshot(scan: .failure(.missing(directory: "/site")), freeBytes: 1000)
 
     private func at(_ seconds: Int64) -> Instant { Instant.zero.advanced(by: .seconds(seconds)) }
 
@@ -15,7 +15,7 @@ struct FolderImportRetryTests {
         let retry = FolderImportRetry(after: .missing(directory: "/site"), given: missing, earlier: nil, at: at(0))
         #expect(!retry.shouldRetry(given: missing, at: at(1)))
         let directory = try TemporaryDirectory()
-        let there = FolderImportRetry.Snapshot(survey: .success(try SiteScan(of: directory.path)), freeBytes: 1000)
+        let there = FolderImportRetry.Snapshot(scan: .success(try SiteScan(of: directory.path)), freeBytes: 1000)
         #expect(retry.shouldRetry(given: there, at: at(1)))
     }
 
@@ -43,7 +43,7 @@ struct FolderImportRetryTests {
         var pauses: [Int64] = []
         for round in 0..<6 {
             try TestFiles.write(String(repeating: "x", count: round), to: directory.file("log.txt"))
-            let sight = FolderImportRetry.Snapshot(survey: .success(try SiteScan(of: directory.path)), freeBytes: 1000)
+            let sight = FolderImportRetry.Snapshot(scan: .success(try SiteScan(of: directory.path)), freeBytes: 1000)
             var pause: Int64 = 0
             while retry?.shouldRetry(given: sight, at: at(now + pause)) == false { pause += 1 }
             pauses.append(pause)

@@ -24,7 +24,7 @@ struct PublishCommandTests {
 
     @Test("a folder is live, and what it does without is said")
     func folder() throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         let result = try run(directory.file("public"))
         #expect(
             result
@@ -34,7 +34,7 @@ struct PublishCommandTests {
         let report = try JSONCoding.decode(
             PublishReport.self, from: try run("--json", "--force", directory.file("public")).output.utf8)
         #expect(report.files == 1 && report.outcome.number == 7)
-        #expect(desk.wishes.map(\.isForced) == [false, true])
+        #expect(desk.receivedOptions.map(\.isForced) == [false, true])
     }
 
     private func script(_ text: String) throws -> Command.Result {
@@ -51,12 +51,12 @@ struct PublishCommandTests {
             "publish <(tar c public)",
         ])
     func archive(command: String) throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         let result = try script(command)
         #expect(result.status == 0 && result.errors.isEmpty)
         #expect(result.output.hasPrefix("Release 7 is live on 1 node (1 file, 5 bytes).\nLeft out: "))
         #expect(desk.sites.first?.manifest.files.map(\.path) == ["index.html"])
-        #expect(desk.wishes.first?.origin.contains(ConfigurationFile.hostName) == true)
+        #expect(desk.receivedOptions.first?.origin.contains(ConfigurationFile.hostName) == true)
     }
 
     @Test(
@@ -69,7 +69,7 @@ struct PublishCommandTests {
             ("script -qec 'COMMAND -' /dev/null </dev/null", "from another command"),
         ])
     func noArchive(command: String, words: String) throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         let whole = "\(Command.path) publish --socket \(directory.file("control.sock"))"
         let result = try script(command.replacing("COMMAND", with: whole))
         #expect(result.status == 1)
@@ -81,7 +81,7 @@ struct PublishCommandTests {
 
     @Test("a command that is ended while it waits for the archive publishes nothing")
     func interrupted() throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         // The end of tar comes when nobody is there any more.
         let result = try script(
             """
@@ -97,7 +97,7 @@ struct PublishCommandTests {
     func failures() throws {
         let missing = try run(directory.file("public"))
         #expect(missing.status == 2 && missing.errors.contains("Bramble isn't running here"))
-        let desk = try TestDesk(in: directory.path) { _, _, _ in .rejected("Not today.") }
+        let desk = try TestPublishServer(in: directory.path) { _, _, _ in .rejected("Not today.") }
         #expect(
             try run(directory.file("public")) == Command.Result(status: 1, output: "", errors: "bramble: Not today.\n"))
         let nothing = try run(directory.file("nothing"))
@@ -107,7 +107,7 @@ struct PublishCommandTests {
 
     @Test("who may not ask the daemon is told to use sudo", .enabled(if: geteuid() == 0))
     func permission() throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         chmod(directory.path, 0o755)
         // The user has no rights of root's, but its group.
         chmod(directory.file("publish.sock"), 0o600)

@@ -27,7 +27,7 @@ struct PublishSocketServerTests {
         for name in names { try TestFiles.write(name, to: folder + "/" + name) }
     }
 
-    private func publish(_ desk: TestDesk, isForced: Bool = false) throws -> PublishReport {
+    private func publish(_ desk: TestPublishServer, isForced: Bool = false) throws -> PublishReport {
         try desk.client.publish(folder, PublishOptions(isForced: isForced, origin: "a test")) { _ in }
     }
 
@@ -35,7 +35,7 @@ struct PublishSocketServerTests {
 
     @Test("gets into the daemon's store, and is handed on with the wish")
     func whole() throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         let odd = "a\\n\nb\r.html"
         try write([odd, ".env"])
         let steps = Mutex<[PublishProgress]>([])
@@ -49,14 +49,14 @@ struct PublishSocketServerTests {
         #expect(report.outcome.release == site.manifest.id.description)
         #expect(paths(site) == [odd, "css/site.css", "index.html"])
         for entry in site.manifest.files { #expect(try desk.store.read(entry.object) == Array(entry.path.utf8)) }
-        #expect(desk.wishes.first?.isForced == true)
-        #expect(desk.wishes.first?.origin.hasPrefix("folder public on ") == true)
+        #expect(desk.receivedOptions.first?.isForced == true)
+        #expect(desk.receivedOptions.first?.origin.hasPrefix("folder public on ") == true)
         #expect(steps.withLock { $0 } == [1, 2, 3].map { .reading(files: $0) } + [.live(nodes: 1, of: 1)])
     }
 
     @Test("is not read again where it has not changed, be it of a thousand files")
     func unchanged() throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         try write((0..<1000).map { "\($0).html" })
         #expect(try publish(desk).files == 1002)
         // Files as young as these may change without a new time, so the first import relies on none of them.
@@ -69,7 +69,7 @@ struct PublishSocketServerTests {
 
     @Test("needs to be readable for the person only")
     func permissions() throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         chmod(folder, 0o700)
         chmod(folder + "/index.html", 0o600)
         #expect(try publish(desk).files == 2)
@@ -77,7 +77,7 @@ struct PublishSocketServerTests {
 
     @Test("is not published when the command ends before all has come", arguments: [false, true])
     func interrupted(isLate: Bool) throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         do {
             let channel = try UnixChannel(path: directory.file("publish.sock"))
             let opening = PublishRequest(source: .folder, name: "public", options: PublishOptions(origin: ""))
@@ -95,7 +95,7 @@ struct PublishSocketServerTests {
 
     @Test("a folder without a first page is refused before any of it is copied")
     func noFirstPage() throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         unlink(folder + "/index.html")
         let report = try desk.client.publish(folder, PublishOptions(origin: "")) { _ in }
         #expect(report.outcome.refusal?.contains("no index.html") == true)
@@ -107,7 +107,7 @@ struct PublishSocketServerTests {
 
     @Test("without files is refused, and so is one that is not there")
     func nothing() throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         unlink(folder + "/index.html")
         unlink(folder + "/css/site.css")
         try write([".hidden"])
@@ -122,7 +122,7 @@ struct PublishSocketServerTests {
 
     @Test("may not silently lose a page that people can read")
     func unreadable() throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         #expect(try publish(desk).files == 2)
         let site = try #require(desk.sites.first)
         try desk.store.activate(try desk.store.save(site.manifest))
@@ -132,7 +132,7 @@ struct PublishSocketServerTests {
         #expect(forced.outcome.refusal == nil && forced.leftOut?.faults.files.map(\.path) == ["css/site.css"])
     }
 
-    private func handOver(_ desk: TestDesk, leavingOut path: String, isForced: Bool) throws -> PublishReport {
+    private func handOver(_ desk: TestPublishServer, leavingOut path: String, isForced: Bool) throws -> PublishReport {
         let channel = try UnixChannel(path: directory.file("publish.sock"))
         let wish = PublishOptions(isForced: isForced, origin: "")
         let root = Descriptor(owning: open(folder, O_RDONLY))
@@ -152,7 +152,7 @@ struct PublishSocketServerTests {
 
     @Test("what is no file, or has no site's path, does no harm", arguments: ["../up.html", "/etc/passwd", "a//b", ""])
     func oddPaths(path: String) throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         let channel = try UnixChannel(path: directory.file("publish.sock"))
         let root = Descriptor(owning: open(folder, O_RDONLY))
         let opening = PublishRequest(source: .folder, name: "public", options: PublishOptions(origin: ""))
@@ -166,7 +166,7 @@ struct PublishSocketServerTests {
 
     @Test("junk is answered, and one too many is told to wait")
     func junk() throws {
-        let desk = try TestDesk(in: directory.path)
+        let desk = try TestPublishServer(in: directory.path)
         let deadline = MonotonicClock.now().advanced(by: .seconds(10))
         let first = try UnixChannel(path: directory.file("publish.sock"))
         try first.send(line: "GET / HTTP/1.1")
@@ -189,7 +189,7 @@ struct PublishSocketServerTests {
     func collection() throws {
         let found = Mutex<[Bool]>([])
         let store = try ObjectStore(directory: directory.path + "/store")
-        let desk = try TestDesk(in: directory.path, store: store) { site, _, _ in
+        let desk = try TestPublishServer(in: directory.path, store: store) { site, _, _ in
             _ = try? store.removeUnreferenced(keeping: [])
             found.withLock { all in
                 for entry in site.manifest.files { all.append((try? store.contains(entry.object)) == true) }

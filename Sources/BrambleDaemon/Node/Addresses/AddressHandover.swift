@@ -73,7 +73,7 @@ final class AddressHandover {
 
     private func handoverLink(on index: UInt32?) -> HandoverRules.Link? {
         network.interfaces.first { $0.index == index }.flatMap {
-            HandoverRules.Link($0, floating: Set(driver.floating.map(\.ip)))
+            HandoverRules.Link($0, floating: Set(driver.floatingAddresses.map(\.ip)))
         }
     }
 
@@ -84,7 +84,7 @@ final class AddressHandover {
         guard let manager, let link = handoverLink(on: addresses.targetInterface(of: address)?.index) else {
             return mailbox.post(.adopted(address.ip))
         }
-        manager.post(.adopt(address.ip, on: link, from: holder.ip, shared: sharing.sharedPorts(at: address.ip)))
+        manager.post(.adopt(address.ip, on: link, from: holder.ip, sharedPorts: sharing.sharedPorts(at: address.ip)))
     }
 
     func handleAdopted(_ ip: IPAddress, at now: Instant) {

@@ -35,20 +35,20 @@ struct AddressRequestQueue: Sendable {
         case release
     }
 
-    private var pending: [(place: AddressBinding, wish: Request)] = []
+    private var pending: [(binding: AddressBinding, request: Request)] = []
 
     var isEmpty: Bool { pending.isEmpty }
 
     /// Requests that an address be added or renewed. A pending announcement is sent after that.
     mutating func claim(_ binding: AddressBinding, _ claim: Claim) {
         guard let index = index(of: binding) else { return pending.append((binding, .hold(claim, announcement: nil))) }
-        switch pending[index].wish {
-        case .hold(let before, let announcement):
+        switch pending[index].request {
+        case .hold(let pendingClaim, let announcement):
             var claim = claim
-            if before?.needsConfirmation == true { claim.needsConfirmation = true }
-            pending[index].wish = .hold(claim, announcement: announcement)
+            if pendingClaim?.needsConfirmation == true { claim.needsConfirmation = true }
+            pending[index].request = .hold(claim, announcement: announcement)
         // The address may still be on the interface; the claim restarts its lifetime.
-        case .release: pending[index].wish = .hold(claim, announcement: nil)
+        case .release: pending[index].request = .hold(claim, announcement: nil)
         }
     }
 
@@ -57,15 +57,15 @@ struct AddressRequestQueue: Sendable {
         guard let index = index(of: binding) else {
             return pending.append((binding, .hold(nil, announcement: interface)))
         }
-        if case .hold(let claim, _) = pending[index].wish {
-            pending[index].wish = .hold(claim, announcement: interface)
+        if case .hold(let claim, _) = pending[index].request {
+            pending[index].request = .hold(claim, announcement: interface)
         }
     }
 
     /// Requests that the address be removed.
     mutating func release(_ binding: AddressBinding) {
         if let index = index(of: binding) {
-            pending[index].wish = .release
+            pending[index].request = .release
         } else {
             pending.append((binding, .release))
         }
@@ -73,7 +73,7 @@ struct AddressRequestQueue: Sendable {
 
     /// Whether a claim or a release is pending. An announcement alone doesn't count.
     func isPending(_ binding: AddressBinding) -> Bool {
-        switch index(of: binding).map({ pending[$0].wish }) {
+        switch index(of: binding).map({ pending[$0].request }) {
         case nil, .hold(nil, _): false
         case .hold, .release: true
         }
@@ -84,7 +84,7 @@ struct AddressRequestQueue: Sendable {
         guard let (binding, request) = pending.first else { return nil }
         switch request {
         case .hold(let claim?, let announcement?):
-            pending[0].wish = .hold(nil, announcement: announcement)
+            pending[0].request = .hold(nil, announcement: announcement)
             return .claim(binding, claim)
         case .hold(let claim?, nil):
             pending.removeFirst()
@@ -98,5 +98,5 @@ struct AddressRequestQueue: Sendable {
         }
     }
 
-    private func index(of binding: AddressBinding) -> Int? { pending.firstIndex { $0.place == binding } }
+    private func index(of binding: AddressBinding) -> Int? { pending.firstIndex { $0.binding == binding } }
 }

@@ -39,11 +39,11 @@ final class ConflictMonitor {
     func startProbes(at now: Instant) {
         guard announcer != nil else { return }
         do {
-            try probe?.monitor(driver.floating.map(\.ip))
+            try probe?.monitor(driver.floatingAddresses.map(\.ip))
         } catch {
             logger.warning("can't tell whether another device uses a floating address: \(error)")
         }
-        for address in driver.floating {
+        for address in driver.floatingAddresses {
             probe?.probeIfNeeded(for: address.ip, on: addresses.baseInterface(of: address.ip), at: now)
         }
     }
@@ -68,15 +68,15 @@ final class ConflictMonitor {
     /// Sends the conflict probes that are due, and tells the node who replied when a round ends.
     /// - Returns: Whether a round has ended, which may change the node's health.
     func advance(at now: Instant) -> Bool {
-        probe?.watch(over: driver.withNode { $0.conflictedAddresses }, at: now, baseInterface: addresses.baseInterface)
+        probe?.keepProbing(driver.withNode { $0.conflictedAddresses }, at: now, baseInterface: addresses.baseInterface)
         guard let announcer, let due = probe?.nextDeadline, due <= now else { return false }
         let heldByMembers = driver.node.snapshot.floatingAddresses.filter(\.isHeld).map(\.address.ip)
-        let ended = probe?.advance(at: now, announcer: announcer) { heldByMembers.contains($0) }
-        guard let answers = ended else { return false }
-        for answer in answers {
-            driver.perform(driver.node.addressProbeAnswered(answer.address, by: "\(answer.owner)", at: now))
+        let finishedRound = probe?.advance(at: now, announcer: announcer) { heldByMembers.contains($0) }
+        guard let replies = finishedRound else { return false }
+        for reply in replies {
+            driver.perform(driver.node.addressProbeAnswered(reply.address, by: "\(reply.owner)", at: now))
         }
-        probe?.watch(over: driver.node.conflictedAddresses, at: now, baseInterface: addresses.baseInterface)
+        probe?.keepProbing(driver.node.conflictedAddresses, at: now, baseInterface: addresses.baseInterface)
         return true
     }
 }

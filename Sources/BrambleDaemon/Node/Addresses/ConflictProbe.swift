@@ -89,7 +89,7 @@ struct ConflictProbe {
     mutating func reset() { probedInterfaces = [:] }
 
     /// Keeps probing the addresses that a foreign device is believed to have, and stops watching the others.
-    mutating func watch(over conflicted: [IPAddress], at now: Instant, baseInterface: (IPAddress) -> Interface?) {
+    mutating func keepProbing(_ conflicted: [IPAddress], at now: Instant, baseInterface: (IPAddress) -> Interface?) {
         guard !targets.isEmpty || !conflicted.isEmpty else { return }
         targets.removeAll { !$0.isUndecided && !conflicted.contains($0.ip) }
         for ip in conflicted where !targets.contains(where: { $0.ip == ip }) {
@@ -139,7 +139,7 @@ struct ConflictProbe {
         // Also drains packets from before the first probe, which must not count as replies.
         receive()
         var replies: [Claim] = []
-        var hasEnded = false
+        var hasRoundEnded = false
         var remaining: [ConflictProbeTarget] = []
         for var target in targets {
             guard target.nextDeadline <= now else {
@@ -152,12 +152,12 @@ struct ConflictProbe {
             case .sendProbe: sendProbe(target, with: announcer)
             case .reportConflict(let owner):
                 replies.append(Claim(address: target.ip, owner: owner, interface: target.interface.index))
-                hasEnded = true
-            case .wait, .done: hasEnded = true
+                hasRoundEnded = true
+            case .wait, .done: hasRoundEnded = true
             }
         }
         targets = remaining
-        return hasEnded ? replies : nil
+        return hasRoundEnded ? replies : nil
     }
 
     /// Sends one probe. A failed send counts as packet loss, since each round has four probes.

@@ -27,7 +27,7 @@ struct ConflictProbeTarget: Sendable {
     private(set) var nextDeadline: Instant
     private var phase = Phase.firstRound
     private var probesSent = 0
-    private var owner: MACAddress?
+    private var responderMAC: MACAddress?
 
     /// RFC 5227 §1.1 sends three probes over several seconds. A node must lead within one second, so it sends more,
     /// faster.
@@ -54,10 +54,10 @@ struct ConflictProbeTarget: Sendable {
     /// Whether the first two rounds are still running. The address isn't claimed until they finish.
     var isUndecided: Bool { phase != .watching }
 
-    /// Records that a host on `link` claims `address`. This counts as a reply only after a probe was sent.
-    mutating func recordReply(_ address: IPAddress, from mac: MACAddress, on link: UInt32) {
-        guard probesSent > 0, address == ip, link == interface.index, mac != interface.mac else { return }
-        owner = mac
+    /// Records that a host on `interfaceIndex` claims `address`. This counts as a reply only after a probe was sent.
+    mutating func recordReply(_ address: IPAddress, from mac: MACAddress, on interfaceIndex: UInt32) {
+        guard probesSent > 0, address == ip, interfaceIndex == interface.index, mac != interface.mac else { return }
+        responderMAC = mac
     }
 
     /// Takes the next step at `nextDeadline`. `isHeldByMember` says whether a member is known to hold the address.
@@ -67,10 +67,10 @@ struct ConflictProbeTarget: Sendable {
             nextDeadline = now.advanced(by: Self.probeInterval)
             return .sendProbe
         }
-        let responder = isHeldByMember ? nil : owner
+        let responder = isHeldByMember ? nil : responderMAC
         let endedPhase = phase
         probesSent = 0
-        owner = nil
+        responderMAC = nil
         switch (endedPhase, responder) {
         case (.firstRound, nil), (.secondRound, nil): return .done
         case (.firstRound, _):

@@ -36,8 +36,8 @@ public enum CrashCleanup {
     }
 
     /// Finds the floating addresses that are on an interface as host addresses, which is how the daemon adds them.
-    static func staleAddresses(_ floating: Set<IPAddress>, in present: [Interface]) -> [StaleAddress] {
-        present.flatMap { interface in
+    static func staleAddresses(_ floating: Set<IPAddress>, in interfaces: [Interface]) -> [StaleAddress] {
+        interfaces.flatMap { interface in
             interface.addresses.filter { $0.isHostAddress && floating.contains($0.ip) }
                 .map { StaleAddress(ip: $0.ip, interface: interface) }
         }
@@ -51,13 +51,14 @@ public enum CrashCleanup {
         // If the file is invalid, a daemon may be running with an older configuration and another socket path.
         let sockets: Set = [readResult.controlSocket, effective?.node.controlSocket ?? readResult.controlSocket]
         guard sockets.allSatisfy(hasNoListener) else { throw CleanupError.daemonRunning }
-        let lights = turnOffLights(effective ?? readResult.partial ?? Configuration(nodeName: ""))
+        let lightMessages = turnOffLights(effective ?? readResult.partial ?? Configuration(nodeName: ""))
         guard let configuration = effective else { throw CleanupError.invalidConfiguration(readResult.problems) }
         let leased = NodeFiles(directory: configuration.node.dataDirectory).leasedAddress()
         let floating = Set(configuration.floating.addresses + [leased].compactMap { $0 })
-        let shared = try removeSharingRules(configuration, floating)
-        let present = try InterfaceList.current()
-        return try lights + shared + removeAddresses(floating, present) + removeVirtualMACs(present)
+        let sharingMessages = try removeSharingRules(configuration, floating)
+        let interfaces = try InterfaceList.current()
+        return try lightMessages + sharingMessages + removeAddresses(floating, interfaces)
+            + removeVirtualMACs(interfaces)
     }
 
     /// Removes the load sharing rules and routes, after a short delay. Until the holder notices that the daemon is
@@ -105,21 +106,21 @@ public enum CrashCleanup {
         }
     }
 
-    private static func removeAddresses(_ floating: Set<IPAddress>, _ present: [Interface]) throws -> [String] {
-        let stale = staleAddresses(floating, in: present)
+    private static func removeAddresses(_ floating: Set<IPAddress>, _ interfaces: [Interface]) throws -> [String] {
+        let stale = staleAddresses(floating, in: interfaces)
         guard !stale.isEmpty else { return [] }
-        let kernel = try FloatingAddresses()
+        let floatingAddresses = try FloatingAddresses()
         return stale.map { address in
-            kernel.release(address.ip, on: address.interface.index).map(\.description)
+            floatingAddresses.release(address.ip, on: address.interface.index).map(\.description)
                 ?? "removed \(address.ip) from \(address.interface.name)"
         }
     }
 
-    private static func removeVirtualMACs(_ present: [Interface]) throws -> [String] {
-        let stale = present.filter(VirtualMACInterfaces.isVirtual)
+    private static func removeVirtualMACs(_ interfaces: [Interface]) throws -> [String] {
+        let stale = interfaces.filter(VirtualMACInterfaces.isVirtual)
         guard !stale.isEmpty else { return [] }
-        var all = try VirtualMACInterfaces()
-        let errors = all.removeAll(stale)
+        var virtualMACs = try VirtualMACInterfaces()
+        let errors = virtualMACs.removeAll(stale)
         return errors.isEmpty ? stale.map { "removed the interface \($0.name)" } : errors.map(\.description)
     }
 }

@@ -37,17 +37,17 @@ final class DHCPTransport {
     /// Tells the node which link to use for DHCP: the configured interface, or else the first suitable one.
     private func updateLeaseLink(at now: Instant) {
         guard configuration.floating.usesDHCP else { return }
-        guard problem == nil, let interface = leaseInterface, let own = interface.mac else {
+        guard problem == nil, let interface = leaseInterface, let ownMAC = interface.mac else {
             let problem = problem ?? "no interface has both a link and an IPv4 address of its own"
             driver.perform(driver.node.setLeaseLink(nil, problem: problem, at: now))
             return
         }
-        if let open = socket?.interface, open != interface.index { closeSocket() }
+        if let boundIndex = socket?.interface, boundIndex != interface.index { closeSocket() }
         let networks = DHCPInterfaceSelector.networks(of: interface).map {
             DHCPClient.Network(address: $0.number, prefix: $0.prefix)
         }
         let link = LeaseLink(
-            ownHardwareAddress: interface.medium == .wireless ? own.bytes : nil, networks: networks,
+            ownHardwareAddress: interface.medium == .wireless ? ownMAC.bytes : nil, networks: networks,
             localAddresses: Set(network.interfaces.flatMap(DHCPInterfaceSelector.networks).map(\.number)))
         driver.perform(driver.node.setLeaseLink(link, at: now))
     }
@@ -62,7 +62,7 @@ final class DHCPTransport {
     func send(_ request: DHCPRequest) {
         guard let interface = leaseInterface, let mac = MACAddress(bytes: request.hardwareAddress) else { return }
         if let socket, socket.hardwareAddress == mac, socket.interface == interface.index {
-            return send(request, by: socket)
+            return send(request, on: socket)
         }
         let isOpening = pendingRequests.first?.hardwareAddress == request.hardwareAddress
         if !isOpening { closeSocket() }
@@ -78,7 +78,7 @@ final class DHCPTransport {
             let socket = try result.get()
             guard socket.hardwareAddress.bytes == first.hardwareAddress else { return }
             try poller.add(socket.descriptor, token: WakeSource.dhcp.token)
-            for request in pendingRequests { send(request, by: socket) }
+            for request in pendingRequests { send(request, on: socket) }
             (self.socket, pendingRequests) = (socket, [])
         } catch {
             pendingRequests = []
@@ -88,7 +88,7 @@ final class DHCPTransport {
         }
     }
 
-    private func send(_ request: DHCPRequest, by socket: DHCPSocket) {
+    private func send(_ request: DHCPRequest, on socket: DHCPSocket) {
         let error =
             switch request.destination {
             case .broadcast: socket.broadcast(request.message)

@@ -9,7 +9,7 @@ internal import Wire
 final class HandoverManager: Sendable {
     enum Job: Sendable {
         /// Temporarily forward the address's existing connections to its former holder, except those to `shared` ports.
-        case adopt(IPAddress, on: HandoverRules.Link, from: IPAddress, shared: [UInt16])
+        case adopt(IPAddress, on: HandoverRules.Link, from: IPAddress, sharedPorts: [UInt16])
         /// Stop replying to ARP and NDP for the address, and periodically report its number of open connections.
         case suppressARP(IPAddress, on: HandoverRules.Link)
         /// Undo `suppressARP`.
@@ -37,9 +37,9 @@ final class HandoverManager: Sendable {
 
     fileprivate func takeJobs() -> [Job] {
         inbox.wakeUp.clear()
-        return inbox.withLock { waiting in
-            defer { waiting = [] }
-            return waiting
+        return inbox.withLock { jobs in
+            defer { jobs = [] }
+            return jobs
         }
     }
 }
@@ -96,11 +96,11 @@ private final class HandoverWorker {
         let filter = try Nftables()
         try filter.run(emptyRules.createTableCommand)
         guard let link = HandoverRules.Link.loopback else { return filter }
-        var trial = emptyRules
-        trial.adopt(.v4(0xC000_0201), on: link, from: .zero, localClients: [])
-        trial.suppress(.v4(0xC000_0202), on: link)
-        try filter.run(trial.commands(replacing: emptyRules))
-        try filter.run(emptyRules.commands(replacing: trial))
+        var testRules = emptyRules
+        testRules.adopt(.v4(0xC000_0201), on: link, from: .zero, localClients: [])
+        testRules.suppress(.v4(0xC000_0202), on: link)
+        try filter.run(testRules.commands(replacing: emptyRules))
+        try filter.run(emptyRules.commands(replacing: testRules))
         return filter
     }
 
@@ -124,8 +124,8 @@ private final class HandoverWorker {
 
     private func execute(_ job: HandoverManager.Job) {
         switch job {
-        case .adopt(let ip, let link, let holder, let shared):
-            adopt(ip, on: link, from: holder, shared: shared)
+        case .adopt(let ip, let link, let holder, let sharedPorts):
+            adopt(ip, on: link, from: holder, sharedPorts: sharedPorts)
             mailbox.post(.adopted(ip))
         case .suppressARP(let ip, let link):
             updateRules { $0.suppress(ip, on: link) }
@@ -141,29 +141,29 @@ private final class HandoverWorker {
         }
     }
 
-    private func adopt(_ ip: IPAddress, on link: HandoverRules.Link, from holder: IPAddress, shared: [UInt16]) {
+    private func adopt(_ ip: IPAddress, on link: HandoverRules.Link, from holder: IPAddress, sharedPorts: [UInt16]) {
         guard filter != nil else { return }
-        let began = MonotonicClock.now()
-        let hardware: MACAddress?
+        let startedAt = MonotonicClock.now()
+        let holderMAC: MACAddress?
         do {
-            hardware = try link.neighbourMAC(holder)
+            holderMAC = try link.neighbourMAC(holder)
         } catch {
             return logger.warning("open connections to \(ip) at \(holder) will be cut off: \(error)")
         }
-        guard let hardware else {
+        guard let holderMAC else {
             return logger.notice(
                 "open connections to \(ip) at \(holder) will be cut off: this node doesn't know that node's MAC address"
             )
         }
         // If local connections can't be listed, they are forwarded to the holder too. It took the address over from
         // this node, and forwards them back for just as long.
-        let local = (try? SocketDiagnostics.activeConnections(to: [ip]))?[ip] ?? []
+        let localClients = (try? SocketDiagnostics.activeConnections(to: [ip]))?[ip] ?? []
         suppressed.remove(ip)
-        updateRules { $0.adopt(ip, on: link, from: hardware, localClients: local, sharedPorts: shared) }
+        updateRules { $0.adopt(ip, on: link, from: holderMAC, localClients: localClients, sharedPorts: sharedPorts) }
         guard rules.isAdopted(ip) else { return }
         let now = MonotonicClock.now()
         adoptionDeadlines[ip] = now.advanced(by: maxDuration)
-        logger.debug("connections to \(ip) stay at \(holder); prepared in \(began.duration(to: now))")
+        logger.debug("connections to \(ip) stay at \(holder); prepared in \(startedAt.duration(to: now))")
     }
 
     private func expireAdoptions(at now: Instant) {
@@ -180,8 +180,8 @@ private final class HandoverWorker {
         guard !suppressed.isEmpty else { return }
         var counts: [IPAddress: Int] = [:]
         do {
-            let found = try SocketDiagnostics.activeConnections(to: suppressed)
-            for ip in suppressed { counts[ip] = found[ip]?.count ?? 0 }
+            let connections = try SocketDiagnostics.activeConnections(to: suppressed)
+            for ip in suppressed { counts[ip] = connections[ip]?.count ?? 0 }
         } catch {
             logCountFailure(error)
         }
@@ -203,17 +203,17 @@ private final class HandoverWorker {
     /// their rules. If that fails too, recreates all rules.
     private func updateRules(_ edit: (inout HandoverRules) -> Void) {
         guard let filter else { return }
-        var wanted = rules
-        edit(&wanted)
-        guard wanted != rules else { return }
+        var desired = rules
+        edit(&desired)
+        guard desired != rules else { return }
         for isRetry in [false, true] {
             if isRetry {
                 rules.removeDeletedLinks()
-                wanted.removeDeletedLinks()
+                desired.removeDeletedLinks()
             }
             do {
-                try filter.run(wanted.commands(replacing: rules))
-                rules = wanted
+                try filter.run(desired.commands(replacing: rules))
+                rules = desired
                 return
             } catch {
                 logger.debug("\(isRetry ? "creating all rules again" : "an interface may be gone"): \(error)")
@@ -222,8 +222,8 @@ private final class HandoverWorker {
         rules = emptyRules
         _ = try? filter.run(emptyRules.deleteTableCommand)
         do {
-            try filter.run(emptyRules.createTableCommand + wanted.commands(replacing: emptyRules))
-            rules = wanted
+            try filter.run(emptyRules.createTableCommand + desired.commands(replacing: emptyRules))
+            rules = desired
         } catch {
             logger.warning("open connections at the node that had the address before will be cut off: \(error)")
             _ = try? filter.run(emptyRules.createTableCommand)

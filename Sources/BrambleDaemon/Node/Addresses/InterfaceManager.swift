@@ -185,9 +185,10 @@ private final class InterfaceWorker {
     private func listInterfaces(for floating: [FloatingAddress]) {
         let interfaces: [Interface]
         do throws(SystemError) {
-            let present = try InterfaceList.current()
-            interfaces = present.filter { !VirtualMACInterfaces.isVirtual($0) }
-            virtualMACs?.reconcile(floating, present: present, at: MonotonicClock.now()) { [interfaceSelector] in
+            let allInterfaces = try InterfaceList.current()
+            interfaces = allInterfaces.filter { !VirtualMACInterfaces.isVirtual($0) }
+            virtualMACs?.reconcile(floating, allInterfaces: allInterfaces, at: MonotonicClock.now()) {
+                [interfaceSelector] in
                 interfaceSelector.interface(for: $0, in: interfaces)
             }
         } catch {
@@ -216,21 +217,21 @@ private final class InterfaceWorker {
     /// Removes what an earlier process left behind. The addresses would expire by themselves, but this node could send
     /// the LAN conflicting information before that.
     private func removeLeftovers(_ leftovers: Set<IPAddress>) {
-        guard let present = try? InterfaceList.current() else { return }
-        removeVirtualMACs(present)
-        for stale in CrashCleanup.staleAddresses(leftovers, in: present) {
+        guard let allInterfaces = try? InterfaceList.current() else { return }
+        removeVirtualMACs(allInterfaces)
+        for stale in CrashCleanup.staleAddresses(leftovers, in: allInterfaces) {
             logger.notice("removing \(stale.ip) from \(stale.interface.name), where an earlier run left it")
             if let error = addresses.release(stale.ip, on: stale.interface.index) { logger.warning("\(error)") }
         }
     }
 
     /// Removes the interfaces with virtual MAC addresses: an earlier run's at startup, and this run's at shutdown.
-    private func removeVirtualMACs(_ present: [Interface]? = nil) {
-        guard let present = present ?? (try? InterfaceList.current()),
-            present.contains(where: VirtualMACInterfaces.isVirtual)
+    private func removeVirtualMACs(_ allInterfaces: [Interface]? = nil) {
+        guard let allInterfaces = allInterfaces ?? (try? InterfaceList.current()),
+            allInterfaces.contains(where: VirtualMACInterfaces.isVirtual)
         else { return }
-        var all = virtualMACs ?? (try? VirtualMACInterfaces())
-        for error in all?.removeAll(present) ?? [] { logger.warning("\(error)") }
+        var macInterfaces = virtualMACs ?? (try? VirtualMACInterfaces())
+        for error in macInterfaces?.removeAll(allInterfaces) ?? [] { logger.warning("\(error)") }
     }
 }
 

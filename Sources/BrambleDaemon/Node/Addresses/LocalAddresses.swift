@@ -70,7 +70,7 @@ final class LocalAddresses {
     func claim(_ address: FloatingAddress, at now: Instant, willClaim: (AddressBinding) -> Void) {
         let interface = targetInterface(of: address)
         // The address's network has moved to another interface, so remove it from the old one.
-        if let before = held[address.ip], before.interface != interface?.index { release(address.ip) }
+        if let current = held[address.ip], current.interface != interface?.index { release(address.ip) }
         guard let interface else {
             return mailbox.post(
                 .claimFailed(address.ip, on: nil, network.outsideNetworkMessage(address.ip)))
@@ -156,7 +156,7 @@ final class LocalAddresses {
     }
 
     func updateOrphanedAddresses(at now: Instant) {
-        for ip in driver.floating.map(\.ip) {
+        for ip in driver.floatingAddresses.map(\.ip) {
             let hasNetwork = held[ip] == nil || network.selector.interface(for: ip, in: network.interfaces) != nil
             orphaned.update(ip, hasNetwork: hasNetwork, at: now)
         }

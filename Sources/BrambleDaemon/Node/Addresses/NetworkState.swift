@@ -37,7 +37,7 @@ final class NetworkState {
     /// Requests a new listing of the interfaces. The kernel may be slow, so the result arrives through the mailbox.
     func refresh() {
         retryAt = nil
-        interfaceManager.refresh(for: driver.floating)
+        interfaceManager.refresh(for: driver.floatingAddresses)
     }
 
     /// Stores the result of listing the interfaces. Returns whether the listing succeeded.

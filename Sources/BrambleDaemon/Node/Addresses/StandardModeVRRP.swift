@@ -41,8 +41,10 @@ final class StandardModeVRRP {
     func update(at now: Instant) {
         guard transport != nil else { return }
         var baseInterfaces: [IPAddress: Interface] = [:]
-        for address in driver.floating { baseInterfaces[address.ip] = addresses.baseInterface(of: address.ip) }
-        for error in transport?.update(baseInterfaces: baseInterfaces, floating: Set(driver.floating.map(\.ip))) ?? [] {
+        for address in driver.floatingAddresses { baseInterfaces[address.ip] = addresses.baseInterface(of: address.ip) }
+        for error in transport?.update(
+            baseInterfaces: baseInterfaces, floating: Set(driver.floatingAddresses.map(\.ip))) ?? []
+        {
             logger.warning("\(error)")
         }
         driver.perform(driver.node.update(primary: transport?.primaryAddresses ?? PrimaryAddresses(), at: now))

@@ -46,9 +46,9 @@ struct VRRPTransport {
             let addresses = baseInterfaces.filter { $0.key.isIPv4 == isIPv4 }
             // If the addresses are on different links, the lowest one decides: arbitrary, but deterministic.
             guard let first = addresses.keys.min(by: { TieBreaker($0) < TieBreaker($1) }),
-                let base = addresses[first], let own = base.sourceAddress(ipv4: isIPv4, except: floating)
+                let base = addresses[first], let source = base.sourceAddress(ipv4: isIPv4, except: floating)
             else { return nil }
-            return Egress(interface: base.index, source: own.ip)
+            return Egress(interface: base.index, source: source.ip)
         }
         guard unicastPeers == nil else { return socket.update(interfaces: []) }
         let links = Set(egresses.map(\.interface))
@@ -64,9 +64,10 @@ struct VRRPTransport {
         guard let egress = egresses.first(where: { $0.source.isIPv4 == isIPv4 }) else { return [] }
         let group = isIPv4 ? Advertisement.multicastIPv4 : Advertisement.multicastIPv6
         return (unicastPeers?.filter { $0.isIPv4 == isIPv4 } ?? [group]).compactMap { destination in
-            let form = ChecksumMode.packet(source: egress.source, destination: destination, coverage: checksumCoverage)
+            let checksumMode = ChecksumMode.packet(
+                source: egress.source, destination: destination, coverage: checksumCoverage)
             return socket.send(
-                advertisement.encoded(checksum: form), from: egress.source, to: destination,
+                advertisement.encoded(checksum: checksumMode), from: egress.source, to: destination,
                 interface: egress.interface)
         }
     }

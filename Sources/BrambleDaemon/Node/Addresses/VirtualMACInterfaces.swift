@@ -72,14 +72,15 @@ struct VirtualMACInterfaces {
     /// Whether Bramble created this interface, in this run or an earlier one. It carries only its floating address.
     static func isVirtual(_ interface: Interface) -> Bool { interface.name.hasPrefix(prefix) }
 
-    /// Creates the missing virtual interfaces, including those that vanished with their base interface. `present` lists
-    /// all current interfaces.
+    /// Creates the missing virtual interfaces, including those that vanished with their base interface. `allInterfaces`
+    /// lists all current interfaces.
     mutating func reconcile(
-        _ addresses: [FloatingAddress], present: [Interface], at now: Instant, baseInterface: (IPAddress) -> Interface?
+        _ addresses: [FloatingAddress], allInterfaces: [Interface], at now: Instant,
+        baseInterface: (IPAddress) -> Interface?
     ) {
         let routers = Set(addresses.map(Router.init))
         problems = problems.filter { routers.contains($0.key) }
-        created = created.filter { $0.value.interface.exists(in: present) }
+        created = created.filter { $0.value.interface.exists(in: allInterfaces) }
         for address in addresses {
             let router = Router(address)
             guard let base = baseInterface(address.ip) else {
@@ -88,12 +89,14 @@ struct VirtualMACInterfaces {
                 }
                 continue
             }
-            if let known = created[router] {
-                guard known.baseIndex != base.index else { continue }
-                _ = links.remove(known.interface)
+            if let existing = created[router] {
+                guard existing.baseIndex != base.index else { continue }
+                _ = links.remove(existing.interface)
                 created[router] = nil
             }
-            if let known = problems[router], known.baseIndex == base.index, known.retryAt.map({ now < $0 }) ?? true {
+            if let existing = problems[router], existing.baseIndex == base.index,
+                existing.retryAt.map({ now < $0 }) ?? true
+            {
                 continue
             }
             createInterface(router, on: base, at: now)
@@ -113,8 +116,8 @@ struct VirtualMACInterfaces {
             created[router] = interface.map { CreatedInterface(baseIndex: base.index, interface: $0) }
         } catch {
             // A half-created interface would block the next attempt.
-            let present = try? InterfaceList.current()
-            if let partial = present?.first(where: { $0.name == router.name }) { _ = links.remove(partial) }
+            let allInterfaces = try? InterfaceList.current()
+            if let partial = allInterfaces?.first(where: { $0.name == router.name }) { _ = links.remove(partial) }
             problems[router] = Problem(
                 baseIndex: base.index, message: "\(error). To do without it, set [floating] virtual_mac = false",
                 retryAt: now.advanced(by: Self.retryDelay))
@@ -127,15 +130,15 @@ struct VirtualMACInterfaces {
     }
 
     /// Removes all virtual interfaces, including those left by an earlier run.
-    mutating func removeAll(_ present: [Interface]) -> [SystemError] {
+    mutating func removeAll(_ allInterfaces: [Interface]) -> [SystemError] {
         created = [:]
-        return present.filter(Self.isVirtual).compactMap { links.remove($0) }
+        return allInterfaces.filter(Self.isVirtual).compactMap { links.remove($0) }
     }
 }
 
 extension Interface {
     /// Whether the list contains an interface with the same index and name.
-    fileprivate func exists(in present: [Interface]) -> Bool {
-        present.contains { $0.index == index && $0.name == name }
+    fileprivate func exists(in allInterfaces: [Interface]) -> Bool {
+        allInterfaces.contains { $0.index == index && $0.name == name }
     }
 }

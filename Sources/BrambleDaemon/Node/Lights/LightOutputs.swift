@@ -55,15 +55,15 @@ struct LightOutputs {
     var isAvailable: Bool { slots.contains { $0.output != nil } }
 
     /// The names of the open outputs, or of the only configured one even if it is missing.
-    var name: String {
-        let present = slots.filter { $0.output != nil || slots.count == 1 }.map(\.name)
-        return present.isEmpty ? "off" : present.joined(separator: ", ")
+    var outputNames: String {
+        let names = slots.filter { $0.output != nil || slots.count == 1 }.map(\.name)
+        return names.isEmpty ? "off" : names.joined(separator: ", ")
     }
 
     /// Retries the missing outputs if that is due. Returns whether one was opened or the error changed.
     mutating func openMissing(at now: Instant) -> Bool {
         guard let due = retryAt, due <= now else { return false }
-        let before = (name, problem)
+        let previous = (outputNames, problem)
         problem = nil
         for index in slots.indices where slots[index].output == nil {
             do throws(SystemError) {
@@ -72,9 +72,9 @@ struct LightOutputs {
                 if slots.count == 1 { problem = "\(error)" }
             }
         }
-        let isComplete = slots.allSatisfy { $0.output != nil }
-        retryAt = isComplete ? nil : now.advanced(by: max(Self.minRetryDelay, createdAt.duration(to: now)))
-        return (name, problem) != before
+        let areAllOpen = slots.allSatisfy { $0.output != nil }
+        retryAt = areAllOpen ? nil : now.advanced(by: max(Self.minRetryDelay, createdAt.duration(to: now)))
+        return (outputNames, problem) != previous
     }
 
     /// Sets the lamps on all outputs. Throws at the first error, leaving the remaining outputs unchanged.

@@ -20,7 +20,7 @@ struct LightsDriver {
     /// When to read the wall clock again; nil without quiet hours.
     private var nextClockCheck: Instant?
     /// The quiet hours status last published to `DaemonState`.
-    private var publishedQuietHours: (standing: QuietHours.Status, hours: QuietHours?) = (.lit, nil)
+    private var publishedQuietHours: (status: QuietHours.Status, hours: QuietHours?) = (.lit, nil)
     /// How often to read the wall clock for quiet hours. Polling is needed because the clock may be set at any moment.
     private static let clockCheckInterval = Duration.seconds(1)
 

@@ -90,9 +90,9 @@ private struct LightsWorker {
                     publishStatus(of: outputs)
                 }
             }
-            if let wanted = state.desiredLevels, wanted != shown {
-                shown = wanted
-                set(wanted, on: &outputs)
+            if let desired = state.desiredLevels, desired != shown {
+                shown = desired
+                set(desired, on: &outputs)
             }
             _ = inbox.wakeUp.wait(until: outputs.retryAt ?? Instant(nanoseconds: .max))
         }
@@ -120,11 +120,11 @@ private struct LightsWorker {
         markIdle()
         inbox.withLock { $0.isAvailable = outputs.isAvailable }
         publishStatus(of: outputs)
-        logger.info("status lights: \(outputs.name)")
+        logger.info("status lights: \(outputs.outputNames)")
     }
 
     private func publishStatus(of outputs: LightOutputs) {
-        let (name, problem) = (outputs.name, outputs.problem)
+        let (name, problem) = (outputs.outputNames, outputs.problem)
         daemonState.update { ($0.lightOutputNames, $0.lightsProblem) = (name, problem) }
     }
 

@@ -37,7 +37,7 @@ final class HealthReporter {
     /// the others.
     private func addressProblems(at now: Instant) -> [IPAddress: Health.Reason] {
         var problems: [IPAddress: Health.Reason] = [:]
-        for address in driver.floating {
+        for address in driver.floatingAddresses {
             problems[address.ip] =
                 addressProblem(of: address.ip, at: now) ?? network.virtualMACs?.unavailableReason(of: address)
         }

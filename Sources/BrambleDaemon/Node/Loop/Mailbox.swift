@@ -82,9 +82,9 @@ final class Mailbox: Sendable {
     /// Removes and returns all messages.
     func takeAll() -> [Message] {
         wakeUp.clear()
-        return messages.withLock { waiting in
-            defer { waiting = [] }
-            return waiting
+        return messages.withLock { messages in
+            defer { messages = [] }
+            return messages
         }
     }
 }

@@ -20,9 +20,9 @@ final class NodeDriver {
 
     init(_ node: Node) { self.node = node }
 
-    var floating: [FloatingAddress] { node.floatingAddresses }
+    var floatingAddresses: [FloatingAddress] { node.floatingAddresses }
 
-    func isFloating(_ ip: IPAddress) -> Bool { floating.contains { $0.ip == ip } }
+    func isFloating(_ ip: IPAddress) -> Bool { floatingAddresses.contains { $0.ip == ip } }
 
     /// Gives access to the node without copying it, for calls made on every loop iteration (hundreds per second). A
     /// non-mutating call on a class property copies the value, which for `Node` means dozens of retains and releases;

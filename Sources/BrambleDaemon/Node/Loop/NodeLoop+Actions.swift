@@ -39,10 +39,10 @@ extension NodeLoop: ActionExecutor {
         case .stopPrefetching: setup.fetcher.cancelBackgroundFetch()
         case .serve(let release): setup.activator.activate(release)
         case .serveDrafts(let drafts): setup.activator.serveDrafts(drafts)
-        case .serveHosts(let sites): serve(sites)
+        case .serveHosts(let sites): serveHosts(sites)
         case .removeReleases(let releases): setup.activator.scheduleGarbageCollection(releases)
         case .setSiteAccess(let access): applySiteAccess(access)
-        case .storeSite(let bytes, let number): storeSite(bytes, number)
+        case .storeSite(let bytes, let writeID): storeSite(bytes, writeID)
         case .setUpstreams(let reports, let node, let address):
             setup.apps.receive(reports, of: node, at: ReleasePort.address(address))
         case .removeUpstreams(let node): setup.apps.removeNode(node)
@@ -63,19 +63,19 @@ extension NodeLoop: ActionExecutor {
 
     /// Activates the hosts' own sites and app programs. These hosts stop showing the main site immediately, although
     /// loading their own may take a moment.
-    private func serve(_ hosts: [HostedSite]) {
+    private func serveHosts(_ hosts: [HostedSite]) {
         let sites = hosts.filter { AppSite.app(of: $0.host) == nil }
         setup.site.setVirtualHosts(sites.map(\.host))
         setup.activator.serveHosts(sites)
-        setup.programs.apply(hosts.filter { AppSite.app(of: $0.host) != nil })
+        setup.programs.setPrograms(hosts.filter { AppSite.app(of: $0.host) != nil })
     }
 
     /// Writes the site replication state to disk in the background, and posts the result to the mailbox.
-    private func storeSite(_ bytes: [UInt8], _ number: UInt32) {
+    private func storeSite(_ bytes: [UInt8], _ writeID: UInt32) {
         let mailbox = setup.mailbox
-        setup.fileWriter.save(site: bytes) { isStored in
+        setup.fileWriter.save(sharedState: bytes) { isStored in
             mailbox.post(
-                .updateSite { isStored ? $0.persistCompleted(number, at: $1) : $0.persistFailed(number, at: $1) })
+                .updateSite { isStored ? $0.persistCompleted(writeID, at: $1) : $0.persistFailed(writeID, at: $1) })
         }
     }
 

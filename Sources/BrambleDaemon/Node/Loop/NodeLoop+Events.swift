@@ -25,7 +25,7 @@ extension NodeLoop {
         case .arpSuppressed(let ip, let isSuppressed): handover.handleARPSuppressed(ip, isSuppressed)
         case .lingeringConnectionCounts(let counts): handover.updateConnectionCounts(counts, at: now)
         case .services(let services, let localPorts): sharing.updateServices(services, localPorts: localPorts, at: now)
-        case .sharingSupportChecked(let problem): sharing.handleSupport(problem, at: now)
+        case .sharingSupportChecked(let problem): sharing.handleSupportCheck(problem, at: now)
         case .sharePlanApplied(let plan): driver.perform(driver.node.didApplySharePlan(plan, at: now))
         case .sharedConnectionCount(let count): drain.handleConnectionCount(count, at: now)
         case .claimConfirmed(let binding): addresses.handleClaimConfirmed(binding)
@@ -35,13 +35,13 @@ extension NodeLoop {
         case .dhcpSocketOpened(let result): dhcp.handleSocketOpened(result, at: now)
         case .updateSite(let change): driver.perform(driver.node.updateSite(at: now) { change(&$0, now) })
         case .updateRecords(let change): driver.perform(driver.node.updateRecords(at: now, change))
-        case .setPrivatePagesFingerprint(let privacy):
-            driver.perform(driver.node.setPrivatePagesFingerprint(privacy, at: now))
+        case .setPrivatePagesFingerprint(let fingerprint):
+            driver.perform(driver.node.setPrivatePagesFingerprint(fingerprint, at: now))
         case .appReports(let reports): driver.perform(driver.node.reportApps(reports, at: now))
         case .programReports(let programs): driver.perform(driver.node.reportPrograms(programs, at: now))
         case .trafficReports(let traffic): driver.perform(driver.node.reportTraffic(traffic))
-        case .setReleasesUnreachable(let isCutOff):
-            driver.perform(driver.node.setReleaseSourcesUnreachable(isCutOff, at: now))
+        case .setReleasesUnreachable(let areUnreachable):
+            driver.perform(driver.node.setReleaseSourcesUnreachable(areUnreachable, at: now))
         case .controlRequest(let request, let reply):
             commands.handle(request, hasLights: { lights.isAvailable }, respond: reply)
         case .stop: drain.stop(lingeringUntil: handover.lastDeadline, at: now)
@@ -90,14 +90,14 @@ extension NodeLoop {
         addresses.updateOrphanedAddresses(at: now)
         handover.releaseLostAddresses()
         gossip.update(
-            interfaces: network.gossipInterfaces, floating: Set(driver.floating.map(\.ip)),
+            interfaces: network.gossipInterfaces, floating: Set(driver.floatingAddresses.map(\.ip)),
             unicastOnly: setup.configuration.cluster.unicastOnly)
         network.updateGossipAddresses(at: now)
         addresses.pruneClaimFailures()
         standardMode.update(at: now)
         conflicts.startProbes(at: now)
         network.updatePenaltyAndWarnings(at: now)
-        lifelines.floating = Set(driver.floating.map(\.ip))
+        lifelines.floating = Set(driver.floatingAddresses.map(\.ip))
         dhcp.handleNetworkChange(at: now)
         sharing.update(at: now)
         health.update(at: now)

@@ -84,9 +84,9 @@ final class NodeLoop {
         watchdog = Watchdog(interval: Systemd.hasNotifySocket ? Systemd.watchdogInterval() : nil, at: now)
         let (handoverManager, ruleManager) = (AddressHandover.makeManager(setup), LoadSharing.makeRuleManager(setup))
         // These two threads retain their managers, so they don't stop on deinitialization as the others do.
-        var isComplete = false
+        var isInitialized = false
         defer {
-            if !isComplete {
+            if !isInitialized {
                 handoverManager?.post(.stop)
                 ruleManager?.stop()
             }
@@ -137,7 +137,7 @@ final class NodeLoop {
             setup, driver: driver, gossip: gossip, addresses: addresses, standardMode: standardMode,
             gossipTransport: gossipTransport, lifelines: lifelines)
         driver.executor = self
-        isComplete = true
+        isInitialized = true
     }
 
     /// Runs until it is asked to stop.
@@ -168,7 +168,7 @@ final class NodeLoop {
     private func tearDown() {
         // Tell the peers now, so that they needn't wait for a timeout.
         driver.perform(driver.node.stopNow(at: MonotonicClock.now()))
-        for address in driver.floating { addresses.release(address.ip) }
+        for address in driver.floatingAddresses { addresses.release(address.ip) }
         handover.stop()
         sharing.ruleManager?.stop()
         interfaceManager.stop()

@@ -19,7 +19,7 @@ struct NodeSetup: Sendable {
     var pairingSecret: [UInt8]
     var reloader: ConfigurationReloader
     var hooks: HookRunner
-    var names: MDNSService
+    var mdns: MDNSService
     var drain: DrainSwitch
     var site: ServedSite
     var activator: ReleaseActivator

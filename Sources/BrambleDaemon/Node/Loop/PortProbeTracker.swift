@@ -5,7 +5,7 @@ internal import Wire
 /// Tracks the TCP probes in progress that test whether a dead member or the gateway is reachable.
 final class PortProbeTracker {
     /// The result of one probe.
-    private struct Result {
+    private struct FinishedProbe {
         var target: TCPProbeTarget
         /// Nil if the target has no address to probe.
         var outcome: TCPProbeResult?
@@ -28,39 +28,43 @@ final class PortProbeTracker {
 
     /// Starts a probe. The result may reach the node immediately.
     func start(_ target: TCPProbeTarget, at now: Instant) {
-        guard let address = Self.address(of: target, port: port) else { return report(Result(target: target), at: now) }
+        guard let address = Self.address(of: target, port: port) else {
+            return report(FinishedProbe(target: target), at: now)
+        }
         let token = Poller.Token(nextToken)
         nextToken =
             nextToken + 1 == WakeSource.portProbeTokens.upperBound
             ? WakeSource.portProbeTokens.lowerBound : nextToken + 1
-        let answer = prober.startProbe(
+        let outcome = prober.startProbe(
             at: address, checkingLiveness: target != .gateway, token: token, with: poller, now: now)
-        if let answer { return report(Result(target: target, outcome: Self.makeOutcome(answer)), at: now) }
+        if let outcome { return report(FinishedProbe(target: target, outcome: Self.makeOutcome(outcome)), at: now) }
         targets[token.rawValue] = target
     }
 
     /// Handles the probes' poller events and timeouts, and passes the results to the node.
     func handleEvents(_ events: [Poller.Event], at now: Instant) {
-        let results = events.compactMap { handle($0, at: now) } + advance(at: now)
+        let results = events.compactMap { handle($0, at: now) } + expireProbes(at: now)
         for result in results { report(result, at: now) }
     }
 
-    private func report(_ result: Result, at now: Instant) {
+    private func report(_ result: FinishedProbe, at now: Instant) {
         driver.perform(driver.node.tcpProbeCompleted(result.target, result.outcome, at: now))
     }
 
     /// Handles a poller event, and returns the result if the probe has finished.
-    private func handle(_ event: Poller.Event, at now: Instant) -> Result? {
-        guard let answer = prober.handleEvent(event.token, with: poller, at: now) else { return nil }
+    private func handle(_ event: Poller.Event, at now: Instant) -> FinishedProbe? {
+        guard let outcome = prober.handleEvent(event.token, with: poller, at: now) else { return nil }
         return targets.removeValue(forKey: event.token.rawValue).map {
-            Result(target: $0, outcome: Self.makeOutcome(answer))
+            FinishedProbe(target: $0, outcome: Self.makeOutcome(outcome))
         }
     }
 
     /// Returns the results of the probes that have timed out.
-    private func advance(at now: Instant) -> [Result] {
-        prober.expireProbes(at: now).compactMap { token, answer in
-            targets.removeValue(forKey: token.rawValue).map { Result(target: $0, outcome: Self.makeOutcome(answer)) }
+    private func expireProbes(at now: Instant) -> [FinishedProbe] {
+        prober.expireProbes(at: now).compactMap { token, outcome in
+            targets.removeValue(forKey: token.rawValue).map {
+                FinishedProbe(target: $0, outcome: Self.makeOutcome(outcome))
+            }
         }
     }
 
@@ -71,8 +75,8 @@ final class PortProbeTracker {
         }
     }
 
-    private static func makeOutcome(_ answer: RemotePortProber.Outcome) -> TCPProbeResult {
-        switch answer {
+    private static func makeOutcome(_ outcome: RemotePortProber.Outcome) -> TCPProbeResult {
+        switch outcome {
         case .responded: .answered
         case .accepted: .accepted
         case .refused: .refused

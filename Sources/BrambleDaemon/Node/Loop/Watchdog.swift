@@ -7,7 +7,7 @@ internal import Wire
 struct Watchdog {
     /// The interval between notifications; nil if the watchdog is disabled.
     private let period: Duration?
-    private var lastLiveAt: Instant?
+    private var lastLivenessProofAt: Instant?
     private var lastFedAt: Instant
     /// Whether a due notification was withheld for lack of a successful self-check. It is sent after the next one.
     private var isWithheld = false
@@ -32,7 +32,7 @@ struct Watchdog {
 
     /// Records a round of the self-check.
     mutating func record(_ result: SelfCheckResult, at now: Instant) {
-        if result.provesLiveness { lastLiveAt = now }
+        if result.provesLiveness { lastLivenessProofAt = now }
     }
 
     /// Returns the notifications due now: readiness once, then keep-alives. `isSiteWithheld` means that clients aren't
@@ -41,12 +41,12 @@ struct Watchdog {
         .Notification]
     {
         var notifications: [Systemd.Notification] = []
-        if !isReady, lastLiveAt != nil, hasStarted(result, isSiteWithheld, at: now) {
+        if !isReady, lastLivenessProofAt != nil, hasStarted(result, isSiteWithheld, at: now) {
             isReady = true
             notifications.append(.ready)
         }
         guard let period, lastFedAt.duration(to: now) >= period else { return notifications }
-        isWithheld = lastLiveAt.map { $0.duration(to: now) > Self.maxCheckAge } ?? true
+        isWithheld = lastLivenessProofAt.map { $0.duration(to: now) > Self.maxCheckAge } ?? true
         guard !isWithheld else { return notifications }
         lastFedAt = now
         return notifications + [.watchdog]

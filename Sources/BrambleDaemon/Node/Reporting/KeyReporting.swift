@@ -19,8 +19,8 @@ enum KeyReporting {
             $0.state.isPresent && ($0.info.keys?.lastDropGeneration ?? 0) < ring.dropGeneration
         }
         return KeyStatus(
-            phase: phase, generation: ring.newest.generation, newest: keyName(ring.newest.key),
-            older: ring.entries.dropFirst().map { keyName($0.key) },
+            phase: phase, generation: ring.newest.generation, newest: identifier(ring.newest.key),
+            older: ring.entries.dropFirst().map { identifier($0.key) },
             dropped: ring.dropped.map {
                 KeyStatus.KeyIdentifier(fingerprint: $0.fingerprint, mark: KeyHintFormatter.text($0.hint))
             },
@@ -43,7 +43,7 @@ enum KeyReporting {
             canTakeKeys: member.canReceiveKeys)
     }
 
-    private static func keyName(_ key: ClusterKey) -> KeyStatus.KeyIdentifier {
+    private static func identifier(_ key: ClusterKey) -> KeyStatus.KeyIdentifier {
         KeyStatus.KeyIdentifier(fingerprint: key.fingerprint, mark: KeyHintFormatter.text(key.hint))
     }
 }

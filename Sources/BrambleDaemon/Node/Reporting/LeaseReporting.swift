@@ -23,11 +23,11 @@ enum LeaseReporting {
             report.leaseSeconds = seconds(lease.duration)
             report.remainingSeconds = seconds(now.duration(to: lease.expiresAt))
             report.renewalInSeconds = seconds(now.duration(to: lease.renewAt))
-        case .searching(let searcher, let unanswered, let flaw):
+        case .searching(let searcher, let unanswered, let offerError):
             report.state = .searching
             report.askedBy = names[searcher] ?? searcher.short
             report.unanswered = unanswered
-            report.problem = problemMessage(unanswered, flaw, requester: report.askedBy ?? searcher.short)
+            report.problem = problemMessage(unanswered, offerError, requester: report.askedBy ?? searcher.short)
         case .waiting(let problem):
             report.problem = problem.map {
                 "This node can't ask a DHCP server for the cluster's address: \($0). \(LeaseAdvice.stillServing) "
@@ -37,10 +37,10 @@ enum LeaseReporting {
         return report
     }
 
-    private static func problemMessage(_ unanswered: Int, _ flaw: DHCPLease.OfferError?, requester name: String)
+    private static func problemMessage(_ unanswered: Int, _ offerError: DHCPLease.OfferError?, requester name: String)
         -> String?
     {
-        if let flaw { return LeaseEvent.unusable(flaw).text }
+        if let offerError { return LeaseEvent.unusable(offerError).text }
         guard unanswered > 0 else { return nil }
         return
             "No DHCP server answers, so the cluster has no address from one yet. \(name) has asked "

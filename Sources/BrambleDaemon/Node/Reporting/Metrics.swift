@@ -59,7 +59,7 @@ enum Metrics {
                     Double(entry.count))
             }
         }
-        hookMetrics(snapshot.hooks, &page)
+        writeHooks(snapshot.hooks, to: &page)
         page.write(snapshot.apps, of: node)
         if let lease = node.lease { LeaseReporting.writeMetrics(lease, to: &page, at: now) }
         page.addFamily("bramble_dropped_datagrams_total", "counter", "Datagrams that were dropped, by reason.")
@@ -68,7 +68,7 @@ enum Metrics {
         }
         let dropped = snapshot.droppedDatagrams
         for (reason, count) in [
-            ("copy", dropped.copies), ("own_broadcast", dropped.echoes), ("unread", dropped.unread),
+            ("copy", dropped.duplicates), ("own_broadcast", dropped.ownBroadcasts), ("unread", dropped.kernelDrops),
         ] {
             page.addSample("bramble_dropped_datagrams_total", ["reason": reason], Double(count))
         }
@@ -95,7 +95,7 @@ enum Metrics {
         page.addSample("bramble_lifelines_turned_away_total", [:], Double(lifelines.rejectedCount))
     }
 
-    private static func hookMetrics(_ hooks: HookStats, _ page: inout MetricsPage) {
+    private static func writeHooks(_ hooks: HookStats, to page: inout MetricsPage) {
         page.addFamily("bramble_hook_runs_total", "counter", "Runs of the user's hooks, by result.")
         for kind in HookKind.allCases {
             for result in HookResult.Outcome.names {

@@ -36,14 +36,14 @@ enum SharingReporting {
             let providers = members.filter { $0.services.contains(service.port) }
             return ServiceStatus(
                 port: service.port,
-                nodes: providers.map { node.names[$0.node] ?? $0.node.short }.sorted(by: NameOrder.isBefore))
+                nodes: providers.map { node.memberNames[$0.node] ?? $0.node.short }.sorted(by: NameOrder.isBefore))
         }
     }
 
     /// Returns warnings about services that may be unreachable or run on no node.
     static func warnings(_ services: [ServiceStatus]?, _ node: NodeSnapshot, _ sharingProblem: String?) -> [String] {
-        let own = node.sharing?.plan?.members.first { $0.node == node.session.node }
-        let mayBeUnreachable = own?.services.isEmpty == false && node.sharing?.isBlocked == true
+        let localMember = node.sharing?.plan?.members.first { $0.node == node.session.node }
+        let mayBeUnreachable = localMember?.services.isEmpty == false && node.sharing?.isBlocked == true
         let reachabilityWarnings =
             mayBeUnreachable
             ? ["Services on this node may be out of reach: \(packetsDroppedMessage). If that's ufw, they still work."]
@@ -68,7 +68,8 @@ enum SharingReporting {
             "bramble_connection_share", "gauge",
             "Which part of the new connections to the floating addresses each node gets, as seen from this node.")
         for (member, share) in zip(plan.members, plan.shares()) {
-            page.addSample("bramble_connection_share", ["node": node.names[member.node] ?? member.node.short], share)
+            page.addSample(
+                "bramble_connection_share", ["node": node.memberNames[member.node] ?? member.node.short], share)
         }
     }
 }

@@ -14,7 +14,7 @@ final class StatePublisher {
     private let gossipTransport: GossipTransport
     private let lifelines: Lifelines
     private let daemonState: DaemonState
-    private let names: MDNSService
+    private let mdns: MDNSService
     private(set) var publishedAt = Instant.zero
     /// The key from which the salt for visitor hashes was derived.
     private var visitorSaltKey: ClusterKey?
@@ -25,7 +25,7 @@ final class StatePublisher {
     ) {
         (self.driver, self.gossip, self.addresses) = (driver, gossip, addresses)
         (self.standardMode, self.gossipTransport, self.lifelines) = (standardMode, gossipTransport, lifelines)
-        (daemonState, names) = (setup.daemonState, setup.names)
+        (daemonState, mdns) = (setup.daemonState, setup.mdns)
     }
 
     func publish(at now: Instant) {
@@ -62,11 +62,13 @@ final class StatePublisher {
     private func updateMDNSAddresses(of snapshot: NodeSnapshot) {
         // Older versions mistake the IPv6 form of an address for a foreign host's, and give up the name.
         let areAllMembersRecent = snapshot.members.allSatisfy { !$0.state.isPresent || $0.info.answersTCPProbes }
-        let baseInterfaces = driver.floating.map { (ip: $0.ip, interface: addresses.baseInterface(of: $0.ip)?.index) }
+        let baseInterfaces = driver.floatingAddresses.map {
+            (ip: $0.ip, interface: addresses.baseInterface(of: $0.ip)?.index)
+        }
         let candidates = baseInterfaces.compactMap { ip, interface in
             interface.map { MDNSDesiredState.HeldAddress(ip: ip, interface: $0) }
         }
-        names.setDesiredState(
+        mdns.setDesiredState(
             MDNSDesiredState(
                 held: candidates.filter { addresses.held[$0.ip] != nil && !$0.ip.isLinkLocal },
                 floating: Set(baseInterfaces.map(\.ip)),

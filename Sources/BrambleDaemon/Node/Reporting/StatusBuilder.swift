@@ -17,7 +17,7 @@ enum StatusBuilder {
         -> StatusReport
     {
         guard let node = snapshot.node else { return notRunningReport(["the node has just started"], configuration) }
-        let names = node.names
+        let names = node.memberNames
         let pairing = node.pairing.map { PairingReport($0, at: now) }
         let lease = LeaseReporting.report(node, names, at: now)
         let keys = KeyReporting.report(node, file: snapshot.configuredKeys)
@@ -31,12 +31,13 @@ enum StatusBuilder {
             snapshot.networkWarnings + snapshot.configurationProblems + snapshot.systemNotices + addressWarnings(node)
         warnings += node.problems.map { sentence($0.text) }
         let differences = ReleaseStatusBuilder.replicationWarnings(
-            node, names, closed: snapshot.unreachablePeers, port: ReleasePort.after(configuration.cluster.port))
+            node, names, unreachablePeers: snapshot.unreachablePeers,
+            port: ReleasePort.after(configuration.cluster.port))
         warnings += differences.filter { !warnings.contains($0) }
-        let web = [
+        let webServerProblems = [
             snapshot.httpsProblem, snapshot.certificateProblem, snapshot.accessLogProblem,
         ]
-        warnings += web.compactMap { $0 } + snapshot.siteSettingsWarnings
+        warnings += webServerProblems.compactMap { $0 } + snapshot.siteSettingsWarnings
         warnings += ReleaseStatusBuilder.warnings(node, snapshot.exchangeProblem)
         warnings += [privatePagesMismatchWarning(node)].compactMap { $0 }
         warnings += ReleaseStatusBuilder.warnings(of: snapshot.incompleteReleases, node)
@@ -52,7 +53,7 @@ enum StatusBuilder {
         }
         if let warning = site.leftOut?.warning { warnings.append(warning) }
         if let problem = lease?.problem { warnings.append(problem) }
-        let mdns = snapshot.mdnsName.map { MDNSReport($0.name, $0.standing) }
+        let mdns = snapshot.mdnsName.map { MDNSReport($0.name, $0.status) }
         // The cluster that this node waits for has the same name by default. The mDNS row still shows the conflict.
         if let mdns, mdns.state == .taken, !isWaitingForAdmission, let problem = mdns.problem {
             warnings.append(sentence(problem))
@@ -85,8 +86,8 @@ enum StatusBuilder {
         var counts: [String: UInt64] = [:]
         for drop in node.drops { counts[drop.reason.name] = drop.count }
         for (reason, count) in snapshot.advertisementDrops where counts[reason] == nil { counts[reason] = count }
-        if snapshot.droppedDatagrams.unread > 0, counts["unread"] == nil {
-            counts["unread"] = snapshot.droppedDatagrams.unread
+        if snapshot.droppedDatagrams.kernelDrops > 0, counts["unread"] == nil {
+            counts["unread"] = snapshot.droppedDatagrams.kernelDrops
         }
         return DroppedDatagramStatus(counts)
     }
@@ -212,9 +213,9 @@ enum StatusBuilder {
     /// Returns a warning if other nodes protect different pages. A page that is private here could become public when
     /// the floating address moves.
     private static func privatePagesMismatchWarning(_ node: NodeSnapshot) -> String? {
-        let own = node.members.first { $0.id == node.session.node }?.info.protectedPathsHash ?? 0
+        let localHash = node.members.first { $0.id == node.session.node }?.info.protectedPathsHash ?? 0
         let others = node.members.filter {
-            $0.id != node.session.node && $0.state.isPresent && $0.info.protectedPathsHash ?? 0 != own
+            $0.id != node.session.node && $0.state.isPresent && $0.info.protectedPathsHash ?? 0 != localHash
         }
         guard !others.isEmpty else { return nil }
         let names = HumanFormat.list(others.map(\.info.name).sorted(by: NameOrder.isBefore))
@@ -236,8 +237,8 @@ enum StatusBuilder {
             status.releases = ReleaseStatusBuilder.releases(node)
             status.hosts = ReleaseStatusBuilder.hosts(node)
         }
-        if let excluded = snapshot.site?.excludedFiles, excluded.count > 0 {
-            status.leftOut = SkippedFilesStatus(excluded)
+        if let skipped = snapshot.site?.skippedFiles, skipped.count > 0 {
+            status.leftOut = SkippedFilesStatus(skipped)
         }
         return status
     }
@@ -264,7 +265,7 @@ enum StatusBuilder {
 
 extension NodeSnapshot {
     /// The name of each member.
-    var names: [NodeID: String] {
+    var memberNames: [NodeID: String] {
         Dictionary(members.map { ($0.id, $0.info.name) }, uniquingKeysWith: { first, _ in first })
     }
 }

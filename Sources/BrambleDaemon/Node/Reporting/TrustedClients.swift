@@ -44,7 +44,8 @@ struct TrustedClients: Sendable {
         switch audience {
         case .everyone: return true
         case .nobody: return false
-        case .local(let others): return isLocal(client, or: others) && client.unverifiedHost.map(isTrustedHost) != false
+        case .local(let extraNetworks):
+            return isLocal(client, or: extraNetworks) && client.unverifiedHost.map(isTrustedHost) != false
         }
     }
 
@@ -60,9 +61,10 @@ struct TrustedClients: Sendable {
     /// the status. The audience `nobody` implies that every client looks local here, so HTTPS is then always required.
     func mayPublish(_ client: ClientInfo) -> Bool { audience != .nobody && isLocal(client) }
 
-    private func isLocal(_ client: ClientInfo, or others: [IPNetwork] = []) -> Bool {
+    private func isLocal(_ client: ClientInfo, or extraNetworks: [IPNetwork] = []) -> Bool {
         guard !client.cameThroughProxy, let address = client.address else { return false }
-        return client.isThisNode || [Self.privateNetworks, networks, others].joined().contains { $0.contains(address) }
+        return client.isThisNode
+            || [Self.privateNetworks, networks, extraNetworks].joined().contains { $0.contains(address) }
     }
 
     /// Returns the networks of these interfaces. Floating addresses are host addresses and define no network.

@@ -42,11 +42,11 @@ struct VisitCollector {
             }
             return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
         }
-        let own = node.members.first { $0.id == node.session.node }?.info.name ?? ""
-        let all =
-            [(name: own, counts: Optional(localCounts(daemonState)))]
+        let localName = node.members.first { $0.id == node.session.node }?.info.name ?? ""
+        let countsByNode =
+            [(name: localName, counts: Optional(localCounts(daemonState)))]
             + others.enumerated().map { index, member in (name: member.info.name, counts: responses[index] ?? nil) }
-        return VisitReport(all, visitors: uniqueVisitors(of: all.compactMap(\.counts)))
+        return VisitReport(countsByNode, visitors: uniqueVisitors(of: countsByNode.compactMap(\.counts)))
     }
 
     /// Estimates the unique visitors across these nodes; nil if a node sent no sketch.
@@ -56,7 +56,7 @@ struct VisitCollector {
     }
 
     private static func query(_ peer: Peer, _ exchange: Exchange) async -> VisitCounts? {
-        let text = await withTaskGroup(of: [UInt8]?.self) { group in
+        let response = await withTaskGroup(of: [UInt8]?.self) { group in
             group.addTask { await exchange.fetchVisitStatistics(from: peer) }
             group.addTask {
                 try? await Task.sleep(for: timeout)
@@ -65,7 +65,7 @@ struct VisitCollector {
             defer { group.cancelAll() }
             return await group.next() ?? nil
         }
-        return text.flatMap { try? JSONCoding.decode(VisitCounts.self, from: $0) }
+        return response.flatMap { try? JSONCoding.decode(VisitCounts.self, from: $0) }
     }
 
     /// Returns this node's counts as JSON, the response to a peer's query.
@@ -74,13 +74,14 @@ struct VisitCollector {
     }
 
     private static func localCounts(_ daemonState: DaemonState) -> VisitCounts {
-        let day = daemonState.visits.summary
+        let summary = daemonState.visits.summary
         let uptime = daemonState.snapshot.node?.startedAt.duration(to: MonotonicClock.now()) ?? .zero
         var counts = VisitCounts(
-            seconds: UInt64(max(0, min(uptime, .seconds(86400)).components.seconds)), opened: day.pageViews,
-            missed: day.notFoundCount, visitors: day.visitors, hidesVisitors: day.hasUnidentifiedVisitors,
-            pages: entries(day.pages), missing: entries(day.notFoundPaths), referrers: entries(day.referrers))
-        counts.sketch = String(decoding: day.sketch.map { $0 &+ sketchZero }, as: UTF8.self)
+            seconds: UInt64(max(0, min(uptime, .seconds(86400)).components.seconds)), opened: summary.pageViews,
+            missed: summary.notFoundCount, visitors: summary.visitors, hidesVisitors: summary.hasUnidentifiedVisitors,
+            pages: entries(summary.pages), missing: entries(summary.notFoundPaths),
+            referrers: entries(summary.referrers))
+        counts.sketch = String(decoding: summary.sketch.map { $0 &+ sketchZero }, as: UTF8.self)
         return counts
     }
 

@@ -45,7 +45,7 @@ final class LoadSharing {
     }
 
     /// Handles the check of kernel support for load sharing. `problem` is nil if it is supported.
-    func handleSupport(_ problem: String?, at now: Instant) {
+    func handleSupportCheck(_ problem: String?, at now: Instant) {
         isSupported = problem == nil
         if let problem {
             self.problem = problem
@@ -62,7 +62,8 @@ final class LoadSharing {
             daemonState.update { $0.sharingProblem = problem }
         }
         guard ruleManager != nil, isSupported == true else { return }
-        guard let link = driver.floating.lazy.compactMap({ self.addresses.baseInterface(of: $0.ip) }).first else {
+        guard let link = driver.floatingAddresses.lazy.compactMap({ self.addresses.baseInterface(of: $0.ip) }).first
+        else {
             return driver.perform(driver.node.setShareCapability(nil, at: now))
         }
         let isNewLink = link.name != interfaceName
@@ -73,7 +74,7 @@ final class LoadSharing {
         } else if MacvlanLinks.isWireless(link.name) {
             problem = "\(link.name) is a Wi-Fi interface, and only nodes on a cable answer together"
         }
-        let floatingIPs = Set(driver.floating.map(\.ip))
+        let floatingIPs = Set(driver.floatingAddresses.map(\.ip))
         let shareAddress = ShareAddress(
             ipv4: link.sourceAddress(ipv4: true, except: floatingIPs)?.ip,
             ipv6: link.sourceAddress(ipv4: false, except: floatingIPs)?.ip)
@@ -101,7 +102,7 @@ final class LoadSharing {
     }
 
     private var sharedAddresses: [IPAddress] {
-        driver.floating.map(\.ip).filter { addresses.baseInterface(of: $0)?.name == interfaceName }
+        driver.floatingAddresses.map(\.ip).filter { addresses.baseInterface(of: $0)?.name == interfaceName }
     }
 
     private func applySharePlan() {
@@ -116,8 +117,8 @@ final class LoadSharing {
     /// its holder.
     func sharedPorts(at ip: IPAddress) -> [UInt16] {
         guard driver.node.isSharing, let plan, sharedAddresses.contains(ip),
-            let former = driver.node.holder(of: ip),
-            plan.members.contains(where: { $0.node == former })
+            let formerHolder = driver.node.holder(of: ip),
+            plan.members.contains(where: { $0.node == formerHolder })
         else { return [] }
         return configuration.sharedPorts + services.map(\.port)
     }
@@ -126,7 +127,7 @@ final class LoadSharing {
         func weightedNodes(_ plan: SharePlan?) -> [NodeID] { plan?.members.filter { $0.weight > 0 }.map(\.node) ?? [] }
         let current = weightedNodes(new)
         guard current != weightedNodes(old), current.count > 1 || weightedNodes(old).count > 1 else { return }
-        let names = driver.node.snapshot.names
+        let names = driver.node.snapshot.memberNames
         let list = HumanFormat.list(current.map { names[$0] ?? $0.short }.sorted(by: NameOrder.isBefore))
         logger.info("new connections to the floating address go to \(list.isEmpty ? "its holder" : list)")
     }

@@ -55,19 +55,19 @@ final class ShareRuleManager: Sendable {
 private final class ShareRuleWorker {
     private let manager: ShareRuleManager
     private let port: UInt16
-    private let ports: [UInt16]
-    private let spreadsConnections: Bool
+    private let webPorts: [UInt16]
+    private let sharesByConnection: Bool
     private let mailbox: Mailbox
     private let logger: Logger
     private var filter: Nftables?
     private var routes: MarkedRoutes?
     /// The state currently installed.
     private var current: ShareRuleManager.DesiredState?
-    private var installed: ShareRules?
+    private var installedRules: ShareRules?
     /// The IPv4 addresses of the nodes in this plan and earlier ones, most recent last.
     private var knownNodes: [IPAddress] = []
     /// The state that failed to install, and when to retry it.
-    private var failed: (wanted: ShareRuleManager.DesiredState, retryAt: Instant)?
+    private var failed: (desired: ShareRuleManager.DesiredState, retryAt: Instant)?
     private var nextCountAt = Instant(nanoseconds: .max)
     private var nextRepairAt = Instant.zero
 
@@ -79,8 +79,8 @@ private final class ShareRuleWorker {
     init(_ manager: ShareRuleManager, _ configuration: Configuration, mailbox: Mailbox, logger: Logger) {
         self.manager = manager
         port = configuration.cluster.port
-        ports = configuration.sharedPorts
-        spreadsConnections = configuration.floating.shareBy == .connection
+        webPorts = configuration.sharedPorts
+        sharesByConnection = configuration.floating.shareBy == .connection
         self.mailbox = mailbox
         self.logger = logger
     }
@@ -89,14 +89,14 @@ private final class ShareRuleWorker {
         mailbox.post(.sharingSupportChecked(checkKernelSupport()))
         while true {
             manager.inbox.wakeUp.clear()
-            let requests = manager.inbox.withLock { waiting in
-                defer { waiting.desired = nil }
-                return waiting
+            let requests = manager.inbox.withLock { pending in
+                defer { pending.desired = nil }
+                return pending
             }
             if let desired = requests.desired { reconcile(desired) }
             if requests.isStopping { break }
             let now = MonotonicClock.now()
-            if let failed, failed.retryAt <= now { reconcile(failed.wanted) }
+            if let failed, failed.retryAt <= now { reconcile(failed.desired) }
             if requests.isCounting, nextCountAt == Instant(nanoseconds: .max) || nextCountAt <= now {
                 countConnections(at: now)
             }
@@ -116,10 +116,10 @@ private final class ShareRuleWorker {
         do throws(Nftables.Failure) {
             let filter = try Nftables()
             let hop = ShareRules.NextHop(ipv4: .v4(0xC000_0202), ipv6: .v6(0xFE80 << 48, 2))
-            let trial = ShareRules(
+            let testRules = ShareRules(
                 port: port, addresses: testAddresses, interfaceName: "lo", nextHops: [hop, hop], ownIndex: 0,
-                groups: [.init(ports: ports, ring: [0, 1], owners: [0, 1])], ownerTTL: SharePlan.ownerTTL)
-            try filter.run(trial.commands)
+                groups: [.init(ports: webPorts, ring: [0, 1], owners: [0, 1])], ownerTTL: SharePlan.ownerTTL)
+            try filter.run(testRules.commands)
             try filter.run(ShareRules.removalCommands(port: port))
             self.filter = filter
         } catch {
@@ -139,16 +139,16 @@ private final class ShareRuleWorker {
 
     private func reconcile(_ desired: ShareRuleManager.DesiredState?) {
         failed = nil
-        guard let desired, let filter, let routes, let own = desired.plan.localIndex else {
+        guard let desired, let filter, let routes, let localIndex = desired.plan.localIndex else {
             uninstall()
             return mailbox.post(.sharePlanApplied(nil))
         }
         guard desired != current else { return mailbox.post(.sharePlanApplied(desired.plan)) }
         do {
-            let present = desired.plan.members.compactMap(\.address.ipv4)
-            knownNodes = (knownNodes.filter { !present.contains($0) } + present).suffix(Self.maxKnownNodes)
+            let planNodes = desired.plan.members.compactMap(\.address.ipv4)
+            knownNodes = (knownNodes.filter { !planNodes.contains($0) } + planNodes).suffix(Self.maxKnownNodes)
             try routes.add(desired.addresses)
-            try install(makeRules(desired, own), in: filter)
+            try install(makeRules(desired, localIndex), in: filter)
             try routes.remove(Set(current?.addresses ?? []).subtracting(desired.addresses))
             current = desired
             mailbox.post(.sharePlanApplied(desired.plan))
@@ -164,10 +164,10 @@ private final class ShareRuleWorker {
     /// routing rules.
     private func repair(at now: Instant) {
         nextRepairAt = now.advanced(by: Self.repairInterval)
-        guard let current, let filter, let installed else { return }
+        guard let current, let filter, let installedRules else { return }
         do {
             try routes?.add(current.addresses)
-            if !installed.areInstalled(in: filter) { try install(installed, in: filter) }
+            if !installedRules.areInstalled(in: filter) { try install(installedRules, in: filter) }
         } catch {
             // The next test datagram then fails, so this node gets no clients.
             logger.debug("\(error)")
@@ -177,23 +177,23 @@ private final class ShareRuleWorker {
     /// Replaces the installed rules, and logs if they had been removed. Another program can remove them at any time up
     /// to the commit.
     private func install(_ rules: ShareRules, in filter: Nftables) throws(Nftables.Failure) {
-        let (before, commands) = (installed, rules.commands)
-        let wereInstalled = before.map {
+        let (oldRules, commands) = (installedRules, rules.commands)
+        let wereInstalled = oldRules.map {
             $0.areInstalled(in: filter) && (try? filter.run($0.strictRemovalCommands + commands)) != nil
         }
         if wereInstalled != true { try filter.run(commands) }
-        installed = rules
+        installedRules = rules
         guard wereInstalled == false else { return }
         logger.notice("another program removed Bramble's rules from the packet filter, so they were added again")
     }
 
     private func makeRules(_ desired: ShareRuleManager.DesiredState, _ ownIndex: Int) -> ShareRules {
         let plan = desired.plan
-        let web = ShareRules.PortGroup(ports: ports, ring: plan.ring, owners: plan.slotOwners())
+        let web = ShareRules.PortGroup(ports: webPorts, ring: plan.ring, owners: plan.slotOwners())
         var services = desired.services.map { (port: $0.port, target: $0.targetPort) }
         // While new settings are rolled out node by node, this node may not know all services yet.
-        let others = Set(plan.members.flatMap(\.services)).subtracting(services.map(\.port))
-        services += others.sorted().map { (port: $0, target: $0) }
+        let unknownPorts = Set(plan.members.flatMap(\.services)).subtracting(services.map(\.port))
+        services += unknownPorts.sorted().map { (port: $0, target: $0) }
         let groups = services.map { service in
             ShareRules.PortGroup(
                 ports: [service.port], servicePort: service.target, ring: plan.ring(of: service.port),
@@ -203,24 +203,26 @@ private final class ShareRuleWorker {
             port: port, addresses: desired.addresses, interfaceName: desired.interfaceName,
             nextHops: plan.members.map { .init(ipv4: $0.address.ipv4, ipv6: $0.address.ipv6) }, ownIndex: ownIndex,
             groups: [web] + groups, ownerTTL: SharePlan.ownerTTL)
-        (rules.hashesClientPort, rules.knownNodes) = (spreadsConnections, knownNodes)
+        (rules.hashesClientPort, rules.knownNodes) = (sharesByConnection, knownNodes)
         return rules
     }
 
     private func countConnections(at now: Instant) {
-        let found = try? SocketDiagnostics.activeConnections(to: Set(current?.addresses ?? []), ports: Set(ports))
-        mailbox.post(.sharedConnectionCount(found.map { $0.values.reduce(0) { $0 + $1.count } }))
+        let connections = try? SocketDiagnostics.activeConnections(
+            to: Set(current?.addresses ?? []), ports: Set(webPorts))
+        mailbox.post(.sharedConnectionCount(connections.map { $0.values.reduce(0) { $0 + $1.count } }))
         // Count less often if counting is slow.
         let end = MonotonicClock.now()
         nextCountAt = end.advanced(by: max(Self.minCountInterval, now.duration(to: end) * 20))
     }
 
-    /// Removes all installed rules and routes, and the routes that a failed installation may have added for `attempted`.
+    /// Removes all installed rules and routes, and the routes that a failed installation may have added for
+    /// `attempted`.
     private func uninstall(attempted: [IPAddress] = []) {
         guard current != nil || !attempted.isEmpty else { return }
         let addresses = Set(current?.addresses ?? []).union(attempted)
-        let hasRules = installed != nil
-        (current, installed) = (nil, nil)
+        let hasRules = installedRules != nil
+        (current, installedRules) = (nil, nil)
         do {
             if hasRules { try filter?.run(ShareRules.removalCommands(port: port)) }
             try routes?.remove(addresses)

@@ -7,8 +7,8 @@ internal import Wire
 struct FolderChangeDebouncer {
     /// The folder's state at the first scan or the last detected copy.
     private var baseline: SiteScan?
-    private var lastSurvey: SiteScan?
-    private var lastChange = Instant.zero
+    private var lastScan: SiteScan?
+    private var lastChangeAt = Instant.zero
     private var scanDuration = Duration.zero
 
     /// How long the folder must stay unchanged.
@@ -19,23 +19,23 @@ struct FolderChangeDebouncer {
 
     /// Records a scan that took `duration`. Returns true, once per change, when the folder has new contents and the
     /// quiet period has passed.
-    mutating func recordScan(_ survey: SiteScan, after duration: Duration = .zero, at now: Instant) -> Bool {
+    mutating func recordScan(_ scan: SiteScan, after duration: Duration = .zero, at now: Instant) -> Bool {
         scanDuration = duration
-        guard survey == lastSurvey else {
+        guard scan == lastScan else {
             // The first scan only sets the baseline.
-            baseline = baseline ?? survey
-            (lastSurvey, lastChange) = (survey, now)
+            baseline = baseline ?? scan
+            (lastScan, lastChangeAt) = (scan, now)
             return false
         }
-        let quietPeriod = Self.hasPartialFile(survey) ? Self.partialFileQuietPeriod : Self.quietPeriod
-        guard survey != baseline, lastChange.advanced(by: quietPeriod) <= now else { return false }
-        baseline = survey
+        let quietPeriod = Self.hasPartialFile(scan) ? Self.partialFileQuietPeriod : Self.quietPeriod
+        guard scan != baseline, lastChangeAt.advanced(by: quietPeriod) <= now else { return false }
+        baseline = scan
         return true
     }
 
     /// Whether rsync seems to be copying a file: it names a partial `a.mp4` something like `.a.mp4.k3Xz9Q`.
-    private static func hasPartialFile(_ survey: SiteScan) -> Bool {
-        survey.skippedFiles.ignored.files.contains { file in
+    private static func hasPartialFile(_ scan: SiteScan) -> Bool {
+        scan.skippedFiles.ignored.files.contains { file in
             let name = file.path.split(separator: "/").last ?? ""
             guard file.reason == .hidden, let dot = name.lastIndex(of: "."), dot != name.startIndex else {
                 return false

@@ -10,7 +10,7 @@ struct FolderImportRetry {
     /// The state of the folder and the disk, which determines the outcome of an import.
     struct Snapshot: Equatable {
         /// The result of scanning the folder, or the reason why it cannot be a site.
-        var survey: Result<SiteScan, ImportError>
+        var scan: Result<SiteScan, ImportError>
         /// The free space on the object store's disk.
         var freeBytes: UInt64
         /// How long the scan took.
@@ -34,16 +34,16 @@ struct FolderImportRetry {
         lastSnapshot = snapshot
         if case .store(.noSpace)? = error { wasOutOfSpace = true } else { wasOutOfSpace = false }
         if case .fileKeptChanging? = error { isUnfinished = true } else { isUnfinished = error == nil }
-        let isSame = earlier?.lastSnapshot.survey == snapshot.survey || isUnfinished && earlier?.isUnfinished == true
+        let isSameFailure = earlier?.lastSnapshot.scan == snapshot.scan || isUnfinished && earlier?.isUnfinished == true
         let limit = isUnfinished ? Self.maxBackoffIfUnfinished : Self.maxBackoff
-        backoff = min(limit, isSame ? (earlier?.backoff ?? .zero) * 2 : Self.minBackoff)
+        backoff = min(limit, isSameFailure ? (earlier?.backoff ?? .zero) * 2 : Self.minBackoff)
         nextAttempt = now.advanced(by: backoff)
     }
 
     /// Whether to try again now.
     func shouldRetry(given snapshot: Snapshot, at now: Instant) -> Bool {
         if isUnfinished { return now >= nextAttempt }
-        if snapshot.survey != lastSnapshot.survey { return true }
+        if snapshot.scan != lastSnapshot.scan { return true }
         return wasOutOfSpace
             ? snapshot.freeBytes > lastSnapshot.freeBytes + lastSnapshot.freeBytes / 10 : now >= nextAttempt
     }

@@ -13,7 +13,7 @@ struct FolderImporter {
     /// The releases that were on the release list when the node last ran.
     let previouslyListed: [ReleaseID]
     let releaseManager: ReleaseManager
-    let cluster: ClusterPublisher
+    let clusterPublisher: ClusterPublisher
     let daemonState: DaemonState
     let logger: Logger
     /// Returns false to cancel an import in progress.
@@ -41,11 +41,11 @@ struct FolderImporter {
     /// Scans the folder without importing it.
     func scan(at directory: String) -> FolderImportRetry.Snapshot {
         let startedAt = MonotonicClock.now()
-        let survey = Result { () throws(ImportError) in
+        let result = Result { () throws(ImportError) in
             try SiteScan(of: directory, servedFrom: releaseManager.store.path)
         }
         return FolderImportRetry.Snapshot(
-            survey: survey, freeBytes: Directory.freeBytes(in: releaseManager.store.path) ?? 0,
+            scan: result, freeBytes: Directory.freeBytes(in: releaseManager.store.path) ?? 0,
             duration: startedAt.duration(to: MonotonicClock.now()))
     }
 
@@ -57,11 +57,11 @@ struct FolderImporter {
         var failure: ImportError?
         var isUnfinished = false
         do throws(ImportError) {
-            _ = try snapshot?.survey.get()
+            _ = try snapshot?.scan.get()
             let isServing = daemonState.snapshot.site != nil
-            let leftOut =
+            let skippedFiles =
                 try isUserRequest && isServing ? publishFolder(directory) : serveFolder(directory, isUserRequest)
-            isUnfinished = leftOut.hasChangingFiles
+            isUnfinished = skippedFiles.hasChangingFiles
         } catch .cancelled {
             return nil
         } catch {
@@ -87,17 +87,17 @@ struct FolderImporter {
         logImportProblems(of: result.skippedFiles, result.warnings, in: directory)
         var isServed = false
         do throws(StoreError) {
-            if let loaded { isServed = try releaseManager.serveLocalSite(loaded, leftOut: result.skippedFiles) }
+            if let loaded { isServed = try releaseManager.serveLocalSite(loaded, skippedFiles: result.skippedFiles) }
         } catch {
             throw .store(error)
         }
-        cluster.offerLocalSite(result.manifest)
+        clusterPublisher.offerLocalSite(result.manifest)
         if isServed {
             let files = HumanFormat.count(result.manifest.files.count, "file")
             logger.notice("serving release \(result.release.short): \(files) (\(result.changes))")
         }
         if isUserRequest, !PackagedSite.isEntireContent(of: result.manifest) {
-            cluster.publish(result.manifest, origin: PublishOrigin.describe(directory))
+            clusterPublisher.publish(result.manifest, origin: PublishOrigin.describe(directory))
         }
         return result.skippedFiles
     }
@@ -110,17 +110,17 @@ struct FolderImporter {
         let id = imported.manifest.id
         releaseManager.pin(id)
         logImportProblems(of: imported.skippedFiles, imported.warnings, in: directory)
-        releaseManager.recordLeftOut(imported.skippedFiles, of: id)
+        releaseManager.recordSkippedFiles(imported.skippedFiles, of: id)
         let report = daemonState.snapshot.node?.site
         let current = daemonState.snapshot.site.flatMap { ReleaseID($0.release) }
         if id == current || id == report?.folderRelease || PackagedSite.isEntireContent(of: imported.manifest) {
             daemonState.update { $0.siteWarning = nil }
-            if id == current { cluster.setFolderBaseline(id) }
+            if id == current { clusterPublisher.setFolderBaseline(id) }
             let hint = "To publish it all the same, run `bramble publish`"
             logger.notice("nothing has changed in \(directory) since it was last published. \(hint)")
             return imported.skippedFiles
         }
-        if let reason = cluster.folderRejectionReason(for: imported.manifest) {
+        if let reason = clusterPublisher.folderRejectionReason(for: imported.manifest) {
             let advice = reason.replacing("use --force", with: "run `bramble publish --force`")
             let problem = "\(directory) isn't published: \(advice)"
             logger.error("\(problem)")
@@ -128,18 +128,20 @@ struct FolderImporter {
             return imported.skippedFiles
         }
         daemonState.update { $0.siteWarning = nil }
-        cluster.setFolderBaseline(id)
-        cluster.publish(imported.manifest, origin: PublishOrigin.describe(directory))
+        clusterPublisher.setFolderBaseline(id)
+        clusterPublisher.publish(imported.manifest, origin: PublishOrigin.describe(directory))
         return imported.skippedFiles
     }
 
     // MARK: - Reporting
 
-    private func logImportProblems(of leftOut: SkipSummary, _ warnings: [ImportWarning], in directory: String) {
-        for (list, level) in [(leftOut.problems, Logger.Level.warning), (leftOut.ignored, .notice)] {
+    private func logImportProblems(of skippedFiles: SkipSummary, _ warnings: [ImportWarning], in directory: String) {
+        for (list, level) in [(skippedFiles.problems, Logger.Level.warning), (skippedFiles.ignored, .notice)] {
             for file in list.files { logger.log(level: level, "left out of the site: \(directory)/\(file)") }
-            let more = list.count - list.files.count
-            if more > 0 { logger.log(level: level, "left out of the site: \(more) more, for similar reasons") }
+            let omittedCount = list.count - list.files.count
+            if omittedCount > 0 {
+                logger.log(level: level, "left out of the site: \(omittedCount) more, for similar reasons")
+            }
         }
         for warning in warnings { logger.warning("\(warning)") }
     }

@@ -28,7 +28,7 @@ final class FolderPublisher: Service {
     private let wakeUp: EventFD
     private let previouslyListed: [ReleaseID]
     private let releaseManager: ReleaseManager
-    private let cluster: ClusterPublisher
+    private let clusterPublisher: ClusterPublisher
     private let daemonState: DaemonState
     private let logger: Logger
 
@@ -37,17 +37,18 @@ final class FolderPublisher: Service {
     private static let maxCopyChecks = 12
     private static let copyCheckInterval = Duration.seconds(5)
 
-    /// - Parameter listed: The releases that were on the release list when the node last ran.
+    /// - Parameter previouslyListed: The releases that were on the release list when the node last ran.
     init(
-        directory: String, listed: [ReleaseID], releaseManager: ReleaseManager, cluster: ClusterPublisher,
+        directory: String, previouslyListed: [ReleaseID], releaseManager: ReleaseManager,
+        clusterPublisher: ClusterPublisher,
         daemonState: DaemonState,
         logger: Logger
     ) throws(SystemError) {
         inbox = Mutex(PendingWork(directory: directory))
         wakeUp = try EventFD()
-        previouslyListed = listed
+        self.previouslyListed = previouslyListed
         self.releaseManager = releaseManager
-        self.cluster = cluster
+        self.clusterPublisher = clusterPublisher
         self.daemonState = daemonState
         self.logger = logger
     }
@@ -63,23 +64,24 @@ final class FolderPublisher: Service {
 
     /// Publishes a site from the publish socket or an upload, as it is. If the site came from the site folder, it
     /// becomes the baseline for the next reload.
-    func publish(_ site: ImportedSite, _ request: PublishOptions, reportProgress: @Sendable (PublishProgress) -> Bool)
+    func publish(_ site: ImportedSite, _ options: PublishOptions, reportProgress: @Sendable (PublishProgress) -> Bool)
         -> PublishOutcome
     {
-        cluster.publish(
-            site, request, isSiteFolder: request.isFolder || request.path == siteFolder, reportProgress: reportProgress)
+        clusterPublisher.publish(
+            site, options, isSiteFolder: options.isFolder || options.path == siteFolder, reportProgress: reportProgress)
     }
 
     /// Sends a release diff or checkout to a command.
     func compare(_ request: ComparisonRequest, on channel: UnixChannel) {
-        ReleaseComparisonHandler(cluster: cluster).respond(request, on: channel, siteFolder: siteFolder)
+        ReleaseComparisonHandler(clusterPublisher: clusterPublisher).respond(
+            request, on: channel, siteFolder: siteFolder)
     }
 
     private var siteFolder: String { RealPath.resolve(inbox.withLock { $0.directory }) }
 
     private var importer: FolderImporter {
         FolderImporter(
-            previouslyListed: previouslyListed, releaseManager: releaseManager, cluster: cluster,
+            previouslyListed: previouslyListed, releaseManager: releaseManager, clusterPublisher: clusterPublisher,
             daemonState: daemonState, logger: logger, shouldContinue: { [self] in !inbox.withLock { $0.isStopping } })
     }
 
@@ -95,7 +97,7 @@ final class FolderPublisher: Service {
     private func runImportLoop() {
         if let lost = releaseManager.restoreActiveRelease() {
             _ = releaseManager.scanForMissingObjects()
-            cluster.reportLost(lost)
+            clusterPublisher.reportLost(lost)
         }
         do {
             let poller = try Poller()
@@ -153,8 +155,8 @@ final class FolderPublisher: Service {
     ) {
         var debouncer = previous
         let snapshot = importer.scan(at: directory)
-        if case .success(let survey) = snapshot.survey,
-            debouncer.recordScan(survey, after: snapshot.duration, at: MonotonicClock.now()), survey.hasIndexPage,
+        if case .success(let scan) = snapshot.scan,
+            debouncer.recordScan(scan, after: snapshot.duration, at: MonotonicClock.now()), scan.hasIndexPage,
             importer.hasCustomIndexPage(directory)
         {
             logger.notice("there is a new site in \(directory)")
@@ -171,7 +173,7 @@ final class FolderPublisher: Service {
             if wakeUp.wait(until: MonotonicClock.now().advanced(by: Self.copyCheckInterval)) { return false }
             let next = importer.scan(at: directory)
             defer { snapshot = next }
-            if next.survey == snapshot.survey { return true }
+            if next.scan == snapshot.scan { return true }
         }
         // A file that never stops changing, such as a log, must not block the site forever.
         return true

@@ -34,20 +34,20 @@ struct UploadSession {
 
     func run() {
         let shouldContinue: @Sendable () -> Bool = { [body, service] in body.isAwaitingResponse && !service.isStopping }
-        var assembly = SiteAssembler(
+        var assembler = SiteAssembler(
             of: Self.sourceName, into: store, allowsLosingPages: request.isForced, while: shouldContinue)
         do throws(Failure) {
-            let response = try receive(into: &assembly, while: shouldContinue)
-            assembly.close()
+            let response = try receive(into: &assembler, while: shouldContinue)
+            assembler.close()
             body.reply(response)
         } catch {
             switch error {
             case .stopped:
-                assembly.abandon(after: nil)
+                assembler.abandon(after: nil)
                 logger.notice("an upload with the token \(tokenName) broke off before its site was live")
                 body.reply(UploadErrorResponses.response(UploadErrorResponses.shuttingDown, to: request))
             case .rejected(let response, let importError):
-                assembly.abandon(after: importError)
+                assembler.abandon(after: importError)
                 reject(response)
             }
         }
@@ -62,15 +62,15 @@ struct UploadSession {
     }
 
     private func receive(
-        into assembly: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
+        into assembler: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
     ) throws(Failure) -> UploadResponse {
         switch endpoint {
         case .site:
-            try receiveArchive(into: &assembly, while: shouldContinue)
-            return try publish(&assembly, while: shouldContinue)
+            try receiveArchive(into: &assembler, while: shouldContinue)
+            return try publish(&assembler, while: shouldContinue)
         case .files:
-            let count = try receiveArchive(into: &assembly, while: shouldContinue)
-            do throws(ImportError) { service.retainFiles(try assembly.commitFiles()) } catch {
+            let count = try receiveArchive(into: &assembler, while: shouldContinue)
+            do throws(ImportError) { service.retainFiles(try assembler.commitFiles()) } catch {
                 throw Self.failure(error)
             }
             return UploadResponse(
@@ -78,10 +78,10 @@ struct UploadSession {
                 "\(HumanFormat.count(count, "file")) received. They are kept for ten minutes, until you publish the list."
             )
         case .missing, .list:
-            let missing = try receiveList(into: &assembly, while: shouldContinue)
+            let missing = try receiveList(into: &assembler, while: shouldContinue)
             if endpoint == .missing {
                 // Keep the files that are already stored until the list is published.
-                do throws(ImportError) { service.retainFiles(try assembly.commitFiles()) } catch {
+                do throws(ImportError) { service.retainFiles(try assembler.commitFiles()) } catch {
                     throw Self.failure(error)
                 }
                 return UploadResponse(.ok, missing.lines)
@@ -92,18 +92,18 @@ struct UploadSession {
                     + "\(UploadRequest.basePath)/missing to see which. \(PublishErrorMessage.nothingPublished)"
                 throw .rejected(UploadResponse(.conflict, text), nil)
             }
-            return try publish(&assembly, while: shouldContinue)
+            return try publish(&assembler, while: shouldContinue)
         }
     }
 
     /// Imports the archive in the request body, and returns the number of files.
     @discardableResult
     private func receiveArchive(
-        into assembly: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
+        into assembler: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
     ) throws(Failure) -> Int {
         var files = 0
         do throws(ArchiveError) {
-            try ArchiveImporter.read(body.descriptor, into: &assembly, while: shouldContinue) { files = $0 }
+            try ArchiveImporter.read(body.descriptor, into: &assembler, while: shouldContinue) { files = $0 }
         } catch {
             if case .importFailed(let reason) = error { throw Self.failure(reason) }
             // The archive is truncated because the client has disconnected.
@@ -115,11 +115,11 @@ struct UploadSession {
     }
 
     private func receiveList(
-        into assembly: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
+        into assembler: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
     ) throws(Failure) -> FileListImporter.MissingFiles {
         let missing: FileListImporter.MissingFiles
         do throws(FileListImporter.Failure) {
-            missing = try FileListImporter.read(body.descriptor, into: &assembly, while: shouldContinue)
+            missing = try FileListImporter.read(body.descriptor, into: &assembler, while: shouldContinue)
         } catch {
             if case .importFailed(let reason) = error { throw Self.failure(reason) }
             guard shouldContinue() else { throw .stopped }
@@ -135,8 +135,8 @@ struct UploadSession {
         var buffer = [UInt8](repeating: 0, count: 64 << 10)
         var remaining = Self.maxTrailingBytes
         while shouldContinue() {
-            var watched = pollfd(fd: body.descriptor, events: Int16(POLLIN), revents: 0)
-            guard poll(&watched, 1, 250) > 0 else { continue }
+            var pollDescriptor = pollfd(fd: body.descriptor, events: Int16(POLLIN), revents: 0)
+            guard poll(&pollDescriptor, 1, 250) > 0 else { continue }
             let count = read(body.descriptor, &buffer, buffer.count)
             if count < 0 {
                 let code = errno
@@ -157,19 +157,19 @@ struct UploadSession {
     }
 
     private func publish(
-        _ assembly: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
+        _ assembler: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
     ) throws(Failure) -> UploadResponse {
         let site: ImportedSite
-        do throws(ImportError) { site = try assembly.finish() } catch { throw Self.failure(error) }
+        do throws(ImportError) { site = try assembler.finish() } catch { throw Self.failure(error) }
         guard service.isValid(token) else {
             throw .rejected(
                 UploadResponse(
                     .unauthorized, "This token was revoked meanwhile. \(PublishErrorMessage.nothingPublished)"), nil)
         }
-        let publishRequest = PublishOptions(
+        let options = PublishOptions(
             isForced: request.isForced, origin: "upload with the token \(token.name)",
             site: request.site.flatMap { HostName($0) })
-        var report = PublishReport(publish(site, publishRequest) { _ in shouldContinue() }, of: site)
+        var report = PublishReport(publish(site, options) { _ in shouldContinue() }, of: site)
         guard let reason = report.outcome.refusal else { return makeResponse(.ok, report, report.text) }
         guard shouldContinue() else { throw .stopped }
         let text = UploadErrorResponses.message(reason)

@@ -10,11 +10,13 @@ internal import Wire
 ///
 /// The progress callback may be called from any thread, and returns whether the client is still connected.
 typealias PublishHandler =
-    @Sendable (_ site: ImportedSite, _ wish: PublishOptions, _ tell: @escaping @Sendable (PublishProgress) -> Bool) ->
+    @Sendable (
+        _ site: ImportedSite, _ options: PublishOptions, _ reportProgress: @escaping @Sendable (PublishProgress) -> Bool
+    ) ->
     PublishOutcome
 
 /// Sends a release diff or checkout to a command. May block.
-typealias CompareHandler = @Sendable (_ wish: ComparisonRequest, _ channel: UnixChannel) -> Void
+typealias CompareHandler = @Sendable (_ request: ComparisonRequest, _ channel: UnixChannel) -> Void
 
 /// One connection to the publish socket, from request to response: it publishes a site or compares releases. Runs on
 /// its own thread.
@@ -30,7 +32,7 @@ struct PublishSession {
         case importFailed(ImportError)
         case invalidArchive(ArchiveError)
         /// A safety check has rejected the site.
-        case blockedByGuard(IncompleteSiteReason)
+        case incompleteSite(IncompleteSiteReason)
 
         /// The error to pass to the store when the import is abandoned.
         var importError: ImportError? { if case .importFailed(let error) = self { error } else { nil } }
@@ -51,8 +53,10 @@ struct PublishSession {
     let freeSpaceAdvice: @Sendable () -> String?
     let logger: Logger
 
-    /// The timeouts for the client's first line (`opening`) and for each later line (`reading`).
-    private static let timeouts = (opening: Duration.seconds(10), reading: Duration.seconds(600))
+    /// The timeout for the client's first line.
+    private static let headerTimeout = Duration.seconds(10)
+    /// The timeout for each later line.
+    private static let readTimeout = Duration.seconds(600)
     /// The minimum interval between progress messages while an archive is read.
     private static let progressInterval = Duration.milliseconds(100)
     /// The timeout for sending the final response.
@@ -60,25 +64,25 @@ struct PublishSession {
 
     func run() {
         do throws(Failure) {
-            let line = try receiveLine(within: Self.timeouts.opening)
+            let line = try receiveLine(within: Self.headerTimeout)
             if let request = try? JSONCoding.decode(ComparisonRequest.self, from: line.utf8), request.isComparison {
                 compare(request, channel)
                 return channel.close()
             }
             let header = try decodeHeader(in: line)
             guard let source = channel.takeFile() else { throw .protocolError }
-            var assembly = SiteAssembler(
+            var assembler = SiteAssembler(
                 of: header.name, into: store, source: source.rawValue, allowsLosingPages: header.wish.isForced,
                 while: { [channel] in channel.isOpen })
             let site: ImportedSite
             do throws(Failure) {
-                site = try receiveSite(header, source, into: &assembly)
+                site = try receiveSite(header, source, into: &assembler)
             } catch {
-                assembly.abandon(after: error.importError)
+                assembler.abandon(after: error.importError)
                 throw error
             }
             let outcome = publish(site, header.wish) { sendProgress($0) }
-            assembly.close()
+            assembler.close()
             respond(outcome, site)
         } catch {
             reject(error)
@@ -100,7 +104,7 @@ struct PublishSession {
 
     /// Rejects a folder without an index page before it is imported: a home directory sent by mistake might not even
     /// fit on the disk.
-    private func earlyGuardViolation(in header: PublishRequest) -> IncompleteSiteReason? {
+    private func earlyRejectionReason(in header: PublishRequest) -> IncompleteSiteReason? {
         guard header.lacksFirstPage == true, !header.wish.isForced else { return nil }
         // A host's site is checked against its current release after the import.
         guard header.wish.site == nil else { return nil }
@@ -111,36 +115,36 @@ struct PublishSession {
 
     /// Imports the whole site. Throws if the client has disconnected by then.
     private func receiveSite(
-        _ header: PublishRequest, _ source: borrowing Descriptor, into assembly: inout SiteAssembler
+        _ header: PublishRequest, _ source: borrowing Descriptor, into assembler: inout SiteAssembler
     ) throws(Failure) -> ImportedSite {
         switch header.source {
-        case .folder, .hostFolder: try receiveFolder(into: &assembly, unless: earlyGuardViolation(in: header))
-        case .archive, .hostArchive: try receiveArchive(source, into: &assembly)
+        case .folder, .hostFolder: try receiveFolder(into: &assembler, unless: earlyRejectionReason(in: header))
+        case .archive, .hostArchive: try receiveArchive(source, into: &assembler)
         }
         let site: ImportedSite
-        do throws(ImportError) { site = try assembly.finish() } catch { throw .importFailed(error) }
+        do throws(ImportError) { site = try assembler.finish() } catch { throw .importFailed(error) }
         guard channel.isOpen else { throw .disconnected }
         return site
     }
 
-    private func receiveFolder(into assembly: inout SiteAssembler, unless violation: IncompleteSiteReason?)
+    private func receiveFolder(into assembler: inout SiteAssembler, unless rejection: IncompleteSiteReason?)
         throws(Failure)
     {
-        while let line = FolderUploadLine(try receiveLine(within: Self.timeouts.reading)) {
+        while let line = FolderUploadLine(try receiveLine(within: Self.readTimeout)) {
             if line == .end { return }
             // Throw only at the first file, because an empty folder gets a different error.
-            if case .file = line, let violation { throw .blockedByGuard(violation) }
-            do throws(ImportError) { try importEntry(line, into: &assembly) } catch { throw .importFailed(error) }
+            if case .file = line, let rejection { throw .incompleteSite(rejection) }
+            do throws(ImportError) { try importEntry(line, into: &assembler) } catch { throw .importFailed(error) }
         }
         throw .protocolError
     }
 
     private func receiveArchive(
-        _ archive: borrowing Descriptor, into assembly: inout SiteAssembler
+        _ archive: borrowing Descriptor, into assembler: inout SiteAssembler
     ) throws(Failure) {
         var nextProgressAt = MonotonicClock.now()
         do throws(ArchiveError) {
-            try ArchiveImporter.read(archive.rawValue, into: &assembly, while: { [channel] in channel.isOpen }) {
+            try ArchiveImporter.read(archive.rawValue, into: &assembler, while: { [channel] in channel.isOpen }) {
                 files in
                 let now = MonotonicClock.now()
                 guard now >= nextProgressAt else { return }
@@ -153,14 +157,14 @@ struct PublishSession {
         }
     }
 
-    private func importEntry(_ line: FolderUploadLine, into assembly: inout SiteAssembler) throws(ImportError) {
+    private func importEntry(_ line: FolderUploadLine, into assembler: inout SiteAssembler) throws(ImportError) {
         switch line {
         case .file(let path):
             // Ignore a line that came without its file descriptor.
             guard let file = channel.takeFile() else { return }
-            try assembly.addFile(file.rawValue, at: path)
-        case .skipped(let file): try assembly.recordSkipped(file)
-        case .restart: assembly.reset()
+            try assembler.addFile(file.rawValue, at: path)
+        case .skipped(let file): try assembler.recordSkipped(file)
+        case .restart: assembler.reset()
         case .end: return
         }
     }
@@ -207,10 +211,10 @@ struct PublishSession {
                 + "`sudo systemctl restart bramble`. \(PublishErrorMessage.nothingPublished)"
         case .importFailed(let error): reason = PublishErrorMessage.text(error)
         case .invalidArchive(let error): reason = PublishErrorMessage.text(error)
-        case .blockedByGuard(let violation):
+        case .incompleteSite(let rejection):
             // The folder was not read, so it may hold the sources of a static site generator.
             reason =
-                PublishErrorMessage.text(violation)
+                PublishErrorMessage.text(rejection)
                 + " If these are the sources for Hugo, Jekyll or the like, build the site first, and publish the result."
         }
         if failure.isOutOfSpace, let advice = freeSpaceAdvice() { reason += " " + advice }

@@ -16,7 +16,7 @@ struct ReleaseComparisonHandler: Sendable {
     /// The reason why a request cannot be served.
     private struct Rejection: Error { let reason: String }
 
-    let cluster: ClusterPublisher
+    let clusterPublisher: ClusterPublisher
 
     /// How long a checkout may take to confirm completion after the last file.
     private static let checkoutTimeout = Duration.seconds(600)
@@ -39,7 +39,7 @@ struct ReleaseComparisonHandler: Sendable {
                     try request.folder == nil
                     ? nil
                     : new.map { (id) throws(StoreError) in
-                        try cluster.releaseManager.store.open(id).takeDescriptor()
+                        try clusterPublisher.releaseManager.store.open(id).takeDescriptor()
                     }
                 defer { if let file { close(file) } }
                 // If the client has disconnected, the following sends fail as well.
@@ -54,20 +54,20 @@ struct ReleaseComparisonHandler: Sendable {
             let line = try? channel.receiveLine(until: MonotonicClock.now().advanced(by: Self.checkoutTimeout)),
             ComparisonLine(line) == .end
         else { return }
-        cluster.setFolderBaseline(selection.new.manifest.id)
+        clusterPublisher.setFolderBaseline(selection.new.manifest.id)
         // The checkout has overwritten whatever caused the warning.
-        cluster.daemonState.update { $0.siteWarning = nil }
+        clusterPublisher.daemonState.update { $0.siteWarning = nil }
     }
 
-    private func send(_ head: ComparisonHeader, on channel: UnixChannel) {
-        guard let line = try? JSONCoding.string(head) else { return }
+    private func send(_ header: ComparisonHeader, on channel: UnixChannel) {
+        guard let line = try? JSONCoding.string(header) else { return }
         try? channel.send(line: line)
     }
 
     private func selectReleases(_ request: ComparisonRequest, isSiteFolder: Bool) throws(Rejection) -> Selection {
         let host = request.site.flatMap { HostName($0) }
         if request.site != nil, host == nil { throw Rejection(reason: ClusterPublisher.invalidHostMessage) }
-        let site = cluster.daemonState.snapshot.node?.site
+        let site = clusterPublisher.daemonState.snapshot.node?.site
         if let host, site?.hosts.contains(where: { $0.site == host && $0.current != nil }) == false {
             throw Rejection(reason: "\(host) has no site of its own. `bramble sites` lists those that have one.")
         }
@@ -79,7 +79,7 @@ struct ReleaseComparisonHandler: Sendable {
         if request.folder != nil {
             // The baseline is optional: without it, more files count as changed.
             if isSiteFolder, let base = site.folderRelease,
-                let manifest = try? cluster.releaseManager.store.manifest(base)
+                let manifest = try? clusterPublisher.releaseManager.store.manifest(base)
             {
                 selection.before = (base.short, manifest)
             }
@@ -99,7 +99,7 @@ struct ReleaseComparisonHandler: Sendable {
 
     private func manifest(of release: ReleaseID, _ host: HostName?, called name: String) throws(Rejection) -> Manifest {
         do throws(StoreError) {
-            return try cluster.releaseManager.store.manifest(release)
+            return try clusterPublisher.releaseManager.store.manifest(release)
         } catch .releaseMissing {
             throw Rejection(
                 reason:

@@ -10,30 +10,30 @@ import Synchronization
 @testable import TestSupport
 
 /// A daemon that can do nothing but take in sites.
-final class TestDesk: Sendable {
+final class TestPublishServer: Sendable {
     let store: ObjectStore
     let control: String
-    private let desk: PublishSocketServer
+    private let server: PublishSocketServer
     private let thread: NamedThread<Result<Void, SystemError>>
 
-    /// A desk with its store and its socket in this directory.
+    /// A server with its store and its socket in this directory.
     init(in directory: String, store: ObjectStore? = nil, publish: PublishHandler? = nil) throws {
         let store = try store ?? ObjectStore(directory: directory + "/store")
         control = directory + "/control.sock"
-        let received = Mailroom()
-        desk = try PublishSocketServer(
+        let received = ReceivedSites()
+        server = try PublishSocketServer(
             path: PublishSocket.path(forControlSocket: control), store: store, logger: Logger(label: "test"),
             compare: { _, _ in }
-        ) { site, wish, tell in
-            received.add(site, wish)
-            if let publish { return publish(site, wish, tell) }
-            _ = tell(.live(nodes: 1, of: 1))
+        ) { site, options, reportProgress in
+            received.add(site, options)
+            if let publish { return publish(site, options, reportProgress) }
+            _ = reportProgress(.live(nodes: 1, of: 1))
             return .published(number: 7, release: site.manifest.id, nodes: 1)
         }
         self.store = store
-        mailroom = received
-        let desk = desk
-        thread = try NamedThread(name: "desk") { desk.threadMain() }
+        receivedSites = received
+        let server = server
+        thread = try NamedThread(name: "desk") { server.threadMain() }
         // The thread has to listen first, which the kernel's list shows.
         for _ in 0..<1000 {
             let sockets = try TestFiles.read("/proc/net/unix").split(separator: "\n")
@@ -45,21 +45,21 @@ final class TestDesk: Sendable {
         throw TestFiles.Failure(call: "listen")
     }
 
-    private let mailroom: Mailroom
+    private let receivedSites: ReceivedSites
 
-    deinit { desk.requestStop() }
+    deinit { server.requestStop() }
 
     var client: PublishClient { PublishClient(controlPath: control) }
 
     /// What was handed on to be published.
-    var sites: [ImportedSite] { mailroom.all.map(\.site) }
-    var wishes: [PublishOptions] { mailroom.all.map(\.wish) }
+    var sites: [ImportedSite] { receivedSites.all.map(\.site) }
+    var receivedOptions: [PublishOptions] { receivedSites.all.map(\.options) }
 }
 
-private final class Mailroom: Sendable {
-    private let received = Mutex<[(site: ImportedSite, wish: PublishOptions)]>([])
+private final class ReceivedSites: Sendable {
+    private let received = Mutex<[(site: ImportedSite, options: PublishOptions)]>([])
 
-    func add(_ site: ImportedSite, _ wish: PublishOptions) { received.withLock { $0.append((site, wish)) } }
+    func add(_ site: ImportedSite, _ options: PublishOptions) { received.withLock { $0.append((site, options)) } }
 
-    var all: [(site: ImportedSite, wish: PublishOptions)] { received.withLock { $0 } }
+    var all: [(site: ImportedSite, options: PublishOptions)] { received.withLock { $0 } }
 }

@@ -5,7 +5,7 @@ import Wire
 @testable import BrambleDaemon
 
 /// A keeper in virtual time, with an Avahi that does as it is told.
-struct NameBench {
+struct MDNSTestDriver {
     static let eth0: UInt32 = 2
     var keeper = MDNSStateMachine(label: "bramble", port: 80, random: SeededGenerator(seed: 1))
     var now = Instant.zero
