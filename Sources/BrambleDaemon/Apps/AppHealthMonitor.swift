@@ -22,6 +22,7 @@ final class AppHealthMonitor: Service {
         var everHealthy: Set<String> = []
         /// The apps that an operator has drained on this node.
         var drainedApps: Set<String> = []
+        /// All nodes' traffic to the apps in the last hour.
         var traffic = AppStatistics()
         /// For each app, the start of its current run of successful health checks.
         var healthySince: [String: Instant] = [:]
@@ -190,6 +191,7 @@ final class AppHealthMonitor: Service {
         }
     }
 
+    /// Periodically adds up the proxy's traffic counters, and sends them to the other nodes, until cancelled.
     private func collectStatistics() async {
         while !Task.isCancelled {
             let readings = registry.takeReadings()
@@ -202,6 +204,7 @@ final class AppHealthMonitor: Service {
         }
     }
 
+    /// Runs one health check and reports its result. Returns false only if the check failed.
     @discardableResult
     private func checkHealth(of name: String) async -> Bool {
         let leasedAddress = daemonState.snapshot.leasedAddress

@@ -117,6 +117,7 @@ extension AppStatus.Instance {
 }
 
 extension AppTrafficStats {
+    /// Splits a total into the most recent statistics and those of the last hour.
     fileprivate static func periods(of total: AppStatistics.Total?) -> (now: AppTrafficStats?, hour: AppTrafficStats?) {
         let total = total ?? AppStatistics.Total()
         var (now, hour) = (AppTrafficStats(total.recent), AppTrafficStats(total.lastHour))

@@ -5,6 +5,7 @@ internal import Wire
 
 /// The Prometheus metrics of apps.
 extension MetricsPage {
+    /// The labels and values of one upstream, backup or request queue.
     private struct Row {
         let labels: [(key: String, value: String)]
         let isUp: Bool
@@ -66,6 +67,7 @@ extension MetricsPage {
         writeResponseMetrics(of: upstreams)
     }
 
+    /// Writes one metric family, with a sample for each row.
     private mutating func write(
         _ name: String, _ help: String, _ rows: [Row], as type: String = "gauge", _ value: (Row) -> some BinaryInteger
     ) {
@@ -97,6 +99,7 @@ extension MetricsPage {
         }
     }
 
+    /// Returns a row for each upstream and backup of an app.
     private static func rows(
         _ status: AppRegistry.ProxyStatus, _ totals: [UpstreamKey: AppStatistics.Total], _ node: NodeSnapshot
     )

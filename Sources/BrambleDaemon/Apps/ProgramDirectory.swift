@@ -10,7 +10,7 @@ internal import Releases
 ///     apps/guestbook/proven        symlink to the last known good release
 ///     apps/guestbook.env           the environment; the app runs as long as this file exists
 ///
-/// The system records what it has started in `/run/bramble-apps`.
+/// That service records what it has started in `/run/bramble-apps`.
 struct ProgramDirectory: Sendable {
     /// The reason why a program could not be installed or started.
     struct Failure: Error, CustomStringConvertible {
@@ -46,12 +46,12 @@ struct ProgramDirectory: Sendable {
         return count > 0 ? ReleaseID(String(decoding: target.prefix(count), as: UTF8.self)) : nil
     }
 
-    /// Whether the system has started the program with the current environment file.
+    /// Whether systemd has started the program with the current environment file.
     var isStarted: Bool {
         Self.readFile(environmentFile).map { $0 == Self.readFile("\(startedDirectory)/\(app)") } ?? false
     }
 
-    /// Whether the system has applied the latest request, be it to start the program or to stop it.
+    /// Whether systemd has applied the latest request, be it to start the program or to stop it.
     var isInSync: Bool { Self.readFile(environmentFile) == Self.readFile("\(startedDirectory)/\(app)") }
 
     /// Whether the environment file already specifies this release and these variables.
@@ -97,7 +97,7 @@ struct ProgramDirectory: Sendable {
         guard rename(staging, destination) == 0 else { throw Self.errnoFailure("rename \(staging)") }
     }
 
-    /// Asks the system to run this release.
+    /// Asks systemd to run this release.
     func start(_ release: ReleaseID, environment variables: [(String, String)]) throws(Failure) {
         try updateSymlink("current", to: release)
         try writeEnvironmentFile(Self.environmentText(release, variables))
@@ -111,7 +111,7 @@ struct ProgramDirectory: Sendable {
         }
     }
 
-    /// Triggers the system again, because it misses changes that are made while it is starting a program.
+    /// Triggers systemd again, because it misses changes that are made while it is starting a program.
     func retrigger() {
         if let text = Self.readFile(environmentFile) {
             try? writeEnvironmentFile(text)
@@ -121,7 +121,7 @@ struct ProgramDirectory: Sendable {
         rmdir("\(root)/.changed")
     }
 
-    /// Asks the system to stop the program, and deletes all its files.
+    /// Asks systemd to stop the program, and deletes all its files.
     func uninstall() {
         unlink(environmentFile)
         try? remove(appDirectory)

@@ -18,7 +18,7 @@ struct RollingUpdate {
         var hasQueuedRequests = false
         /// Whether the app's settings have changed since the program was started.
         var hasStaleEnvironment = false
-        /// Whether the system has started the most recently requested release.
+        /// Whether systemd has started the most recently requested release.
         var isStarted = false
         /// The start of the current run of successful health checks; nil if there is none.
         var healthySince: Instant?
@@ -43,6 +43,7 @@ struct RollingUpdate {
 
     private enum Phase {
         case idle
+        /// The release is unpacked, and other nodes update first.
         case awaitingNodesAhead(ReleaseID, since: Instant, nodesAhead: Int)
         case draining(ReleaseID, since: Instant)
         case starting(ReleaseID, since: Instant)
@@ -130,6 +131,7 @@ struct RollingUpdate {
         }
     }
 
+    /// Whether the program that was started at `since` has passed every health check for `minHealthyTime`.
     private func isStable(_ inputs: Inputs, _ since: Instant, _ now: Instant) -> Bool {
         guard inputs.isStarted, let healthySince = inputs.healthySince else { return false }
         return max(healthySince, since).advanced(by: Self.minHealthyTime) <= now

@@ -80,6 +80,7 @@ final class ServiceHealthMonitor: Service {
         }
     }
 
+    /// Runs one check, and reports a change of availability.
     private func checkHealth(of service: Configuration.Service, using selector: inout ServiceHostSelector) async {
         let problem = await runCheck(of: service, at: daemonState.snapshot.shareAddress, using: &selector)
         guard !Task.isCancelled else { return }
@@ -136,6 +137,7 @@ final class ServiceHealthMonitor: Service {
         logger.notice("the service at port \(port) is \(isAvailable ? "on this node" : "no longer on this node")")
     }
 
+    /// Sends the services, and the ports of the available ones, to the node thread.
     private func reportStatus() {
         let (services, availablePorts) = state.withLock { state in
             (state.services, state.services.map(\.port).filter { state.availability[$0] == true })

@@ -9,8 +9,8 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// Obtains and renews the ACME certificate for the public names when it is this node's turn, and installs the cluster's
-/// current one in the web server.
+/// Obtains and renews the ACME certificate for the public names when `RenewalSchedule` selects this node, and installs
+/// the cluster's current one in the web server.
 struct ACMEWorker: Sendable {
     private let desiredCertificate: CertificateSpec
     private let accountOptions: ACMEAccountOptions
@@ -139,6 +139,7 @@ struct ACMEWorker: Sendable {
         }
     }
 
+    /// Runs `body` with an HTTP client for the ACME server.
     private func withTransport<Result: Sendable>(
         _ body: (@escaping ACMETransport) async throws(ACMEError) -> Result
     ) async throws(ACMEError) -> Result {
@@ -147,6 +148,7 @@ struct ACMEWorker: Sendable {
             as: "bramble/\(Version.current)", trusting: trustRootsFile, body)
     }
 
+    /// Sends the ACME requests of one step: register the account, create the order or finalize it.
     private func sendRequests(
         _ step: RenewalSchedule.Step, _ account: Issuance.Account, _ issuance: Issuance
     ) async throws(ACMEError) -> Outcome {
@@ -164,6 +166,7 @@ struct ACMEWorker: Sendable {
         }
     }
 
+    /// Writes a step's outcome to the shared records. Returns false if replication fails.
     private func replicate(_ outcome: Outcome, _ previousAccount: Issuance.Account) async -> Bool {
         switch outcome {
         case .registered(let account):
@@ -184,7 +187,8 @@ struct ACMEWorker: Sendable {
     private var issuance: Issuance { daemonState.snapshot.node?.records.issuance ?? Issuance(SharedRecords()) }
     private var history: IssuanceHistory { issuance.history(for: desiredCertificate) }
 
-    /// Replicates a failure, so that all nodes back off, and logs it if its reason is new.
+    /// Replicates a failure, so that all nodes back off, and logs it if its reason is new. Returns false if replication
+    /// fails.
     private func recordFailure(
         _ failure: ACMEError, during step: RenewalSchedule.Step, _ order: Issuance.Order?
     ) async -> Bool {
@@ -210,7 +214,7 @@ struct ACMEWorker: Sendable {
     }
 
     /// Applies a change to the replicated state, and waits up to ten seconds until it is visible locally, because the
-    /// next step depends on it.
+    /// next step depends on it. Returns false on timeout.
     private func replicate(
         _ change: @escaping @Sendable (inout RecordReplica) -> Void,
         until isApplied: (Issuance) -> Bool

@@ -36,6 +36,7 @@ struct CertificateCommandHandler {
             ? nil : "This node doesn't know the time yet. Check that it can reach the Internet."
     }
 
+    /// The reply that describes the current certificate and its renewal.
     var statusReply: ControlReply {
         guard https.isEnabled else { return .failure(Self.httpsOffMessage) }
         var reply = ControlReply.success()

@@ -161,8 +161,8 @@ final class CertificateManager: Service {
 
     // MARK: - The cluster's CA
 
-    /// Creates the cluster's CA when it is this node's turn, and keeps this node's certificates issued by the current
-    /// CA.
+    /// Creates the cluster's CA when `ClusterCASchedule` selects this node, and keeps this node's certificates issued
+    /// by the current CA.
     private func maintainClusterCA() async {
         let usesClusterCA = https.isEnabled && https.certificateFile.isEmpty
         var (usedSecret, issuedAt, wasClockSet): ([UInt8]?, Instant?, Bool) = (nil, nil, false)

@@ -20,7 +20,7 @@ struct ConfirmationQueue {
         pending.append((now.advanced(by: Self.timeout), completion))
     }
 
-    /// Completes all commands if no live node is missing, and otherwise those whose timeout has expired.
+    /// Completes all commands once every live node has confirmed, and until then those whose timeout has expired.
     mutating func respond(with progress: ReplicationProgress, at now: Instant) {
         while let first = pending.first, !progress.isPending || first.deadline <= now {
             pending.removeFirst()

@@ -31,7 +31,7 @@ struct ControlServer {
     /// When to resume accepting, after the kernel has run out of resources for new connections.
     private var pausedUntil: Instant?
 
-    /// More than one machine's commands ever open. Further connections are closed immediately.
+    /// Far more than local commands need. Further connections are closed immediately.
     private static let maxConnections = 32
     private static let acceptBackoff = Duration.seconds(1)
     private static let listenerToken = Poller.Token(3)

@@ -9,7 +9,8 @@ internal import Wire
 struct HostCommands {
     let driver: NodeDriver
 
-    /// Rolls a host's site back to an earlier release on all nodes, as soon as they have it.
+    /// Rolls a host's site back to an earlier release on all nodes, as soon as they have it. A nil `name` selects the
+    /// previous release.
     func rollBack(_ name: String?, of host: HostName, at now: Instant) -> ControlReply {
         let site = driver.node.snapshot.site
         guard let list = site.hosts.first(where: { $0.site == host }) else { return Self.unknownHostReply(host) }

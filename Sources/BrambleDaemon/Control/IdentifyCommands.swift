@@ -38,7 +38,7 @@ struct IdentifyCommands {
         return reply
     }
 
-    /// Returns the progress of the identify request with this number, which was sent to another node.
+    /// Returns the progress of the identify request with this ID, which was sent to another node.
     func identifyResult(_ requestID: UInt32) -> ControlReply {
         guard let request = driver.node.identifyRequest(requestID) else {
             return .failure("this node no longer knows about that request; try again")

@@ -3,7 +3,7 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// The commands that admit nodes that share no key with this one.
+/// The commands for pairing, by which a node that lacks the cluster key obtains it.
 struct PairingCommands {
     let driver: NodeDriver
 

@@ -9,7 +9,8 @@ internal import Wire
 struct ReleaseCommands {
     let driver: NodeDriver
 
-    /// Rolls back to an earlier release on all nodes.
+    /// Rolls back to an earlier release on all nodes. A nil `name` selects the previous one, a nil `host` the main
+    /// site.
     func rollBack(_ name: String?, of host: HostName?, at now: Instant) -> ControlReply {
         if let host { return HostCommands(driver: driver).rollBack(name, of: host, at: now) }
         let site = driver.node.snapshot.site

@@ -21,8 +21,8 @@ final class DaemonState: Sendable {
         var node: NodeSnapshot?
         /// When `node` was published.
         var nodeUpdatedAt = Instant.zero
-        /// Datagrams dropped before they reached the node: duplicates, our own broadcasts, and those that the kernel
-        /// dropped (not Bramble's, or the queue was full).
+        /// Datagrams dropped before they reached the node: duplicates, this node's own broadcasts, and those that the
+        /// kernel dropped (not Bramble's, or the queue was full).
         var droppedDatagrams: (duplicates: UInt64, ownBroadcasts: UInt64, kernelDrops: UInt64) = (0, 0, 0)
         /// This node's outbound and inbound lifelines.
         var lifelines = LifelineStats()

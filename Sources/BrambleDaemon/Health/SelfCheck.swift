@@ -7,6 +7,7 @@ internal import Wire
 /// with the server.
 struct SelfCheck: Sendable {
     private let http: Configuration.HTTP
+    /// The floating addresses, which the check must not connect to.
     private let floating: [IPAddress]
     /// The address to connect to.
     var address: SocketAddress

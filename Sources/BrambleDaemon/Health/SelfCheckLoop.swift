@@ -9,7 +9,7 @@ struct SelfCheckResult: Hashable, Sendable {
     var reasons: [Health.Reason]
     /// Whether another problem on this node needs the operator's attention.
     var needsAttention = false
-    /// Whether the node is running without the data that it had before.
+    /// Whether the node has started without its data directory's earlier contents, for example after a card failure.
     var hasLostData = false
     /// The short ID of the served release; 0 for none.
     var release: UInt64

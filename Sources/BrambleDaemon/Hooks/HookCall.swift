@@ -3,7 +3,7 @@ internal import Settings
 internal import VRRP
 internal import Wire
 
-/// A request to run a hook, because this node's VRRP state for a floating address has changed.
+/// A request to run a hook (a user's script), because this node's VRRP state for a floating address has changed.
 struct HookCall: Hashable, Sendable {
     var kind: HookKind
     var address: IPAddress

@@ -28,7 +28,7 @@ final class HookRunner: ThreadService {
     /// Bounds the inbox in case the thread is stuck. Normally it holds at most one call per address.
     private static let maxPendingCalls = 1024
 
-    /// Tests can replace `dropPrivileges`.
+    /// `dropPrivileges` runs on the hook thread and returns nil on success. Tests replace it.
     init(
         _ hooks: Configuration.Hooks, nodeName: String, daemonState: DaemonState, logger: Logger,
         dropPrivileges: @escaping @Sendable () -> SystemError? = { Capabilities.dropAll() }
@@ -131,6 +131,7 @@ final class HookRunner: ThreadService {
         for line in lines { logger.info("hook \(call.kind.key) for \(call.address) says: \(line)") }
     }
 
+    /// Logs a result and records it for the status.
     private func report(_ result: HookResult) {
         daemonState.update { $0.hooks.record(result) }
         let text = result.message(command: result.call.kind.command(in: hooks), timeout: hooks.timeout)

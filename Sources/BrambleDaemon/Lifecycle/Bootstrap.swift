@@ -232,6 +232,7 @@ struct Bootstrap {
         daemonState.update { [configuration] in $0.trustedClients.apply(configuration) }
     }
 
+    /// Records the configured keys in `DaemonState`, and logs if they are older than the stored key ring.
     private func publishKeyState(_ daemonState: DaemonState) {
         let (configuredKeys, warnings) = (configuration.cluster.sealingKeys, keys.warnings)
         daemonState.update {

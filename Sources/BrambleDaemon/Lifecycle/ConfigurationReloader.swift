@@ -60,6 +60,7 @@ final class ConfigurationReloader: Sendable {
         }
     }
 
+    /// Keeps a copy of the valid file, which the next start uses if the file is invalid by then.
     private func saveLastGood(_ text: String?) {
         guard let text else { return }
         do throws(NodeFilesError) { try files.save(configuration: text) } catch { logger.warning("\(error)") }

@@ -64,8 +64,8 @@ final class NodeFileWriter: ThreadService {
     /// Queues a write of the cluster's DHCP lease.
     func save(_ lease: LeaseRecord) { enqueue { $0.lease = lease } }
 
-    /// Queues a write of the cluster keys; nil sets the stored keys aside. `completion` receives whether that
-    /// succeeded, and isn't called if a later write replaces this one.
+    /// Queues a write of the cluster keys; nil moves the stored keys to a backup file. `completion` receives whether
+    /// that succeeded, and isn't called if a later write replaces this one.
     func save(_ ring: KeyRing?, then completion: @escaping @Sendable (Bool) -> Void) {
         enqueue { $0.keys = KeysWrite(ring: ring, completion: completion) }
     }
@@ -128,6 +128,7 @@ final class NodeFileWriter: ThreadService {
         return batch.isStopping
     }
 
+    /// Returns whether the write succeeded.
     private func write(isDraining: Bool) -> Bool {
         do {
             try files.save(isDraining: isDraining)
@@ -154,6 +155,7 @@ final class NodeFileWriter: ThreadService {
         }
     }
 
+    /// Returns whether the write succeeded.
     private func write(_ keys: KeysWrite) -> Bool {
         do {
             try files.save(keys.ring)

@@ -60,6 +60,7 @@ struct MDNSStateMachine: Sendable {
     /// A constant delay: no signal announces that D-Bus is back, and trying to connect is cheap.
     private static let noBusBackoff = ExponentialBackoff(initialDelay: .seconds(2), maxDelay: .seconds(2))
     private var conflictBackoff = ExponentialBackoff(initialDelay: .seconds(1), maxDelay: .seconds(300))
+    /// The watched keys whose initial browse has finished.
     private var completedLookups: Set<MulticastRecordKey> = []
     private var observedRecords: Set<DiscoveredRecord> = []
     private var connectedAt: Instant?
@@ -162,6 +163,7 @@ struct MDNSStateMachine: Sendable {
         backOffAfterConflict(at: now)
     }
 
+    /// Changes the connection state, and forgets all records: Avahi drops them with the connection.
     private mutating func resetConnection(to connection: ConnectionState) {
         self.connection = connection
         (completedLookups, observedRecords, published, publishedSince) = ([], [], [:], nil)

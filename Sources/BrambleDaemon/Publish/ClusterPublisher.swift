@@ -93,6 +93,7 @@ struct ClusterPublisher: Sendable {
             ? publishDraft(release, reportProgress: reportProgress) : publish(release, reportProgress: reportProgress)
     }
 
+    /// The reason not to publish a site unless the user forces it; nil if there is none.
     private func rejectionReason(for manifest: Manifest, isFolder: Bool) -> String? {
         SiteGenerator.detect(manifest, in: releaseManager.store)?.rejectionMessage
             ?? (isFolder ? folderRejectionReason(for: manifest) : releaseManager.rejectionReason(for: manifest))
@@ -114,6 +115,7 @@ struct ClusterPublisher: Sendable {
         return .rejected(reason)
     }
 
+    /// Starts the rollout of a main site release, and polls until it is live or has failed.
     private func publish(
         _ release: PublishedRelease, reportProgress: @Sendable (PublishProgress) -> Bool
     ) -> PublishOutcome {

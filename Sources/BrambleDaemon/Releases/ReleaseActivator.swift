@@ -60,7 +60,7 @@ final class ReleaseActivator: ThreadService {
     /// Queues the complete set of virtual host sites to serve.
     func serveHosts(_ hosts: [HostedSite]) { inbox.post { $0.hosts = hosts } }
 
-    /// Schedules a garbage collection, which also deletes these unlisted releases.
+    /// Schedules a garbage collection, which also deletes `releases` unless they are on the release list again.
     func scheduleGarbageCollection(_ releases: [ReleaseID]) {
         inbox.post {
             $0.unlisted += releases
@@ -130,6 +130,7 @@ final class ReleaseActivator: ThreadService {
         mailbox.post(.updateSite { $0.importReleases(releases, at: $1) })
     }
 
+    /// Returns false if the collection must be retried later.
     private func collectGarbage(removing unlisted: [ReleaseID]) -> Bool {
         let isDone = releaseManager.collectGarbage(unlisted)
         reportIntactReleases()

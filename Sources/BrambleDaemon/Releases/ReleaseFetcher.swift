@@ -116,6 +116,7 @@ final class ReleaseFetcher: Service {
         }
     }
 
+    /// Downloads a release and reports the result. If the disk is full, evicts old releases and retries.
     private func execute(_ request: FetchRequest, _ release: PublishedRelease) async {
         let id = release.edition.release
         // Newest first, because the newest release is most similar to the one being fetched.

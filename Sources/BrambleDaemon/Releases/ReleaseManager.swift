@@ -18,7 +18,7 @@ final class ReleaseManager: Sendable {
         var published: ReleaseID?
         /// Releases that are about to be published and are protected from garbage collection, with the time of pinning.
         var pinned: [ReleaseID: Instant] = [:]
-        /// The files of the folder that were left out of its release.
+        /// The files of the folder that were skipped in its release.
         var skippedFiles: (release: ReleaseID, files: SkipSummary)?
         /// The staged release, which is activated as soon as all nodes have it.
         var staged: LoadedRelease?
@@ -166,7 +166,8 @@ final class ReleaseManager: Sendable {
         site.markUnavailable(reason: problem)
     }
 
-    /// Records the files that were left out of a release. The status shows them while that release is served.
+    /// Records the files that were skipped when a release was imported. The status shows them while that release is
+    /// served.
     func recordSkippedFiles(_ skippedFiles: SkipSummary, of release: ReleaseID) {
         state.withLock { $0.skippedFiles = (release, skippedFiles) }
         daemonState.update { if $0.site?.release == release.description { $0.site?.skippedFiles = skippedFiles } }
@@ -225,6 +226,7 @@ final class ReleaseManager: Sendable {
         }
     }
 
+    /// Records the served release in `DaemonState`, and clears the site's problems.
     private func recordActive(_ manifest: Manifest, skippedFiles: SkipSummary) {
         let previous = daemonState.snapshot.site
         let isSame = previous?.release == manifest.id.description

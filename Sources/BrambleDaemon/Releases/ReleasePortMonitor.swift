@@ -54,7 +54,7 @@ final class ReleasePortMonitor: ThreadService {
 }
 
 extension NodeSnapshot {
-    /// The members that this node could fetch a release from. `address` is the address of a member's release port.
+    /// The members that this node could fetch a release from. Each address is that of the member's release port.
     fileprivate var releaseSources: [(name: String, address: SocketAddress)] {
         members.compactMap { member in
             guard member.id != session.node, member.state == .alive, member.info.replicatesSite,

@@ -82,6 +82,7 @@ final class StoreScrubber: Service {
         }
     }
 
+    /// Checks the objects' hashes at the throttled rate, and reports damaged ones.
     private func verifyObjects(in objects: [ObjectID]) {
         var (bytesRead, hasScanned) = (0, false)
         let isStopping = { [inbox] in inbox.withLock { $0.isStopping } }

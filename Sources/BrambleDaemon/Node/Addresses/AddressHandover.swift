@@ -25,7 +25,9 @@ struct LingeringAddress {
     static let closeMargin = Duration.milliseconds(200)
 }
 
-/// Planned address moves, which break no connection on either node (`HandoverRules`).
+/// Moves a floating address between two running nodes without breaking a connection (`HandoverRules`). The successor
+/// adopts the address and forwards existing connections to the former holder, where the address lingers until they
+/// finish.
 final class AddressHandover {
     private let driver: NodeDriver
     private let interfaceManager: InterfaceManager
@@ -51,6 +53,7 @@ final class AddressHandover {
         (configuration, mailbox, logger) = (setup.configuration, setup.mailbox, setup.logger)
     }
 
+    /// Starts the handover thread; nil if handover doesn't apply to this configuration or the thread can't start.
     static func makeManager(_ setup: NodeSetup) -> HandoverManager? {
         // With a virtual MAC address, two nodes would send from the same MAC address and confuse the switch.
         guard setup.hasFloatingAddresses, setup.nodeConfiguration.mode == .sealed,
@@ -63,6 +66,7 @@ final class AddressHandover {
             logger: setup.logger)
     }
 
+    /// Whether no address lingers.
     var isIdle: Bool { lingering.isEmpty }
     /// When the last lingering address is removed at the latest.
     var lastDeadline: Instant? { lingering.values.map(\.deadline).max() }
@@ -87,6 +91,7 @@ final class AddressHandover {
         manager.post(.adopt(address.ip, on: link, from: holder.ip, sharedPorts: sharing.sharedPorts(at: address.ip)))
     }
 
+    /// Tells the node that forwarding to the former holder is set up, so that it can claim the address.
     func handleAdopted(_ ip: IPAddress, at now: Instant) {
         driver.perform(driver.node.didPrepareTakeover(ip, at: now))
         // The takeover didn't happen, but the new rules let this node reply to ARP, so suppress it again.
@@ -126,6 +131,7 @@ final class AddressHandover {
         drain.postponeStop(until: deadline)
     }
 
+    /// Handles the result of suppressing ARP and NDP replies. If that failed, the address is released at once.
     func handleARPSuppressed(_ ip: IPAddress, _ isSuppressed: Bool) {
         guard var entry = lingering[ip] else { return }
         if isSuppressed {

@@ -31,6 +31,7 @@ struct AddressRequestQueue: Sendable {
     }
 
     private enum Request {
+        /// Keep the address on the interface: claim it, announce it, or both.
         case hold(Claim?, announcement: Interface?)
         case release
     }

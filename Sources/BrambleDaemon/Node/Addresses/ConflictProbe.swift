@@ -20,6 +20,7 @@ struct ConflictProbe {
     private let arp: ARPWatcher
     /// The IPv4 addresses being monitored. They change when a DHCP server leases one.
     private var monitoredIPv4: [UInt32] = []
+    /// Receives IPv6 neighbour discovery (NDP) packets; nil without IPv6 addresses.
     private let neighbours: NeighbourWatcher?
     /// The nonce that distinguishes this cluster's IPv6 probes from those of other hosts.
     private var nonce: [UInt8] = []
@@ -88,7 +89,8 @@ struct ConflictProbe {
     /// Makes the next `probeIfNeeded` probe every address again.
     mutating func reset() { probedInterfaces = [:] }
 
-    /// Keeps probing the addresses that a foreign device is believed to have, and stops watching the others.
+    /// Keeps probing the addresses that a foreign device is believed to have, and stops for the others once they are
+    /// decided.
     mutating func keepProbing(_ conflicted: [IPAddress], at now: Instant, baseInterface: (IPAddress) -> Interface?) {
         guard !targets.isEmpty || !conflicted.isEmpty else { return }
         targets.removeAll { !$0.isUndecided && !conflicted.contains($0.ip) }

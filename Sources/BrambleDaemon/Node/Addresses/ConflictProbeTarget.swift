@@ -27,6 +27,7 @@ struct ConflictProbeTarget: Sendable {
     private(set) var nextDeadline: Instant
     private var phase = Phase.firstRound
     private var probesSent = 0
+    /// The host that has replied in the current round.
     private var responderMAC: MACAddress?
 
     /// RFC 5227 §1.1 sends three probes over several seconds. A node must lead within one second, so it sends more,

@@ -171,6 +171,7 @@ private final class InterfaceWorker {
         if claim.needsConfirmation { mailbox.post(.claimConfirmed(binding)) }
     }
 
+    /// Whether the claim is older than an address's lifetime.
     private func isExpired(_ claim: AddressRequestQueue.Claim) -> Bool {
         claim.requestedAt.advanced(by: .seconds(Int64(InterfaceManager.addressLifetime))) <= MonotonicClock.now()
     }

@@ -102,7 +102,8 @@ final class LocalAddresses {
         return true
     }
 
-    /// Gives up the addresses that the kernel hasn't added in time, so that other nodes can take them.
+    /// Gives up the addresses that the kernel hasn't added in time, so that other nodes can take them. Calls
+    /// `onFailure` for each.
     func expirePendingClaims(at now: Instant, onFailure: () -> Void) {
         guard let next = nextClaimTimeout, next <= now else { return }
         for (ip, entry) in held {
@@ -155,6 +156,7 @@ final class LocalAddresses {
         }
     }
 
+    /// Starts a grace period for each held address whose subnet has disappeared, and ends it if the subnet is back.
     func updateOrphanedAddresses(at now: Instant) {
         for ip in driver.floatingAddresses.map(\.ip) {
             let hasNetwork = held[ip] == nil || network.selector.interface(for: ip, in: network.interfaces) != nil

@@ -5,7 +5,8 @@ internal import Settings
 internal import VRRP
 internal import Wire
 
-/// Standard mode: advertisements are plain VRRP packets, which keepalived or a router can receive.
+/// Exchanges advertisements in standard mode: as plain VRRP packets, which keepalived or a router can receive, instead
+/// of encrypted ("sealed") datagrams.
 final class StandardModeVRRP {
     private let driver: NodeDriver
     private let addresses: LocalAddresses

@@ -5,6 +5,7 @@ internal import Wire
 /// Manages the interfaces that carry the virtual routers' MAC addresses, one per router and IP version, when
 /// `[floating] virtual_mac` is on. Creating one is slow, so this runs on the `InterfaceManager` thread.
 struct VirtualMACInterfaces {
+    /// A virtual router: its VRID and IP version.
     fileprivate struct Router: Hashable, Comparable {
         let id: UInt8
         let isIPv4: Bool
@@ -14,6 +15,7 @@ struct VirtualMACInterfaces {
             isIPv4 = address.ip.isIPv4
         }
 
+        /// The name of the router's macvlan interface.
         var name: String { "\(VirtualMACInterfaces.prefix)\(isIPv4 ? 4 : 6)-\(id)" }
 
         static func < (left: Router, right: Router) -> Bool { left.name < right.name }
@@ -24,6 +26,7 @@ struct VirtualMACInterfaces {
         let interface: Interface
     }
 
+    /// Why an interface couldn't be created on a base interface.
     fileprivate struct Problem {
         let baseIndex: UInt32
         let message: String

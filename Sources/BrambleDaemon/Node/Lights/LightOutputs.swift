@@ -77,7 +77,8 @@ struct LightOutputs {
         return (outputNames, problem) != previous
     }
 
-    /// Sets the lamps on all outputs. Throws at the first error, leaving the remaining outputs unchanged.
+    /// Sets the three LEDs and the Pi's ACT LED on all outputs. Throws at the first error, leaving the remaining
+    /// outputs unchanged.
     func set(_ lamps: Lamps<Bool>, act: Bool) throws(SystemError) {
         for slot in slots {
             try slot.output?.set(green: lamps.green, yellow: lamps.yellow, red: lamps.red, act: act)

@@ -10,7 +10,8 @@ extension Configuration.NodeSettings {
     var ledTriggerFile: String { "\(controlSocket.parentDirectory)/act-light" }
 }
 
-/// Turns the node's signal into light levels, which `LightsWriter` writes to the hardware.
+/// Turns the node's signal (the status to show, such as "leader") into on/off levels of the LEDs, which `LightsWriter`
+/// writes to the hardware.
 struct LightsDriver {
     private var controller: LightController
     /// Nil if its thread couldn't be started.

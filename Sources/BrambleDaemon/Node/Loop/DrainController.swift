@@ -22,8 +22,8 @@ final class DrainController {
     /// When the loop exits even if the handover is incomplete; nil until a stop is requested.
     private(set) var stopDeadline: Instant?
 
-    /// How long the node may take to hand over at shutdown. It asks three members in turn, one per advertisement
-    /// interval; fewer if the interval is long.
+    /// How long the node may take to hand over at shutdown. It asks three members one after another, one per
+    /// advertisement interval; fewer if the interval is long.
     private static let handoverTimeout = Duration.seconds(1)
 
     init(_ setup: NodeSetup, driver: NodeDriver, sharing: LoadSharing) {
@@ -50,7 +50,7 @@ final class DrainController {
         fileWriter.save(isDraining: isDraining)
     }
 
-    /// Sets whether an address lingers for which this node no longer answers ARP and NDP.
+    /// Sets whether an address has moved to another node but still has connections here (`LingeringAddress`).
     func setLingering(_ isLingering: Bool) {
         self.isLingering = isLingering
         updateMode()

@@ -4,7 +4,8 @@ internal import Membership
 internal import NodeCore
 internal import Wire
 
-/// Passes the events of the outbound lifelines to the node.
+/// Passes the events of the outbound lifelines to the node. A lifeline is an idle TCP connection to another node, which
+/// closes at once if that node's daemon dies.
 final class LifelineHandler {
     private let driver: NodeDriver
     private let poller: Poller
@@ -51,6 +52,7 @@ final class LifelineHandler {
         }
     }
 
+    /// Tests whether an address holder's machine is alive, or tells the node that there is no lifeline to test it on.
     func sendLivenessProbe(_ holder: NodeID, at now: Instant) {
         guard !lifelines.sendLivenessProbe(holder, at: now) else { return }
         driver.perform(driver.node.livenessProbeUnavailable(holder, at: now))

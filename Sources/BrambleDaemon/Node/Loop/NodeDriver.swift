@@ -10,8 +10,8 @@ protocol ActionExecutor: AnyObject {
 
 /// Owns the `Node` state machine, and has the actions that it returns executed in order.
 ///
-/// Executing an action can call any job of the node thread, including the caller of `perform`. So never call `perform`
-/// from a closure that has `inout` access to the node or to a job's property: overlapping access traps.
+/// Executing an action can call any component of `NodeLoop`, including the caller of `perform`. So never call `perform`
+/// from a closure that has `inout` access to the node or to a component's property: overlapping access traps.
 final class NodeDriver {
     var node: Node
     /// Weak, because the executor owns the driver.

@@ -9,7 +9,7 @@ internal import Settings
 internal import WebServer
 internal import Wire
 
-/// Dispatches the node's actions to the jobs of the node thread and to other threads.
+/// Dispatches the node's actions to the components of the node thread and to other threads.
 extension NodeLoop: ActionExecutor {
     func execute(_ action: Action, at now: Instant) {
         switch action {

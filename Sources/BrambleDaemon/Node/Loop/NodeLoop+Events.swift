@@ -7,7 +7,7 @@ internal import Publishing
 internal import Settings
 internal import Wire
 
-/// Dispatches mailbox messages and network changes to the node and the jobs of the node thread.
+/// Dispatches mailbox messages and network changes to the node and the components of the node thread.
 extension NodeLoop {
     func handleMessage(_ message: Mailbox.Message) {
         let now = MonotonicClock.now()

@@ -8,7 +8,7 @@ internal import WebServer
 internal import Wire
 
 /// The event loop of the node thread: it waits for input and deadlines, and dispatches them and the node's actions to
-/// the jobs that own the sockets and state.
+/// the components that own the sockets and state.
 ///
 /// Gossip, election, lights and the watchdog run here, apart from HTTP, so that ten thousand slow downloads can't delay
 /// an advertisement. The loop is confined to the thread that created it.
@@ -41,7 +41,7 @@ final class NodeLoop {
     var watchdog: Watchdog
     let lifelines: Lifelines
 
-    // The jobs. Each uses only those above it.
+    // The components. Each uses only those above it.
     let commands: CommandDispatcher
     let network: NetworkState
     let addresses: LocalAddresses
@@ -179,6 +179,7 @@ final class NodeLoop {
         controlSocket.close()
     }
 
+    /// Whether a requested stop has completed or timed out.
     private var isDone: Bool {
         guard let deadline = drain.stopDeadline else { return false }
         return driver.node.isStopped && handover.isIdle || deadline <= MonotonicClock.now()

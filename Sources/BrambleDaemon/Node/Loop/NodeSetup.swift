@@ -10,6 +10,7 @@ internal import Wire
 struct NodeSetup: Sendable {
     var configuration: Configuration
     var nodeConfiguration: Node.Configuration
+    /// The node's ID and boot counter at startup.
     var session: Session
     var files: NodeFiles
     var fileWriter: NodeFileWriter

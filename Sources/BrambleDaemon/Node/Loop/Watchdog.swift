@@ -7,11 +7,13 @@ internal import Wire
 struct Watchdog {
     /// The interval between notifications; nil if the watchdog is disabled.
     private let period: Duration?
+    /// When a self-check last showed that the daemon is alive.
     private var lastLivenessProofAt: Instant?
     private var lastFedAt: Instant
     /// Whether a due notification was withheld for lack of a successful self-check. It is sent after the next one.
     private var isWithheld = false
     private let startedAt: Instant
+    /// Whether readiness has been reported to systemd.
     private var isReady = false
 
     /// The maximum age of the last successful self-check: two rounds with all their timeouts.
@@ -52,6 +54,7 @@ struct Watchdog {
         return notifications + [.watchdog]
     }
 
+    /// Whether the node serves its site, or the startup timeout has expired.
     private func hasStarted(_ result: SelfCheckResult, _ isSiteWithheld: Bool, at now: Instant) -> Bool {
         !isSiteWithheld && !result.reasons.contains(.starting) || startedAt.duration(to: now) >= Self.startupTimeout
     }

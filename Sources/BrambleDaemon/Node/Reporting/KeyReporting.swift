@@ -6,7 +6,7 @@ internal import Wire
 
 /// Builds the status of the cluster keys from a node snapshot.
 enum KeyReporting {
-    /// Returns the key section of the status report.
+    /// Returns the key section of the status report. `file` is the keys in the configuration file, if any.
     static func report(_ node: NodeSnapshot, file: SealingKeys?) -> KeyStatus {
         let ring = node.keyRing
         // Before the first rotation no node is missing a key, because each has its keys from its own configuration

@@ -82,6 +82,7 @@ enum StatusBuilder {
         return report
     }
 
+    /// Merges the counts of dropped datagrams from the node, standard-mode VRRP and the kernel.
     private static func drops(_ snapshot: DaemonState.Snapshot, _ node: NodeSnapshot) -> DroppedDatagramStatus {
         var counts: [String: UInt64] = [:]
         for drop in node.drops { counts[drop.reason.name] = drop.count }

@@ -13,7 +13,7 @@ struct VisitCollector {
     /// The running collections, by the control connection that waits for each.
     private var tasks: [UInt64: Task<Void, Never>] = [:]
 
-    /// The character that encodes 0 in a visitor count sketch.
+    /// The character that encodes 0 in a sketch: the registers from which the number of unique visitors is estimated.
     private static let sketchZero = UInt8(ascii: "0")
     /// How long to wait for each peer.
     private static let timeout = Duration.seconds(4)
@@ -55,6 +55,7 @@ struct VisitCollector {
         return sketches.count == counts.count ? VisitSummary.estimateVisitors(from: sketches) : nil
     }
 
+    /// Fetches a peer's counts; nil on failure or timeout.
     private static func query(_ peer: Peer, _ exchange: Exchange) async -> VisitCounts? {
         let response = await withTaskGroup(of: [UInt8]?.self) { group in
             group.addTask { await exchange.fetchVisitStatistics(from: peer) }

@@ -20,6 +20,7 @@ final class LoadSharing {
     private var problem: String?
     /// The name of the floating addresses' interface.
     private(set) var interfaceName: String?
+    /// How connections are distributed over the nodes; nil while this node takes no part.
     private(set) var plan: SharePlan?
     /// The configured services, and the ports of those that are available on this node.
     private var services: [Configuration.Service] = []
@@ -31,12 +32,13 @@ final class LoadSharing {
         problem = Self.configurationProblem(setup)
     }
 
+    /// Starts the thread for the packet filter rules; nil if load sharing is ruled out or the thread can't start.
     static func makeRuleManager(_ setup: NodeSetup) -> ShareRuleManager? {
         guard setup.hasFloatingAddresses, configurationProblem(setup) == nil else { return nil }
         return try? ShareRuleManager(setup.configuration, mailbox: setup.mailbox, logger: setup.logger)
     }
 
-    /// Returns why the configuration rules out load sharing.
+    /// Returns why the configuration rules out load sharing; nil if it allows it.
     private static func configurationProblem(_ setup: NodeSetup) -> String? {
         if setup.nodeConfiguration.mode == .standard { return "in standard mode only the leader answers" }
         if setup.configuration.floating.usesVirtualMAC { return "with [floating] virtual_mac only the leader answers" }
@@ -101,6 +103,7 @@ final class LoadSharing {
         applySharePlan()
     }
 
+    /// The floating addresses on the interface that load sharing uses.
     private var sharedAddresses: [IPAddress] {
         driver.floatingAddresses.map(\.ip).filter { addresses.baseInterface(of: $0)?.name == interfaceName }
     }

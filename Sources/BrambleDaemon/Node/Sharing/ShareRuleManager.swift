@@ -4,8 +4,8 @@ internal import Logging
 internal import Settings
 internal import Wire
 
-/// Installs the packet filter rules and routes for a `SharePlan`, on its own thread so that the node thread never
-/// waits. Results are posted to the mailbox.
+/// Installs the packet filter rules and routes for a `SharePlan`, which distributes connections over the nodes, on its
+/// own thread so that the node thread never waits. Results are posted to the mailbox.
 ///
 /// Only the holder has the addresses. The other nodes accept the packets that the rules mark for them (`MarkedRoutes`).
 final class ShareRuleManager: Sendable {
@@ -54,6 +54,7 @@ final class ShareRuleManager: Sendable {
 /// Executes the requests of `ShareRuleManager`. Confined to its thread.
 private final class ShareRuleWorker {
     private let manager: ShareRuleManager
+    /// The gossip port, which also names the nftables tables and the routing table.
     private let port: UInt16
     private let webPorts: [UInt16]
     private let sharesByConnection: Bool
@@ -137,6 +138,7 @@ private final class ShareRuleWorker {
         }
     }
 
+    /// Installs the desired state, or removes everything if it is nil, and posts the result.
     private func reconcile(_ desired: ShareRuleManager.DesiredState?) {
         failed = nil
         guard let desired, let filter, let routes, let localIndex = desired.plan.localIndex else {

@@ -19,6 +19,7 @@ struct FolderImportRetry {
 
     private let lastSnapshot: Snapshot
     private let wasOutOfSpace: Bool
+    /// Whether files were still changing during the import.
     private let isUnfinished: Bool
     private let nextAttempt: Instant
     private let backoff: Duration

@@ -77,7 +77,7 @@ struct FolderImporter {
 
     // MARK: - Before the first publish
 
-    /// Imports the folder and serves it on this node.
+    /// Imports the folder and serves it on this node. Returns the files that were skipped.
     private func serveFolder(_ directory: String, _ isUserRequest: Bool) throws(ImportError) -> SkipSummary {
         let listed = daemonState.snapshot.node?.site.allReleases.map(\.edition.release) ?? previouslyListed
         var loaded: ReleaseManager.LoadedRelease?
@@ -104,7 +104,8 @@ struct FolderImporter {
 
     // MARK: - Publishing on request
 
-    /// Publishes the folder if it has changed since it was last published or imported.
+    /// Publishes the folder if it has changed since it was last published or imported. Returns the files that were
+    /// skipped.
     private func publishFolder(_ directory: String) throws(ImportError) -> SkipSummary {
         let imported = try releaseManager.store.importAndSave(directory, while: shouldContinue)
         let id = imported.manifest.id

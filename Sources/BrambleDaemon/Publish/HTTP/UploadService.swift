@@ -148,7 +148,7 @@ final class UploadService: Service {
         tokens.reduce(nil) { found, token in TokenSecret.constantTimeEquals(token.digest, digest) ? token : found }
     }
 
-    /// Counts a new upload; false if the limit is reached.
+    /// Reserves one of the slots for concurrent uploads. Returns false if none is free.
     private func takeUploadSlot() -> Bool {
         state.withLock { state in
             guard state.activeUploads < PublishSocketServer.maxSessions else { return false }

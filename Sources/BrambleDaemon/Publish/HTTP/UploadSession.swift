@@ -61,6 +61,7 @@ struct UploadSession {
         body.reply(UploadErrorResponses.response(response, to: request))
     }
 
+    /// Reads the request body as the endpoint requires, and returns the response.
     private func receive(
         into assembler: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
     ) throws(Failure) -> UploadResponse {
@@ -114,6 +115,7 @@ struct UploadSession {
         return files
     }
 
+    /// Imports the file list in the request body, and returns the files that the store lacks.
     private func receiveList(
         into assembler: inout SiteAssembler, while shouldContinue: @escaping @Sendable () -> Bool
     ) throws(Failure) -> FileListImporter.MissingFiles {

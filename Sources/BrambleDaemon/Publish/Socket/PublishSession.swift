@@ -31,7 +31,7 @@ struct PublishSession {
         case protocolError
         case importFailed(ImportError)
         case invalidArchive(ArchiveError)
-        /// A safety check has rejected the site.
+        /// The site looks incomplete, and the user hasn't forced it.
         case incompleteSite(IncompleteSiteReason)
 
         /// The error to pass to the store when the import is abandoned.
@@ -102,8 +102,8 @@ struct PublishSession {
         return header
     }
 
-    /// Rejects a folder without an index page before it is imported: a home directory sent by mistake might not even
-    /// fit on the disk.
+    /// Returns the reason to reject a folder without an index page before it is imported, or nil. A home directory sent
+    /// by mistake might not even fit on the disk.
     private func earlyRejectionReason(in header: PublishRequest) -> IncompleteSiteReason? {
         guard header.lacksFirstPage == true, !header.wish.isForced else { return nil }
         // A host's site is checked against its current release after the import.

@@ -8,6 +8,7 @@ internal import Wire
 
 /// Sends a command the differences between two releases, or all files of a release for `bramble checkout`.
 struct ReleaseComparisonHandler: Sendable {
+    /// The releases to compare, with their display names. Without `before`, all files count as new.
     private struct Selection {
         var before: (name: String, manifest: Manifest)?
         let new: (name: String, manifest: Manifest)
