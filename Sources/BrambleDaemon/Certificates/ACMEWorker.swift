@@ -69,11 +69,6 @@ struct ACMEWorker: Sendable {
     /// Nil while the wall clock is not set.
     private static var unixTime: Int64? { WallClock.isSynchronized ? Int64(Glibc.time(nil)) : nil }
 
-    /// Returns false if the task was cancelled.
-    private func sleepUnlessCancelled(_ duration: Duration) async -> Bool {
-        (try? await Task.sleep(for: duration)) != nil
-    }
-
     /// Installs a certificate for its names, and `previous` for the names that it lacks. All other names keep using the
     /// cluster's CA.
     private func install(_ issued: Issuance.IssuedCertificate, previous: Issuance.IssuedCertificate?) {
@@ -236,3 +231,6 @@ extension ServerCertificate {
         self.init(chain: issued.chain, key: ACMEClient.pem(ofKey: issued.key) ?? [])
     }
 }
+
+/// Sleeps for `duration`. Returns false if the task was cancelled.
+func sleepUnlessCancelled(_ duration: Duration) async -> Bool { (try? await Task.sleep(for: duration)) != nil }

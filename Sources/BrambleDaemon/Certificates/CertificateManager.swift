@@ -102,11 +102,6 @@ final class CertificateManager: Service {
         }
     }
 
-    /// Returns false if the task was cancelled.
-    private func sleepUnlessCancelled(_ duration: Duration) async -> Bool {
-        (try? await Task.sleep(for: duration)) != nil
-    }
-
     // MARK: - Certificate files
 
     /// Reloads the certificate files when they change, because other programs renew them.
@@ -196,7 +191,7 @@ final class CertificateManager: Service {
             let delay = secret == nil ? Self.pollInterval.withoutCA : Self.pollInterval.normal
             timer?.cancel()
             timer = Task {
-                guard await self.sleepUnlessCancelled(delay) else { return }
+                guard await sleepUnlessCancelled(delay) else { return }
                 self.checkContinuation.yield()
             }
         }

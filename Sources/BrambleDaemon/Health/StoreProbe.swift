@@ -77,10 +77,7 @@ final class StoreProbe: Sendable {
         + "replace the card."
 
     private func threadMain() {
-        guard let poller = try? Poller(), (try? poller.add(readRequested.descriptor, token: .init(0))) != nil else {
-            return
-        }
-        while (try? poller.wait(until: nil)) != nil {
+        while readRequested.wait(until: Instant(nanoseconds: .max)) {
             guard readRequested.clear() else { continue }
             let isStopping = state.withLock { $0.isStopping }
             if isStopping { return }

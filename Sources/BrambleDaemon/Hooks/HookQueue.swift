@@ -34,5 +34,4 @@ struct HookQueue: Sendable {
 
     /// Records that this address's hook has finished.
     mutating func markFinished(_ address: IPAddress) { running.remove(address) }
-
 }

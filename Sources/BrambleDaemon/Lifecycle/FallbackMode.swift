@@ -51,7 +51,9 @@ struct FallbackMode {
                 services: (control.map { [.init(service: $0)] } ?? []) + [
                     .init(service: web),
                     .init(service: FallbackNetworkService(daemonState: daemonState)),
-                    .init(service: FallbackLightsService(configuration, daemonState: daemonState, logger: logger)),
+                    .init(
+                        service: FallbackLightsService(
+                            configuration: configuration, daemonState: daemonState, logger: logger)),
                     .init(service: retryMonitor, successTerminationBehavior: .gracefullyShutdownGroup),
                 ],
                 gracefulShutdownSignals: [.sigterm, .sigint], logger: lifecycleLogger))
@@ -119,15 +121,9 @@ private struct FallbackNetworkService: Service {
 
 /// Shows the "cannot serve" signal on the lights in fallback mode.
 private struct FallbackLightsService: Service {
-    private let configuration: Configuration
-    private let daemonState: DaemonState
-    private let logger: Logger
-
-    init(_ configuration: Configuration, daemonState: DaemonState, logger: Logger) {
-        self.configuration = configuration
-        self.daemonState = daemonState
-        self.logger = logger
-    }
+    let configuration: Configuration
+    let daemonState: DaemonState
+    let logger: Logger
 
     func run() async throws {
         var lights = LightsDriver(

@@ -98,9 +98,8 @@ final class NodeFileWriter: ThreadService {
     func requestStop() { enqueue { $0.isStopping = true } }
 
     func threadMain() {
-        guard let poller = try? Poller(), (try? poller.add(wakeUp.descriptor, token: .init(0))) != nil else { return }
         while true {
-            _ = try? poller.wait(until: nil)
+            _ = wakeUp.wait(until: Instant(nanoseconds: .max))
             wakeUp.clear()
             if flush() { return }
         }

@@ -60,10 +60,9 @@ final class AccessLog: ThreadService {
     }
 
     func threadMain() {
-        guard let poller = try? Poller(), (try? poller.add(wakeUp.descriptor, token: .init(0))) != nil else { return }
         var problem: String?
         while true {
-            _ = try? poller.wait(until: nil)
+            _ = wakeUp.wait(until: Instant(nanoseconds: .max))
             wakeUp.clear()
             if !queue.withLock({ $0.isStopping }) {
                 _ = wakeUp.wait(until: MonotonicClock.now().advanced(by: Self.flushInterval))

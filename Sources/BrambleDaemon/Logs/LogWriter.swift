@@ -67,10 +67,9 @@ final class LogWriter: Sendable {
     // MARK: On the thread
 
     private func threadMain() {
-        guard let poller = try? Poller(), (try? poller.add(wakeUp.descriptor, token: .init(0))) != nil else { return }
         var lostCount = 0
         while true {
-            _ = try? poller.wait(until: nil)
+            _ = wakeUp.wait(until: Instant(nanoseconds: .max))
             wakeUp.clear()
             let batch = queue.withLock { queue in
                 defer { (queue.entries, queue.droppedCount) = ([], 0) }

@@ -44,7 +44,7 @@ struct MDNSStateMachine: Sendable {
 
     /// The state of the connection to avahi-daemon.
     private enum ConnectionState: Hashable, Sendable {
-        case disconnected(MDNSProblem?, nextAttempt: Instant?)
+        case disconnected(MDNSProblem?, nextAttempt: Instant)
         case connected(AvahiClient.ServerState)
     }
 
@@ -230,7 +230,7 @@ struct MDNSStateMachine: Sendable {
     /// The next step to execute; nil if there is none until an event arrives or `nextDeadline` is reached.
     func nextStep(at now: Instant) -> Step? {
         if case .disconnected(_, let nextAttempt) = connection {
-            guard let nextAttempt, nextAttempt <= now else { return nil }
+            guard nextAttempt <= now else { return nil }
             return .connect
         }
         let groups = desiredGroups(at: now)

@@ -74,14 +74,12 @@ final class ReleaseActivator: ThreadService {
     func requestStop() { inbox.post { $0.isStopping = true } }
 
     func threadMain() {
-        guard let poller = try? Poller(), (try? poller.add(inbox.wakeUp.descriptor, token: .init(0))) != nil else {
-            return
-        }
         adoptLegacyReleases()
         reportIntactReleases()
         // The first collection cleans up after the previous run.
         var (nextGCAt, unlisted): (Instant, [ReleaseID]) = (MonotonicClock.now().advanced(by: Self.gcDelay), [])
-        while (try? poller.wait(until: nextGCAt)) != nil {
+        while true {
+            _ = inbox.wakeUp.wait(until: nextGCAt)
             if nextGCAt <= MonotonicClock.now() {
                 let isDone = collectGarbage(removing: unlisted)
                 nextGCAt = MonotonicClock.now().advanced(by: isDone ? Self.gcInterval : Self.gcRetryDelay)

@@ -67,11 +67,10 @@ final class ReleaseManager: Sendable {
                 let manifest = try store.manifest(id)
                 do throws(StoreError) {
                     site.activate(try load(manifest).site)
-                    recordActive(manifest, skippedFiles: SkipSummary())
                 } catch .objectMissing, .objectCorrupt {
                     try site.activateRemainder(of: manifest, in: store)
-                    recordActive(manifest, skippedFiles: SkipSummary())
                 }
+                recordActive(manifest, skippedFiles: SkipSummary())
                 return nil
             } catch {
                 logger.warning("the site from before the restart can't be served: \(error)")

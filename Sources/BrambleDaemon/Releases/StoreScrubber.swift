@@ -58,12 +58,10 @@ final class StoreScrubber: Service {
     private func runScrubLoop() {
         // On Linux, this lowers the priority of the calling thread only.
         _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 19)
-        guard let poller = try? Poller(), (try? poller.add(inbox.wakeUp.descriptor, token: .init(0))) != nil else {
-            return
-        }
         // Start at a random shard, so that a node that restarts daily still covers all of them.
         var next = (shard: UInt8.random(in: .min ... .max), at: MonotonicClock.now().advanced(by: Self.shardInterval))
-        while (try? poller.wait(until: next.at)) != nil {
+        while true {
+            _ = inbox.wakeUp.wait(until: next.at)
             inbox.wakeUp.clear()
             let (broken, unverified) = inbox.withLock { work in
                 defer { (work.broken, work.unverified) = ([], []) }

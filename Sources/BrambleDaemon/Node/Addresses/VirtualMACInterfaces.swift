@@ -60,16 +60,6 @@ struct VirtualMACInterfaces {
     private let links: MacvlanLinks
     private(set) var state = State()
 
-    private var created: [Router: CreatedInterface] {
-        get { state.created }
-        set { state.created = newValue }
-    }
-
-    private var problems: [Router: Problem] {
-        get { state.problems }
-        set { state.problems = newValue }
-    }
-
     init() throws(SystemError) { links = try MacvlanLinks() }
 
     /// Whether Bramble created this interface, in this run or an earlier one. It carries only its floating address.
@@ -82,22 +72,22 @@ struct VirtualMACInterfaces {
         baseInterface: (IPAddress) -> Interface?
     ) {
         let routers = Set(addresses.map(Router.init))
-        problems = problems.filter { routers.contains($0.key) }
-        created = created.filter { $0.value.interface.exists(in: allInterfaces) }
+        state.problems = state.problems.filter { routers.contains($0.key) }
+        state.created = state.created.filter { $0.value.interface.exists(in: allInterfaces) }
         for address in addresses {
             let router = Router(address)
             guard let base = baseInterface(address.ip) else {
                 if !addresses.contains(where: { Router($0) == router && baseInterface($0.ip) != nil }) {
-                    problems[router] = nil
+                    state.problems[router] = nil
                 }
                 continue
             }
-            if let existing = created[router] {
+            if let existing = state.created[router] {
                 guard existing.baseIndex != base.index else { continue }
                 _ = links.remove(existing.interface)
-                created[router] = nil
+                state.created[router] = nil
             }
-            if let existing = problems[router], existing.baseIndex == base.index,
+            if let existing = state.problems[router], existing.baseIndex == base.index,
                 existing.retryAt.map({ now < $0 }) ?? true
             {
                 continue
@@ -107,21 +97,22 @@ struct VirtualMACInterfaces {
     }
 
     private mutating func createInterface(_ router: Router, on base: Interface, at now: Instant) {
-        problems[router] = nil
+        state.problems[router] = nil
         if MacvlanLinks.isWireless(base.name) {
-            problems[router] = Problem(baseIndex: base.index, message: Self.wirelessMessage(base.name), retryAt: nil)
+            state.problems[router] = Problem(
+                baseIndex: base.index, message: Self.wirelessMessage(base.name), retryAt: nil)
             return
         }
         do throws(SystemError) {
             try links.add(
                 router.name, .virtualRouter(router.id, isIPv4: router.isIPv4), isIPv4: router.isIPv4, on: base)
             let interface = try InterfaceList.current().first { $0.name == router.name }
-            created[router] = interface.map { CreatedInterface(baseIndex: base.index, interface: $0) }
+            state.created[router] = interface.map { CreatedInterface(baseIndex: base.index, interface: $0) }
         } catch {
             // A half-created interface would block the next attempt.
             let allInterfaces = try? InterfaceList.current()
             if let partial = allInterfaces?.first(where: { $0.name == router.name }) { _ = links.remove(partial) }
-            problems[router] = Problem(
+            state.problems[router] = Problem(
                 baseIndex: base.index, message: "\(error). To do without it, set [floating] virtual_mac = false",
                 retryAt: now.advanced(by: Self.retryDelay))
         }
@@ -134,7 +125,7 @@ struct VirtualMACInterfaces {
 
     /// Removes all virtual interfaces, including those left by an earlier run.
     mutating func removeAll(_ allInterfaces: [Interface]) -> [SystemError] {
-        created = [:]
+        state.created = [:]
         return allInterfaces.filter(Self.isVirtual).compactMap { links.remove($0) }
     }
 }

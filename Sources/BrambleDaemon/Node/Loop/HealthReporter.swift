@@ -28,23 +28,23 @@ final class HealthReporter {
                 lastSelfCheck.reasons + network.selector.nodeFaults(network.interfaces),
                 needsAttention: lastSelfCheck.needsAttention,
                 lacksData: lastSelfCheck.hasLostData),
-            faults: addressProblems(at: now),
+            faults: addressProblems(),
             release: lastSelfCheck.release, at: now)
         driver.perform(actions)
     }
 
     /// Returns why this node can't hold each address. Problems are per address, so that one bad address doesn't affect
     /// the others.
-    private func addressProblems(at now: Instant) -> [IPAddress: Health.Reason] {
+    private func addressProblems() -> [IPAddress: Health.Reason] {
         var problems: [IPAddress: Health.Reason] = [:]
         for address in driver.floatingAddresses {
             problems[address.ip] =
-                addressProblem(of: address.ip, at: now) ?? network.virtualMACs?.unavailableReason(of: address)
+                addressProblem(of: address.ip) ?? network.virtualMACs?.unavailableReason(of: address)
         }
         return problems
     }
 
-    private func addressProblem(of ip: IPAddress, at now: Instant) -> Health.Reason? {
+    private func addressProblem(of ip: IPAddress) -> Health.Reason? {
         if let owner = network.interfaces.first(where: { $0.hasOwnAddress(ip) }) {
             return .cannotClaim(Self.ownAddressMessage(ip, on: owner))
         }

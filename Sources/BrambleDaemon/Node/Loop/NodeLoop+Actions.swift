@@ -41,7 +41,7 @@ extension NodeLoop: ActionExecutor {
         case .serveDrafts(let drafts): setup.activator.serveDrafts(drafts)
         case .serveHosts(let sites): serveHosts(sites)
         case .removeReleases(let releases): setup.activator.scheduleGarbageCollection(releases)
-        case .setSiteAccess(let access): applySiteAccess(access)
+        case .setSiteAccess(let access): setup.site.setSuspensionReason(access.unavailableMessage)
         case .storeSite(let bytes, let writeID): storeSite(bytes, writeID)
         case .setUpstreams(let reports, let node, let address):
             setup.apps.receive(reports, of: node, at: ReleasePort.address(address))
@@ -57,9 +57,6 @@ extension NodeLoop: ActionExecutor {
         case .restartWithNewID: requestNewIdentity()
         }
     }
-
-    /// Tells the web server whether to serve the site or withhold it.
-    private func applySiteAccess(_ access: SiteAccess) { setup.site.setSuspensionReason(access.unavailableMessage) }
 
     /// Activates the hosts' own sites and app programs. These hosts stop showing the main site immediately, although
     /// loading their own may take a moment.

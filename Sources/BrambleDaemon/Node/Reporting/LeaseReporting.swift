@@ -11,8 +11,8 @@ enum LeaseReporting {
     static func report(_ node: NodeSnapshot, _ names: [NodeID: String], at now: Instant) -> LeaseReport? {
         guard let lease = node.lease else { return nil }
         var report = LeaseReport(
-            state: .waiting, hardwareAddress: hexadecimal(lease.identity.hardwareAddress, separatedBy: ":"),
-            clientIdentifier: hexadecimal(lease.identity.clientIdentifier, separatedBy: ":"))
+            state: .waiting, hardwareAddress: hexadecimal(lease.identity.hardwareAddress),
+            clientIdentifier: hexadecimal(lease.identity.clientIdentifier))
         report.address = lease.previousAddress.map { "\($0)" }
         switch lease.phase {
         case .leased(let lease):
@@ -50,9 +50,7 @@ enum LeaseReporting {
 
     private static func seconds(_ duration: Duration) -> UInt64 { UInt64(max(0, duration.components.seconds)) }
 
-    private static func hexadecimal(_ bytes: [UInt8], separatedBy separator: String) -> String {
-        bytes.map(\.hexadecimal).joined(separator: separator)
-    }
+    private static func hexadecimal(_ bytes: [UInt8]) -> String { bytes.map(\.hexadecimal).joined(separator: ":") }
 
     /// Writes the lease metrics.
     static func writeMetrics(_ lease: LeaseStatus, to page: inout MetricsPage, at now: Instant) {

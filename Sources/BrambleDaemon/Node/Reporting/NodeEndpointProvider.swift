@@ -9,15 +9,9 @@ internal import Wire
 
 /// Implements the web server's health, metrics and status endpoints from `DaemonState`.
 struct NodeEndpointProvider {
-    private let configuration: Configuration
-    private let daemonState: DaemonState
-    private let site: ServedSite
-
-    init(configuration: Configuration, daemonState: DaemonState, site: ServedSite) {
-        self.configuration = configuration
-        self.daemonState = daemonState
-        self.site = site
-    }
+    let configuration: Configuration
+    let daemonState: DaemonState
+    let site: ServedSite
 
     /// The closures that the web server calls.
     var handlers: NodeEndpoints {

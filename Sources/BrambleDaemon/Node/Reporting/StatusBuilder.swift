@@ -65,7 +65,7 @@ enum StatusBuilder {
                 signal: signalName(node.signal), isDraining: node.isDraining),
             cluster: ClusterStatus(
                 keyFingerprint: node.keyFingerprint,
-                members: node.members.map { memberStatus($0, of: node, configuration, at: now) }),
+                members: node.members.map { memberStatus($0, of: node, at: now) }),
             floating: node.floatingAddresses.map { floatingStatus($0, configuration, names, at: now) },
             site: site, health: healthStatus(node),
             drops: drops(snapshot, node),
@@ -110,9 +110,7 @@ enum StatusBuilder {
         SignalTable.row(signal).name.split(separator: " ").joined(separator: "_")
     }
 
-    private static func memberStatus(
-        _ member: Member, of node: NodeSnapshot, _ configuration: Configuration, at now: Instant
-    ) -> MemberStatus {
+    private static func memberStatus(_ member: Member, of node: NodeSnapshot, at now: Instant) -> MemberStatus {
         let release = String(member.info.release, radix: 16)
         var status = MemberStatus(
             id: "\(member.id)", name: member.info.name, address: member.address.map { "\($0)" } ?? "",

@@ -178,7 +178,6 @@ final class FolderPublisher: Service {
         // A file that never stops changing, such as a log, must not block the site forever.
         return true
     }
-
 }
 
 extension FolderPublisher: SettingsSubscriber {
