@@ -7,9 +7,9 @@
 static inline int bramble_clock_is_synchronized(void) {
     struct timex state;
     memset(&state, 0, sizeof state);
-    int found = adjtimex(&state);
-    if (found < 0) return -1;
-    return found != TIME_ERROR && !(state.status & STA_UNSYNC);
+    int result = adjtimex(&state);
+    if (result < 0) return -1;
+    return result != TIME_ERROR && !(state.status & STA_UNSYNC);
 }
 
 #endif

@@ -7,7 +7,7 @@
 
 /* Only whole UDP datagrams for port 68 which carry a server's message (BOOTREPLY) for this client. To the kernel the
    client's own address is another machine's, and so is everything from a VLAN that is not set up here. */
-static inline int bramble_filter_dhcp(int fd, const uint8_t client[6]) {
+static inline int bramble_attach_dhcp_filter(int fd, const uint8_t client[6]) {
     const uint32_t high = (uint32_t)client[0] << 24 | (uint32_t)client[1] << 16 | (uint32_t)client[2] << 8 | client[3];
     const uint32_t low = (uint32_t)client[4] << 8 | client[5];
     struct sock_filter code[] = {
@@ -50,32 +50,32 @@ static inline int bramble_add_hardware_address(int fd, uint32_t interface, const
     return setsockopt(fd, SOL_PACKET, PACKET_ADD_MEMBERSHIP, &request, sizeof request);
 }
 
-/* One frame, never blocking. *unfinished: it never was on a wire, and its UDP checksum is not made yet. */
-static inline ssize_t bramble_receive_frame(int fd, void *buffer, size_t capacity, int *unfinished) {
+/* One frame, never blocking. *checksum_pending: it never was on a wire, and its UDP checksum is not made yet. */
+static inline ssize_t bramble_receive_frame(int fd, void *buffer, size_t capacity, int *checksum_pending) {
     union {
         struct cmsghdr header;
         char space[CMSG_SPACE(sizeof(struct tpacket_auxdata))];
     } control;
-    struct iovec part = {buffer, capacity};
+    struct iovec iov = {buffer, capacity};
     struct msghdr message;
     memset(&message, 0, sizeof message);
-    message.msg_iov = &part;
+    message.msg_iov = &iov;
     message.msg_iovlen = 1;
     message.msg_control = &control;
     message.msg_controllen = sizeof control;
-    *unfinished = 0;
+    *checksum_pending = 0;
     ssize_t count = recvmsg(fd, &message, MSG_DONTWAIT | MSG_TRUNC);
     if (count < 0) return count;
-    for (struct cmsghdr *item = CMSG_FIRSTHDR(&message); item; item = CMSG_NXTHDR(&message, item)) {
-        if (item->cmsg_level != SOL_PACKET || item->cmsg_type != PACKET_AUXDATA) continue;
+    for (struct cmsghdr *cmsg = CMSG_FIRSTHDR(&message); cmsg; cmsg = CMSG_NXTHDR(&message, cmsg)) {
+        if (cmsg->cmsg_level != SOL_PACKET || cmsg->cmsg_type != PACKET_AUXDATA) continue;
         struct tpacket_auxdata auxiliary;
-        memcpy(&auxiliary, CMSG_DATA(item), sizeof auxiliary);
-        *unfinished = (auxiliary.tp_status & TP_STATUS_CSUMNOTREADY) != 0;
+        memcpy(&auxiliary, CMSG_DATA(cmsg), sizeof auxiliary);
+        *checksum_pending = (auxiliary.tp_status & TP_STATUS_CSUMNOTREADY) != 0;
     }
     return count;
 }
 
-static inline int bramble_want_auxiliary_data(int fd) {
+static inline int bramble_enable_auxdata(int fd) {
     return bramble_set_option(fd, SOL_PACKET, PACKET_AUXDATA, 1);
 }
 

@@ -4,7 +4,7 @@
 
 /* What a thread is called, may do and lives in. */
 
-static inline void bramble_name_thread(const char *name) { prctl(PR_SET_NAME, name, 0, 0, 0); }
+static inline void bramble_set_thread_name(const char *name) { prctl(PR_SET_NAME, name, 0, 0, 0); }
 
 /* Whether the calling thread has the capability in effect. */
 static inline int bramble_has_capability(int capability) {
@@ -16,7 +16,7 @@ static inline int bramble_has_capability(int capability) {
 }
 
 /* Whether no limit applies to locked memory. */
-static inline int bramble_may_lock_everything(void) {
+static inline int bramble_is_memlock_unlimited(void) {
     struct rlimit limit;
     return getrlimit(RLIMIT_MEMLOCK, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
 }
@@ -30,7 +30,7 @@ static inline int bramble_set_scheduler(int policy, int priority) {
 
 /* Gives the calling thread a table of descriptors of its own, with 0, 1, 2, `first` and `second` in it and no other; the
  * other threads keep theirs. 0, or -1 with errno and nothing changed. */
-static inline int bramble_own_descriptors(int first, int second) {
+static inline int bramble_unshare_descriptors(int first, int second) {
     int low = first < second ? first : second, high = first < second ? second : first;
     if (syscall(SYS_unshare, CLONE_FILES) != 0) return -1;
     int64_t ranges[3][2] = {{3, low - 1}, {low + 1, high - 1}, {high + 1, UINT32_MAX}};

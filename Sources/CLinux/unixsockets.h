@@ -33,59 +33,59 @@ static inline int bramble_accept(int fd) {
 }
 
 /* Sends bytes, never blocking, and with them an open file unless it is -1. */
-static inline ssize_t bramble_send_with(int fd, const void *bytes, size_t count, int passed) {
+static inline ssize_t bramble_send_with_fd(int fd, const void *bytes, size_t count, int passed_fd) {
     union {
         struct cmsghdr header;
         char space[CMSG_SPACE(sizeof(int))];
     } control;
-    struct iovec part = {(void *)bytes, count};
+    struct iovec iov = {(void *)bytes, count};
     struct msghdr message;
     memset(&message, 0, sizeof message);
     memset(&control, 0, sizeof control);
-    message.msg_iov = &part;
+    message.msg_iov = &iov;
     message.msg_iovlen = 1;
-    if (passed >= 0) {
+    if (passed_fd >= 0) {
         message.msg_control = &control;
         message.msg_controllen = sizeof control;
-        struct cmsghdr *item = CMSG_FIRSTHDR(&message);
-        item->cmsg_level = SOL_SOCKET;
-        item->cmsg_type = SCM_RIGHTS;
-        item->cmsg_len = CMSG_LEN(sizeof passed);
-        memcpy(CMSG_DATA(item), &passed, sizeof passed);
+        struct cmsghdr *cmsg = CMSG_FIRSTHDR(&message);
+        cmsg->cmsg_level = SOL_SOCKET;
+        cmsg->cmsg_type = SCM_RIGHTS;
+        cmsg->cmsg_len = CMSG_LEN(sizeof passed_fd);
+        memcpy(CMSG_DATA(cmsg), &passed_fd, sizeof passed_fd);
     }
     return sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 /* Receives bytes, never blocking, and the open file that came with them, or -1. The kernel closes any others. */
-static inline ssize_t bramble_receive_with(int fd, void *buffer, size_t capacity, int *passed) {
+static inline ssize_t bramble_receive_with_fd(int fd, void *buffer, size_t capacity, int *passed_fd) {
     union {
         struct cmsghdr header;
         char space[CMSG_SPACE(sizeof(int))];
     } control;
-    struct iovec part = {buffer, capacity};
+    struct iovec iov = {buffer, capacity};
     struct msghdr message;
     memset(&message, 0, sizeof message);
-    message.msg_iov = &part;
+    message.msg_iov = &iov;
     message.msg_iovlen = 1;
     message.msg_control = &control;
     message.msg_controllen = CMSG_LEN(sizeof(int));
-    *passed = -1;
+    *passed_fd = -1;
     ssize_t count = recvmsg(fd, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
     if (count < 0) return count;
-    for (struct cmsghdr *item = CMSG_FIRSTHDR(&message); item; item = CMSG_NXTHDR(&message, item)) {
-        if (item->cmsg_level != SOL_SOCKET || item->cmsg_type != SCM_RIGHTS) continue;
-        if (item->cmsg_len == CMSG_LEN(sizeof(int))) memcpy(passed, CMSG_DATA(item), sizeof(int));
+    for (struct cmsghdr *cmsg = CMSG_FIRSTHDR(&message); cmsg; cmsg = CMSG_NXTHDR(&message, cmsg)) {
+        if (cmsg->cmsg_level != SOL_SOCKET || cmsg->cmsg_type != SCM_RIGHTS) continue;
+        if (cmsg->cmsg_len == CMSG_LEN(sizeof(int))) memcpy(passed_fd, CMSG_DATA(cmsg), sizeof(int));
     }
     return count;
 }
 
 /* 1 when the path is a socket, 0 when it is something else, -1 with errno when it cannot be looked at. */
 static inline int bramble_is_socket(const char *path, uint64_t *device, uint64_t *inode) {
-    struct stat found;
-    if (lstat(path, &found) != 0) return -1;
-    *device = found.st_dev;
-    *inode = found.st_ino;
-    return S_ISSOCK(found.st_mode) ? 1 : 0;
+    struct stat status;
+    if (lstat(path, &status) != 0) return -1;
+    *device = status.st_dev;
+    *inode = status.st_ino;
+    return S_ISSOCK(status.st_mode) ? 1 : 0;
 }
 
 #endif

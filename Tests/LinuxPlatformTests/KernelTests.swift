@@ -107,8 +107,8 @@ struct ThreadTests {
     func nothingToGiveUp() async throws {
         let thread = try NamedThread(name: "unprivileged") { () -> Bool? in
             guard (try? dropCapabilities()) != nil else { return nil }
-            return bramble_has_nothing_to_give_up() == 0 && geteuid() == 0
-                || Capabilities.dropAll() == nil && bramble_has_nothing_to_give_up() == 1
+            return bramble_has_no_capabilities() == 0 && geteuid() == 0
+                || Capabilities.dropAll() == nil && bramble_has_no_capabilities() == 1
         }
         let isRight = await thread.value()
         #expect(isRight != false)
@@ -134,7 +134,7 @@ struct ThreadTests {
     func realTimeRefused() async throws {
         let thread = try NamedThread(name: "real-time") { () -> RealTime.Grant? in
             // Without limits of its own a test runner could be granted priority without any capability.
-            guard (try? dropCapabilities()) != nil, bramble_may_lock_everything() == 0 else { return nil }
+            guard (try? dropCapabilities()) != nil, bramble_is_memlock_unlimited() == 0 else { return nil }
             return RealTime.request(priority: 99)
         }
         guard let grant = await thread.value() else { return }

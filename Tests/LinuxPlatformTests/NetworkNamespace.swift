@@ -23,7 +23,7 @@ func inNewNamespace<Value: Sendable>(
 ) async throws -> Value {
     let thread = try NamedThread(name: "namespace") { () -> Result<Value, any Error> in
         Result {
-            if withFilter, bramble_own_descriptors(0, 0) != 0 {
+            if withFilter, bramble_unshare_descriptors(0, 0) != 0 {
                 throw SetUpFailure(description: "unshare files: \(errno)")
             }
             guard bramble_new_network_namespace() == 0 else { throw SetUpFailure(description: "unshare: \(errno)") }

@@ -75,7 +75,7 @@ public final class AdvertisementSocket {
         for membership in joined.subtracting(wanted) {
             var group = membership.endpoint
             // Fails if the kernel already dropped the membership together with the interface.
-            _ = bramble_leave(descriptor(isIPv4: membership.group.isIPv4), &group)
+            _ = bramble_leave_group(descriptor(isIPv4: membership.group.isIPv4), &group)
             joined.remove(membership)
         }
         return wanted.compactMap { membership in
@@ -143,7 +143,7 @@ public final class AdvertisementSocket {
         let socket = descriptor(isIPv4: membership.group.isIPv4)
         guard socket >= 0 else { return nil }
         var group = membership.endpoint
-        guard bramble_join(socket, &group) != 0, errno != EADDRINUSE else { return nil }
+        guard bramble_join_group(socket, &group) != 0, errno != EADDRINUSE else { return nil }
         return .fromErrno("join the multicast group \(membership.group) on \(membership.name)")
     }
 

@@ -61,7 +61,9 @@ public final class UnixChannel: Sendable {
         var remaining = Array((line + "\n").utf8)[...]
         var file = file ?? -1
         while !remaining.isEmpty {
-            let count = remaining.withUnsafeBytes { bramble_send_with(socket.rawValue, $0.baseAddress, $0.count, file) }
+            let count = remaining.withUnsafeBytes {
+                bramble_send_with_fd(socket.rawValue, $0.baseAddress, $0.count, file)
+            }
             if count >= 0 {
                 (remaining, file) = (remaining.dropFirst(count), -1)
                 continue
@@ -106,7 +108,7 @@ public final class UnixChannel: Sendable {
     private func receive(_ incoming: inout ReceiveState) throws(SystemError) -> Bool {
         while incoming.lines.isEmpty {
             var file: Int32 = -1
-            let count = bramble_receive_with(socket.rawValue, &incoming.buffer, incoming.buffer.count, &file)
+            let count = bramble_receive_with_fd(socket.rawValue, &incoming.buffer, incoming.buffer.count, &file)
             if count < 0 {
                 if errno == EAGAIN { return true }
                 if errno == EINTR { continue }

@@ -31,8 +31,8 @@ public final class DHCPSocket: Sendable {
         }
         self.interface = interface.index
         self.hardwareAddress = hardwareAddress
-        try check(bramble_filter_dhcp(socket.rawValue, hardwareAddress.bytes), "filter DHCP packets")
-        _ = bramble_want_auxiliary_data(socket.rawValue)
+        try check(bramble_attach_dhcp_filter(socket.rawValue, hardwareAddress.bytes), "filter DHCP packets")
+        _ = bramble_enable_auxdata(socket.rawValue)
         if hardwareAddress != interface.mac {
             try check(
                 bramble_add_hardware_address(socket.rawValue, interface.index, hardwareAddress.bytes),

@@ -32,7 +32,7 @@ struct GossipFloodFilter {
 
     /// Raises the level if the receive queue is more than half full. Call this before reading the socket.
     mutating func tightenIfCongested() {
-        guard level < Self.maxLevel, !memberSuffixes.isEmpty, bramble_is_crowded(socket) != 0 else { return }
+        guard level < Self.maxLevel, !memberSuffixes.isEmpty, bramble_is_queue_half_full(socket) != 0 else { return }
         let now = MonotonicClock.now()
         if now >= changedAt.advanced(by: Self.tightenInterval) { setLevel(to: level + 1, at: now) }
     }

@@ -45,7 +45,7 @@ public final class GossipGroups: Sendable {
         let group = membership.isIPv4 ? GossipSocket.ipv4Group : GossipSocket.ipv6Group
         guard socket >= 0 else { return nil }
         var endpoint = bramble_endpoint(group, interface: membership.interface)
-        guard bramble_join(socket, &endpoint) != 0, errno != EADDRINUSE else { return nil }
+        guard bramble_join_group(socket, &endpoint) != 0, errno != EADDRINUSE else { return nil }
         return .fromErrno("join the multicast group on interface \(membership.interface)")
     }
 

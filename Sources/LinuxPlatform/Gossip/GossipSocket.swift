@@ -83,7 +83,7 @@ public final class GossipSocket {
 
     /// The number of datagrams that the kernel dropped, because of the filter or a full receive queue.
     public var kernelDropCount: UInt64 {
-        descriptors.reduce(0) { $0 + UInt64(bramble_dropped($1)) }
+        descriptors.reduce(0) { $0 + UInt64(bramble_drop_count($1)) }
     }
 
     /// Sets the interfaces for gossip, and the floating addresses, which are never used as a source.

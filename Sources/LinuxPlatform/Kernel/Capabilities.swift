@@ -9,7 +9,7 @@ public enum Capabilities {
     /// kept, because allocations would fail without it.
     /// - Returns: nil on success or if there were none to drop; otherwise the error, and some may remain.
     public static func dropAll() -> SystemError? {
-        let code = bramble_give_up_capabilities()
+        let code = bramble_drop_capabilities()
         guard code != 0 else { return nil }
         return SystemError(
             operation: "give up the thread's capabilities", code: code,

@@ -39,16 +39,17 @@ public enum FileCredentials {
     /// Whether this process can switch to another user's credentials. That requires root, and setgroups(2), which a
     /// container or a user namespace may deny even to root.
     public static let canImpersonate: Bool = {
-        var current = bramble_file_rights()
-        return geteuid() == 0 && bramble_get_file_rights(&current) == 0 && bramble_set_file_rights(&current) == 0
+        var current = bramble_file_credentials()
+        return geteuid() == 0 && bramble_get_file_credentials(&current) == 0
+            && bramble_set_file_credentials(&current) == 0
     }()
 
     /// Runs `body` with the file credentials of `user`, without CAP_DAC_OVERRIDE and CAP_DAC_READ_SEARCH even for root.
     ///
     /// If switching is not possible (see `canImpersonate`), `body` runs with the thread's own credentials.
     public static func withCredentials<Result>(of user: User, _ body: () -> Result) -> Result {
-        var saved = bramble_file_rights()
-        guard canImpersonate, bramble_get_file_rights(&saved) == 0 else { return body() }
+        var saved = bramble_file_credentials()
+        guard canImpersonate, bramble_get_file_credentials(&saved) == 0 else { return body() }
         var credentials = saved
         credentials.user = user.uid
         credentials.group = user.groups.first ?? 0
@@ -56,10 +57,10 @@ public enum FileCredentials {
         withUnsafeMutableBytes(of: &credentials.groups) { buffer in
             user.groups.withUnsafeBytes { buffer.copyMemory(from: $0) }
         }
-        bramble_without_override(&credentials)
-        defer { _ = bramble_set_file_rights(&saved) }
+        bramble_clear_dac_override(&credentials)
+        defer { _ = bramble_set_file_credentials(&saved) }
         // A failed switch may have been applied in part.
-        if bramble_set_file_rights(&credentials) != 0 { _ = bramble_set_file_rights(&saved) }
+        if bramble_set_file_credentials(&credentials) != 0 { _ = bramble_set_file_credentials(&saved) }
         return body()
     }
 }

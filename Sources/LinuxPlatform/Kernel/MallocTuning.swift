@@ -6,5 +6,5 @@ public enum MallocTuning {
     ///
     /// Otherwise glibc caches them in its per-thread arenas. With locked memory, that takes RAM from all other
     /// processes.
-    public static func fixMmapThreshold() { _ = bramble_return_blocks_from(128 << 10) }
+    public static func fixMmapThreshold() { _ = bramble_set_mmap_threshold(128 << 10) }
 }

@@ -81,7 +81,7 @@ private final class ThreadBody<Value: Sendable>: AnyThreadBody {
         var all = sigset_t()
         sigfillset(&all)
         pthread_sigmask(SIG_BLOCK, &all, nil)
-        bramble_name_thread(name)
+        bramble_set_thread_name(name)
         owner.finish(body())
     }
 }

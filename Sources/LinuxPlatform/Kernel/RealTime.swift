@@ -54,7 +54,7 @@ public enum RealTime {
         let advice =
             "Give the service LimitMEMLOCK=infinity or CAP_IPC_LOCK. Without it, advertisements can be late when "
             + "memory has to be read from the card."
-        guard bramble_may_lock_everything() != 0 || bramble_has_capability(CAP_IPC_LOCK) != 0 else {
+        guard bramble_is_memlock_unlimited() != 0 || bramble_has_capability(CAP_IPC_LOCK) != 0 else {
             return SystemError(operation: operation, code: EPERM, advice: advice)
         }
         guard mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) != 0 else { return nil }

@@ -108,7 +108,7 @@ public final class LifelineListener: Sendable {
         _ shared: SharedState, _ port: UInt16, _ priority: Int32?, commandEvent: Int32, replyEvent: Int32
     ) {
         // If unshare is denied, the thread keeps working with the shared descriptor table.
-        _ = bramble_own_descriptors(commandEvent, replyEvent)
+        _ = bramble_unshare_descriptors(commandEvent, replyEvent)
         if let priority { _ = RealTime.setPriority(priority) }
         runEventLoop(shared, port, commandEvent: commandEvent, replyEvent: replyEvent)
         // Reply only now that all sockets are closed.

@@ -34,7 +34,7 @@ final class LifelineSocket {
 
     /// Takes ownership of a TCP socket and configures it.
     init(_ socket: consuming Descriptor) {
-        bramble_keep_alive(socket.rawValue, Self.keepAlive.idle, Self.keepAlive.interval)
+        bramble_enable_keepalive(socket.rawValue, Self.keepAlive.idle, Self.keepAlive.interval)
         // Disable Nagle's algorithm, so that a probe does not wait for the previous one's ACK.
         _ = bramble_set_option(socket.rawValue, Int32(IPPROTO_TCP), TCP_NODELAY, 1)
         self.socket = socket
@@ -58,9 +58,9 @@ final class LifelineSocket {
 
     /// Returns the result of `connect(to:)`. Call this once the socket is writable.
     func finishConnect() -> ConnectResult {
-        let code = bramble_pending_error(socket.rawValue)
+        let code = bramble_take_socket_error(socket.rawValue)
         guard code == 0 else { return Self.connectResult(code) }
-        return bramble_has_peer(socket.rawValue) != 0 ? .connected : .inProgress
+        return bramble_is_connected(socket.rawValue) != 0 ? .connected : .inProgress
     }
 
     private static func connectResult(_ code: Int32) -> ConnectResult {
@@ -80,7 +80,7 @@ final class LifelineSocket {
 
     /// Sends a byte that the peer's kernel acknowledges at once, even if its process hangs.
     /// - Returns: whether the byte was transmitted. During TCP loss recovery it may only be queued.
-    func sendProbe() -> Bool { send(0) && bramble_unsent(socket.rawValue) <= 0 }
+    func sendProbe() -> Bool { send(0) && bramble_unsent_bytes(socket.rawValue) <= 0 }
 
     /// The liveness request and response bytes (ASCII ENQ and ACK). Versions that do not know the request discard it.
     private static let (livenessRequest, livenessResponse) = (UInt8(0x05), UInt8(0x06))
@@ -97,11 +97,11 @@ final class LifelineSocket {
     }
 
     /// Whether all sent data has been acknowledged.
-    var isAcknowledged: Bool { bramble_unacknowledged(socket.rawValue) == 0 }
+    var isAcknowledged: Bool { bramble_unacked_bytes(socket.rawValue) == 0 }
 
     /// The number of acknowledged segments, including by SACK (tcpi_delivered); nil if the kernel does not report it.
     var deliveredSegments: Int64? {
-        let count = bramble_delivered(socket.rawValue)
+        let count = bramble_delivered_segments(socket.rawValue)
         return count < 0 ? nil : Int64(count)
     }
 

@@ -49,10 +49,10 @@ private final class Line {
         self.name = name
         let chips = lookup == .namesOrNumbers ? GPIOLights.chipLabels : []
         let consumer = "bramble"
-        var requested = bramble_line_take(devices, name, nil, offset, consumer)
+        var requested = bramble_line_open(devices, name, nil, offset, consumer)
         var code = errno
         for chip in chips where requested == nil && code == ENOENT {
-            requested = bramble_line_take(devices, name, chip, offset, consumer)
+            requested = bramble_line_open(devices, name, chip, offset, consumer)
             code = errno
         }
         guard let requested else { throw Line.requestError(lookup, name, offset, code) }

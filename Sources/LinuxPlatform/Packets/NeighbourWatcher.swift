@@ -58,7 +58,7 @@ public final class NeighbourWatcher: Sendable {
         endpoint.interface = interface
         withUnsafeMutableBytes(of: &endpoint.address) { $0.copyBytes(from: group.bytes) }
         // Errors are harmless: the group is already joined, or the link has no multicast and so no solicitations.
-        _ = bramble_join(membershipSocket.rawValue, &endpoint)
+        _ = bramble_join_group(membershipSocket.rawValue, &endpoint)
     }
 
     /// The file descriptor to poll for reading.

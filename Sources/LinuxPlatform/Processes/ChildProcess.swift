@@ -50,7 +50,7 @@ public final class ChildProcess {
         guard code == 0 else { throw SystemError(operation: "start \(path)", code: code) }
         pid = childPID
         output = readEnd
-        let handle = bramble_pidfd(childPID)
+        let handle = bramble_pidfd_open(childPID)
         pidfd = handle >= 0 ? Descriptor(owning: handle) : nil
     }
 
@@ -95,7 +95,7 @@ public final class ChildProcess {
     /// result.
     /// - Parameter killsGroup: whether to also kill the processes that remain in the child's process group.
     public func reap(killingGroup killsGroup: Bool = false) -> ExitStatus? {
-        guard bramble_has_ended(pid) != 0 else { return nil }
+        guard bramble_has_exited(pid) != 0 else { return nil }
         // Kill before reaping, because the process group ID can be reused afterwards.
         if killsGroup { terminate(force: true) }
         var code: Int32 = -1
