@@ -23,21 +23,23 @@ public struct ArchiveExtractor {
     /// Symbolic links are created last, when all folders exist, so that no entry is written through one.
     private var deferredSymlinks: [(path: [UInt8], target: [UInt8])] = []
 
-    /// Extracts the archive read from `descriptor`. A zip from a pipe is first copied to the file at `spool`.
-    public static func extract(_ descriptor: Int32, into folder: String, spool: String) throws(Failure) {
+    /// Extracts the archive read from `descriptor`. A zip from a pipe is first copied to the file at `spoolPath`.
+    public static func extract(_ descriptor: Int32, into folder: String, spool spoolPath: String) throws(Failure) {
         var extractor = ArchiveExtractor(folder: Array(folder.utf8))
         let source = ArchiveSource(descriptor) { true }
-        var zip =
+        var zipDescriptor =
             try wrappingArchiveError { () throws(ArchiveError) in try ArchiveImporter.validateAndDetectZip(source) }
             ? descriptor : nil
-        if zip != nil, lseek(descriptor, 0, SEEK_SET) != 0 {
-            var copy = extractor
-            zip = try copy.write(Array(spool.utf8), mode: 0o600, from: source.read) {
+        if zipDescriptor != nil, lseek(descriptor, 0, SEEK_SET) != 0 {
+            var spooler = extractor
+            zipDescriptor = try spooler.write(Array(spoolPath.utf8), mode: 0o600, from: source.read) {
                 .unreadable(code: source.errorCode ?? EIO)
             }
         }
-        defer { if let zip, zip != descriptor { close(zip) } }
-        let reader = try wrappingArchiveError { [zip] () throws(ArchiveError) in try ArchiveReader(source, file: zip) }
+        defer { if let zipDescriptor, zipDescriptor != descriptor { close(zipDescriptor) } }
+        let reader = try wrappingArchiveError { [zipDescriptor] () throws(ArchiveError) in
+            try ArchiveReader(source, file: zipDescriptor)
+        }
         var count = 0
         while let entry = try wrappingArchiveError({ () throws(ArchiveError) in try reader.next() }) {
             count += 1
@@ -57,8 +59,8 @@ public struct ArchiveExtractor {
             unlink(Self.cString(path))
             close(try write(path, mode: entry.isExecutable ? 0o755 : 0o644, from: reader.read) { reader.lastError() })
         case .symlink(let target): deferredSymlinks.append((path, target))
-        case .hardLink(let other):
-            try Self.check(link(Self.cString(try prepareDestination(of: other)), Self.cString(path)), path)
+        case .hardLink(let target):
+            try Self.check(link(Self.cString(try prepareDestination(of: target)), Self.cString(path)), path)
         case .other: break
         }
     }

@@ -39,12 +39,12 @@ public enum ArchiveImporter {
         _ source: ArchiveSource, _ descriptor: Int32, _ site: inout SiteAssembler
     ) throws(ArchiveError) -> Int32 {
         if lseek(descriptor, 0, SEEK_SET) == 0 { return descriptor }
-        let copy: Int32?
-        do throws(ImportError) { copy = try site.spoolToTemporaryFile(source.read) } catch {
+        let spooled: Int32?
+        do throws(ImportError) { spooled = try site.spoolToTemporaryFile(source.read) } catch {
             throw .importFailed(error)
         }
-        guard let copy else { throw source.errorCode.map { .unreadable(code: $0) } ?? .importFailed(.cancelled) }
-        return copy
+        guard let spooled else { throw source.errorCode.map { .unreadable(code: $0) } ?? .importFailed(.cancelled) }
+        return spooled
     }
 
     private static func storeEntries(
@@ -52,21 +52,21 @@ public enum ArchiveImporter {
         _ onProgress: (Int) -> Void
     ) throws(ArchiveError) -> ArchiveCatalog {
         var catalog = ArchiveCatalog()
-        var last: SkippedFile?
-        var (entries, files) = (0, 0)
+        var lastSkipped: SkippedFile?
+        var (entryCount, fileCount) = (0, 0)
         while let entry = try reader.next() {
-            entries += 1
-            guard entries <= maxEntries else { throw .tooManyEntries }
+            entryCount += 1
+            guard entryCount <= maxEntries else { throw .tooManyEntries }
             switch EntryPath(entry.path) {
             case .root: catalog.hasRootEntry = true
             case .skipped(let skipped):
-                if skipped != last { skippedFiles.add(skipped) }
-                last = skipped
+                if skipped != lastSkipped { skippedFiles.add(skipped) }
+                lastSkipped = skipped
             case .sitePath(let path):
                 if let item = try storeEntry(entry, reader, &site, catalog) {
                     try catalog.set(item, at: path)
-                    files += 1
-                    onProgress(files)
+                    fileCount += 1
+                    onProgress(fileCount)
                 } else if case .directory = entry.kind {
                     continue
                 } else {
@@ -84,8 +84,8 @@ public enum ArchiveImporter {
         switch entry.kind {
         case .directory, .other: return nil
         case .symlink(let target): return .symlink(target)
-        case .hardLink(let other):
-            guard case .sitePath(let path) = EntryPath(other) else { return nil }
+        case .hardLink(let target):
+            guard case .sitePath(let path) = EntryPath(target) else { return nil }
             return catalog[path]
         case .file:
             let stored: StoredFile?

@@ -58,8 +58,8 @@ final class ArchiveReader {
         }
         guard result == ARCHIVE_OK else {
             // For a zip, an unrecognized format (ARCHIVE_ERRNO_FILE_FORMAT) means that its end is missing.
-            let isUnknown = archive_errno(archive) == EILSEQ
-            throw lastError(orElse: isUnknown ? file == nil ? .notAnArchive : .truncated : nil)
+            let isUnknownFormat = archive_errno(archive) == EILSEQ
+            throw lastError(orElse: isUnknownFormat ? file == nil ? .notAnArchive : .truncated : nil)
         }
         guard !hasNestedZstd else { throw .memoryLimitExceeded }
     }
@@ -74,23 +74,23 @@ final class ArchiveReader {
 
     /// Returns the next entry, or nil after the last. Throws `truncated` if the end-of-archive marker is missing.
     func next() throws(ArchiveError) -> Entry? {
-        var found: OpaquePointer?
+        var entry: OpaquePointer?
         let result =
-            zip?.readingHeader { archive_read_next_header(archive, &found) }
-            ?? archive_read_next_header(archive, &found)
+            zip?.withHeaderLimits { archive_read_next_header(archive, &entry) }
+            ?? archive_read_next_header(archive, &entry)
         if let error = zip?.error { throw error }
         if result == ARCHIVE_EOF {
             guard isComplete else { throw .truncated }
             return nil
         }
         // Warnings concern odd names or timestamps. They are ignored, because names are validated separately.
-        guard result == ARCHIVE_OK || result == ARCHIVE_WARN, let found else { throw lastError() }
-        guard archive_entry_is_encrypted(found) == 0 else { throw .encrypted }
+        guard result == ARCHIVE_OK || result == ARCHIVE_WARN, let entry else { throw lastError() }
+        guard archive_entry_is_encrypted(entry) == 0 else { throw .encrypted }
         guard !usesUnboundedMemory else { throw .memoryLimitExceeded }
-        let path = Self.bytes(archive_entry_pathname(found))
+        let path = Self.bytes(archive_entry_pathname(entry))
         return Entry(
-            path: isZip ? ZipName.toUTF8(path) : path, kind: Self.kind(of: found),
-            isExecutable: archive_entry_perm(found) & 0o111 != 0)
+            path: isZip ? ZipName.toUTF8(path) : path, kind: Self.kind(of: entry),
+            isExecutable: archive_entry_perm(entry) & 0o111 != 0)
     }
 
     /// Reads the current entry's content. Returns 0 at its end, or nil on failure; see `lastError(orElse:)`.
@@ -99,12 +99,12 @@ final class ArchiveReader {
         return count >= 0 ? Int(count) : nil
     }
 
-    /// Returns the cause of the last failure. Errors of the input take precedence over `other`.
-    func lastError(orElse other: ArchiveError? = nil) -> ArchiveError {
+    /// Returns the cause of the last failure. Errors of the input take precedence over `fallback`.
+    func lastError(orElse fallback: ArchiveError? = nil) -> ArchiveError {
         if source.isCancelled { return .importFailed(.cancelled) }
         if let code = source.errorCode { return .unreadable(code: code) }
         if let error = source.decompressionError ?? zip?.error { return error }
-        if let other { return other }
+        if let fallback { return fallback }
         // libarchive needed more input than there was.
         if source.isAtEnd { return .truncated }
         return .corrupt(archive_error_string(archive).map { String(cString: $0) } ?? "unknown error")

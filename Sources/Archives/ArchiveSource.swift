@@ -17,8 +17,8 @@ final class ArchiveSource {
     private(set) var isCancelled = false
     /// The error of the xz decoder or the zstd window check, if any.
     private(set) var decompressionError: ArchiveError?
-    private lazy var decoder = peek(XZDecoder.magic.count) == XZDecoder.magic ? XZDecoder() : nil
-    private var zstdWindows = ZstdWindowChecker()
+    private lazy var xzDecoder = peek(XZDecoder.magic.count) == XZDecoder.magic ? XZDecoder() : nil
+    private var zstdChecker = ZstdWindowChecker()
 
     private static let chunkBytes = 128 << 10
     /// The interval between cancellation checks while no input arrives.
@@ -40,9 +40,9 @@ final class ArchiveSource {
     func peek(_ count: Int) -> [UInt8] {
         while peeked.count < count {
             var more = [UInt8](repeating: 0, count: count - peeked.count)
-            let found = more.withUnsafeMutableBytes { readFromDescriptor(into: $0) } ?? 0
-            if found == 0 { break }
-            peeked += more.prefix(found)
+            let readCount = more.withUnsafeMutableBytes { readFromDescriptor(into: $0) } ?? 0
+            if readCount == 0 { break }
+            peeked += more.prefix(readCount)
         }
         return Array(peeked.prefix(count))
     }
@@ -51,7 +51,7 @@ final class ArchiveSource {
     /// next call.
     func nextChunk() -> UnsafeRawBufferPointer? {
         guard let chunk = readDecodedChunk() else { return nil }
-        guard zstdWindows.accepts(chunk) else {
+        guard zstdChecker.scan(chunk) else {
             decompressionError = .memoryLimitExceeded
             return nil
         }
@@ -59,9 +59,9 @@ final class ArchiveSource {
     }
 
     private func readDecodedChunk() -> UnsafeRawBufferPointer? {
-        guard let decoder else { return readRawChunk() }
+        guard let xzDecoder else { return readRawChunk() }
         do throws(XZDecoder.Failure) {
-            return try decoder.nextChunk(from: readRawChunk)
+            return try xzDecoder.nextChunk(from: readRawChunk)
         } catch {
             decompressionError =
                 switch error {
@@ -116,7 +116,7 @@ final class ArchiveSource {
 
     /// Waits up to one poll interval for input, and returns whether there is any. A regular file is always readable.
     private func waitUntilReadable() -> Bool {
-        var watched = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
-        return poll(&watched, 1, Self.pollIntervalMilliseconds) > 0
+        var pollDescriptor = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+        return poll(&pollDescriptor, 1, Self.pollIntervalMilliseconds) > 0
     }
 }

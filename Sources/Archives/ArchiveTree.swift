@@ -21,13 +21,13 @@ struct ArchiveTree {
     /// Resolves the link at `path`, following further links as needed. Resolution never leaves the archive.
     func target(of link: [UInt8], at path: [UInt8]) -> Target {
         var resolved = Self.components(path).dropLast().map { $0 }
-        var rest = Array(Self.components(link).reversed())
-        var (link, links) = (link, 0)
+        var unresolved = Array(Self.components(link).reversed())
+        var (link, depth) = (link, 0)
         while true {
             guard link.first != Self.slash else { return .skipped(.leadsOutside) }
             guard !link.isEmpty, link.count <= Self.maxLinkLength else { return .skipped(.leadsNowhere(ENAMETOOLONG)) }
-            var next: [UInt8]?
-            while next == nil, let part = rest.popLast() {
+            var nextLink: [UInt8]?
+            while nextLink == nil, let part = unresolved.popLast() {
                 if part.elementsEqual(".".utf8) { continue }
                 if part.elementsEqual("..".utf8) {
                     guard resolved.popLast() != nil else { return .skipped(.leadsOutside) }
@@ -37,33 +37,33 @@ struct ArchiveTree {
                     return .skipped(.leadsToHidden)
                 }
                 resolved.append(part)
-                if case .symlink(let other) = self[Self.joined(resolved)] { next = other }
+                if case .symlink(let target) = self[Self.joined(resolved)] { nextLink = target }
             }
-            guard let next else { break }
-            links += 1
-            guard links < Self.maxLinkDepth else { return .skipped(.leadsNowhere(ELOOP)) }
+            guard let nextLink else { break }
+            depth += 1
+            guard depth < Self.maxLinkDepth else { return .skipped(.leadsNowhere(ELOOP)) }
             resolved.removeLast()
-            rest += Self.components(next).reversed()
-            link = next
+            unresolved += Self.components(nextLink).reversed()
+            link = nextLink
         }
-        let found = Self.joined(resolved)
-        if case .file(let file) = self[found] { return .file(file) }
-        return range(below: found).isEmpty ? .skipped(.leadsNowhere(ENOENT)) : .directory(found)
+        let targetPath = Self.joined(resolved)
+        if case .file(let file) = self[targetPath] { return .file(file) }
+        return range(below: targetPath).isEmpty ? .skipped(.leadsNowhere(ENOENT)) : .directory(targetPath)
     }
 
     subscript(path: [UInt8]) -> ArchiveCatalog.Item? {
-        let index = position(of: path)
+        let index = lowerBound(of: path)
         return index < entries.count && entries[index].path == path ? entries[index].item : nil
     }
 
     /// Returns the indices of all entries below a directory, recursively. The root's path is empty.
     func range(below directory: [UInt8]) -> Range<Int> {
         guard !directory.isEmpty else { return entries.indices }
-        return position(of: directory + [Self.slash])..<position(of: directory + [Self.slash + 1])
+        return lowerBound(of: directory + [Self.slash])..<lowerBound(of: directory + [Self.slash + 1])
     }
 
     /// Returns the index of the first entry that doesn't sort before `path`.
-    private func position(of path: [UInt8]) -> Int {
+    private func lowerBound(of path: [UInt8]) -> Int {
         var (low, high) = (0, entries.count)
         while low < high {
             let middle = (low + high) / 2

@@ -17,12 +17,12 @@ struct FileListLine: Equatable {
         let line = isEscaped ? line.dropFirst() : line
         let rest = line.dropFirst(Self.hashDigits)
         guard let object = ObjectID(String(decoding: line.prefix(Self.hashDigits), as: UTF8.self)), rest.count > 2,
-            rest.first == UInt8(ascii: " "), let kind = rest.dropFirst().first,
-            kind == UInt8(ascii: " ") || kind == UInt8(ascii: "*")
+            rest.first == UInt8(ascii: " "), let mode = rest.dropFirst().first,
+            mode == UInt8(ascii: " ") || mode == UInt8(ascii: "*")
         else { return nil }
-        let written = Array(rest.dropFirst(2))
-        guard let path = isEscaped ? Self.unescape(written) : written, !path.contains(0) else { return nil }
-        (self.object, self.path, rawPath) = (object, path, written)
+        let rawPath = Array(rest.dropFirst(2))
+        guard let path = isEscaped ? Self.unescape(rawPath) : rawPath, !path.contains(0) else { return nil }
+        (self.object, self.path, self.rawPath) = (object, path, rawPath)
     }
 
     private static func unescape(_ text: [UInt8]) -> [UInt8]? {

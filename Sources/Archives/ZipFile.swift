@@ -43,7 +43,7 @@ final class ZipFile {
     }
 
     /// Applies the limits while libarchive reads a header.
-    func readingHeader(_ read: () -> Int32) -> Int32 {
+    func withHeaderLimits(_ read: () -> Int32) -> Int32 {
         budget = (hasReadDirectory ? Self.maxHeaderBytes : Self.maxDirectoryBytes, Self.maxEntries)
         defer { (budget, hasReadDirectory) = (nil, true) }
         return read()
@@ -54,22 +54,22 @@ final class ZipFile {
         guard count >= 0 else { return fail(.unreadable(code: errno)) }
         offset += Int64(count)
         guard let (bytes, entries) = budget else { return count }
-        let found = hasReadDirectory ? 0 : countEntries(in: count)
-        guard count <= bytes, found <= entries else {
+        let entryCount = hasReadDirectory ? 0 : countEntries(inFirst: count)
+        guard count <= bytes, entryCount <= entries else {
             return fail(hasReadDirectory ? .memoryLimitExceeded : .tooManyEntries)
         }
-        budget = (bytes - count, entries - found)
+        budget = (bytes - count, entries - entryCount)
         return count
     }
 
-    private func countEntries(in count: Int) -> Int {
+    private func countEntries(inFirst count: Int) -> Int {
         guard let start = block.baseAddress else { return 0 }
-        var (found, position) = (0, 0)
+        var (entryCount, position) = (0, 0)
         while let next = memchr(start + position, Int32(Self.entrySignature[0]), count - position) {
             position = next - start + 1
-            if position + 3 <= count, memcmp(next, Self.entrySignature, 4) == 0 { found += 1 }
+            if position + 3 <= count, memcmp(next, Self.entrySignature, 4) == 0 { entryCount += 1 }
         }
-        return found
+        return entryCount
     }
 
     private func fail(_ error: ArchiveError) -> Int {

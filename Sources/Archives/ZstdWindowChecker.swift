@@ -20,7 +20,7 @@ struct ZstdWindowChecker {
     private static let maxWindowBytes: UInt64 = 64 << 20
 
     /// Scans the next chunk of the stream. Returns false once a frame exceeds the limit.
-    mutating func accepts(_ chunk: UnsafeRawBufferPointer) -> Bool {
+    mutating func scan(_ chunk: UnsafeRawBufferPointer) -> Bool {
         var offset = 0
         while true {
             let skipped = min(bytesToSkip, UInt64(chunk.count - offset))

@@ -32,11 +32,11 @@ enum ACMECertificateCodec {
             if let leaf = chain.first, leaf.publicKey == .init(key.publicKey), leaf.notValidBefore < leaf.notValidAfter,
                 Set(order.names).isSubset(of: try dnsNames(of: leaf))
             {
-                let lines = try chain.map { try $0.serializeAsPEM().pemString }
+                let pems = try chain.map { try $0.serializeAsPEM().pemString }
                 let (start, end) = (leaf.notValidBefore, leaf.notValidAfter)
                 return Issuance.IssuedCertificate(
                     spec: order.spec, validity: Int64(start.timeIntervalSince1970)..<Int64(end.timeIntervalSince1970),
-                    chain: Array((lines.joined(separator: "\n") + "\n").utf8), key: order.key, names: order.names)
+                    chain: Array((pems.joined(separator: "\n") + "\n").utf8), key: order.key, names: order.names)
             }
         } catch {
             throw ACMEError(.other, "the certificate can't be read: \(error)", invalidatesOrder: true)

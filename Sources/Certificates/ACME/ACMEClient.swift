@@ -61,16 +61,16 @@ public struct ACMEClient: Sendable {
 
     // MARK: - Orders
 
-    /// Creates an order (`newOrder`) for `names`, or for all names of `desired`. The key authorizations for its tokens
+    /// Creates an order (`newOrder`) for `names`, or for all names of `spec`. The key authorizations for its tokens
     /// must be served before `completeOrder` is called.
     /// - Parameter previous: The certificate that the order replaces. Let's Encrypt exempts such orders from its rate
     ///   limits.
     public mutating func createOrder(
-        _ desired: CertificateSpec, names: [String]? = nil, replacing previous: Issuance.IssuedCertificate? = nil
+        _ spec: CertificateSpec, names: [String]? = nil, replacing previous: Issuance.IssuedCertificate? = nil
     ) async throws(ACMEError) -> Issuance.Order {
-        let names = names ?? desired.names
+        let names = names ?? spec.names
         var request = ACMEMessage.NewOrder(identifiers: names.map { ACMEMessage.Identifier(value: $0) })
-        if session.directory.renewalInfo != nil, let previous, previous.spec.directoryURL == desired.directoryURL,
+        if session.directory.renewalInfo != nil, let previous, previous.spec.directoryURL == spec.directoryURL,
             previous.names.contains(where: names.contains)
         {
             request.replaces = RenewalWindow.certificateID(of: previous)
@@ -84,7 +84,7 @@ public struct ACMEClient: Sendable {
         }
         do {
             return Issuance.Order(
-                spec: desired, url: orderURL, key: Self.generateKey(), tokens: tokens,
+                spec: spec, url: orderURL, key: Self.generateKey(), tokens: tokens,
                 thumbprint: try session.key.thumbprint, names: names)
         } catch {
             throw ACMEError(.other, "\(error)")
@@ -125,14 +125,14 @@ public struct ACMEClient: Sendable {
     /// Responds to the challenges, finalizes the order and downloads the certificate. Resumes from any order status,
     /// even if another node created the order.
     public mutating func completeOrder(_ order: Issuance.Order) async throws(ACMEError) -> Issuance.IssuedCertificate {
-        var waited: Int64 = 0
+        var waitedSeconds: Int64 = 0
         while true {
             let (resource, retryAfter) = try await postAsGet(ACMEMessage.Order.self, at: order.url)
             switch resource.status {
             case "pending":
                 // Some servers keep a failed challenge open and retry it (RFC 8555 §8.2).
                 let failure = Self.orderError(of: resource, try await respondToChallenges(resource))
-                if waited >= Self.validationTimeoutSeconds, !failure.failedNames.isEmpty { throw failure }
+                if waitedSeconds >= Self.validationTimeoutSeconds, !failure.failedNames.isEmpty { throw failure }
             case "ready": try await finalize(resource, order)
             case "processing": break
             case "valid":
@@ -145,17 +145,18 @@ public struct ACMEClient: Sendable {
                 // One failed name invalidates the order, but the others are still being validated and need their tokens
                 // served.
                 let authorizations = try await respondToChallenges(resource)
-                guard authorizations.contains(where: { $0.status == "pending" }), waited < Self.validationTimeoutSeconds
+                guard authorizations.contains(where: { $0.status == "pending" }),
+                    waitedSeconds < Self.validationTimeoutSeconds
                 else {
                     throw Self.orderError(of: resource, authorizations)
                 }
             }
-            guard waited < Self.orderTimeoutSeconds, !Task.isCancelled else {
+            guard waitedSeconds < Self.orderTimeoutSeconds, !Task.isCancelled else {
                 throw ACMEError(.other, "the issuer has taken too long")
             }
             let seconds = min(max(retryAfter ?? 1, 1), 30)
             await sleep(.seconds(seconds))
-            waited += seconds
+            waitedSeconds += seconds
         }
     }
 
@@ -203,12 +204,12 @@ public struct ACMEClient: Sendable {
     private static func orderError(
         of resource: ACMEMessage.Order, _ authorizations: [ACMEMessage.Authorization]
     ) -> ACMEError {
-        let names = authorizations.compactMap { authorization in
+        let failedNames = authorizations.compactMap { authorization in
             authorization.challenges.compactMap(\.error).first { _ in authorization.status != "valid" }.map {
                 ACMEError($0, isValidationError: true).asFailedName(authorization.identifier.value.lowercased())
             }
         }
-        guard let first = names.first else {
+        guard let first = failedNames.first else {
             guard let problem = resource.error else {
                 return ACMEError(.other, "the order has expired", invalidatesOrder: true)
             }
@@ -216,7 +217,7 @@ public struct ACMEClient: Sendable {
                 among: authorizations.map(\.identifier.value))
         }
         var failure = ACMEError(first.reason, first.detail, invalidatesOrder: true)
-        failure.failedNames = names
+        failure.failedNames = failedNames
         return failure
     }
 
@@ -228,7 +229,7 @@ public struct ACMEClient: Sendable {
 
     private mutating func postAsGet<Value: Decodable>(
         _ type: Value.Type, at url: String
-    ) async throws(ACMEError) -> (value: Value, pause: Int64?) {
+    ) async throws(ACMEError) -> (value: Value, retryAfter: Int64?) {
         try await session.postAsGet(type, at: url, as: account.url)
     }
 }

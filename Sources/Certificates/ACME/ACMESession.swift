@@ -48,14 +48,14 @@ struct ACMESession: Sendable {
 
     /// Let's Encrypt sheds load with 503 and `Retry-After`. Waits are in seconds; longer ones are left to the next
     /// attempt.
-    private static let overloadPolicy = (maxRetries: 3, maxWait: Int64(60), usualWait: Int64(5))
+    private static let overloadPolicy = (maxRetries: 3, maxWait: Int64(60), defaultWait: Int64(5))
 
     init(
-        _ directory: String, _ key: ACMEAccountKey, _ send: @escaping ACMETransport,
+        _ directoryURL: String, _ key: ACMEAccountKey, _ send: @escaping ACMETransport,
         _ sleep: @escaping ACMEClient.SleepFunction
     ) async throws(ACMEError) {
         (self.key, self.send, self.sleep) = (key, send, sleep)
-        self.directory = try await Self.fetchDirectory(at: directory, send)
+        self.directory = try await Self.fetchDirectory(at: directoryURL, send)
     }
 
     static func fetchDirectory(at url: String, _ send: ACMETransport) async throws(ACMEError)
@@ -86,10 +86,10 @@ struct ACMESession: Sendable {
         }
     }
 
-    /// Fetches a resource with POST-as-GET (RFC 8555 §6.3). `pause` is the `Retry-After` value, in seconds.
+    /// Fetches a resource with POST-as-GET (RFC 8555 §6.3). `retryAfter` is the `Retry-After` value, in seconds.
     mutating func postAsGet<Value: Decodable>(
         _ type: Value.Type, at url: String, as account: String
-    ) async throws(ACMEError) -> (value: Value, pause: Int64?) {
+    ) async throws(ACMEError) -> (value: Value, retryAfter: Int64?) {
         let response = try await post([], to: url, as: .account(account))
         return (try Self.decode(type, response), response.retryAfter)
     }
@@ -118,7 +118,7 @@ struct ACMESession: Sendable {
             let response = try await send(ACMERequest(url: url, body: body))
             self.nonce = response.nonce
             guard response.status >= 300 else { return response }
-            let wait = response.retryAfter ?? Self.overloadPolicy.usualWait
+            let wait = response.retryAfter ?? Self.overloadPolicy.defaultWait
             if response.status == 503, retries < Self.overloadPolicy.maxRetries, wait <= Self.overloadPolicy.maxWait {
                 retries += 1
                 await sleep(.seconds(wait))
@@ -135,9 +135,9 @@ struct ACMESession: Sendable {
         if let nonce { return nonce }
         let response = try await send(ACMERequest(url: directory.newNonce))
         guard response.status < 400 else { throw ACMEError(response) }
-        guard let new = response.nonce, Base64URL.isValid(new) else {
+        guard let newNonce = response.nonce, Base64URL.isValid(newNonce) else {
             throw ACMEError(.other, "the issuer gives no nonce")
         }
-        return new
+        return newNonce
     }
 }

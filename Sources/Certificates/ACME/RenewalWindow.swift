@@ -42,8 +42,9 @@ public struct RenewalWindow: Hashable, Sendable {
 
     /// Parses an RFC 3339 timestamp into Unix seconds. Drops the fraction, because Boulder writes nanoseconds.
     private static func parseTimestamp(_ text: String) -> Int64? {
-        let whole = text.prefix(19) + text.dropFirst(19).drop { $0 == "." || $0.isNumber }
-        guard let seconds = (try? Date(String(whole), strategy: .iso8601))?.timeIntervalSince1970, abs(seconds) < 1e12
+        let withoutFraction = text.prefix(19) + text.dropFirst(19).drop { $0 == "." || $0.isNumber }
+        guard let seconds = (try? Date(String(withoutFraction), strategy: .iso8601))?.timeIntervalSince1970,
+            abs(seconds) < 1e12
         else { return nil }
         return Int64(seconds)
     }

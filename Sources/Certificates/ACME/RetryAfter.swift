@@ -12,8 +12,10 @@ enum RetryAfter {
             (1...31).contains(day), (0...23).contains(hour), (0...59).contains(minute), (0...60).contains(second)
         else { return nil }
         // Count years from March, so that the leap day comes last.
-        let (march, shifted) = ((Int64(month) + 10) % 12, month < 2 ? year - 1 : year)
-        let days = 365 * shifted + shifted / 4 - shifted / 100 + shifted / 400 + (153 * march + 2) / 5 + day - 719_469
+        let (monthsSinceMarch, marchYear) = ((Int64(month) + 10) % 12, month < 2 ? year - 1 : year)
+        let days =
+            365 * marchYear + marchYear / 4 - marchYear / 100 + marchYear / 400 + (153 * monthsSinceMarch + 2) / 5 + day
+            - 719_469
         return max(0, days * 86400 + hour * 3600 + minute * 60 + second - now)
     }
 }
