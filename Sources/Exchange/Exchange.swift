@@ -7,7 +7,7 @@ public import Wire
 /// The peer-to-peer TLS service that transfers releases and visit statistics, and tunnels connections to apps.
 ///
 /// Both sides authenticate with a cluster key. Nodes that fetch the same release at the same time share the work: see
-/// ``fetch(_:from:with:known:atMost:progress:)``.
+/// ``fetch(_:from:with:known:maxBytes:progress:)``.
 public final class Exchange: Sendable {
     /// Settings that tests override.
     struct Settings: Sendable {
@@ -107,18 +107,18 @@ public final class Exchange: Sendable {
     ///
     /// `sources` have the complete release. `receivers` are the other nodes fetching it: each takes a share from the
     /// sources and gets the rest from the others. `known` are local releases, most similar first, so that only a
-    /// manifest diff is transferred. If more than `limit` bytes are missing, the fetch fails as if the disk were full.
+    /// manifest diff is transferred. If more than `maxBytes` are missing, the fetch fails as if the disk were full.
     ///
     /// A release that is already stored costs one check per file. Objects received before a cancellation or a failure
     /// stay in the store, unless the store itself failed.
     public func fetch(
         _ release: ReleaseID, from sources: [Peer], with receivers: [Peer], known: [ReleaseID],
-        atMost limit: UInt64 = .max, progress: @escaping @Sendable (FetchProgress) -> Void
+        maxBytes: UInt64 = .max, progress: @escaping @Sendable (FetchProgress) -> Void
     ) async throws(FetchError) -> Manifest {
         let downloader = ReleaseDownloader(
             pool: pool, store: store, arrivals: arrivals, logger: logger, settings: settings.fetching)
         return try await downloader.fetch(
-            release, localNode: localNode(), from: sources, with: receivers, known: known, atMost: limit,
+            release, localNode: localNode(), from: sources, with: receivers, known: known, maxBytes: maxBytes,
             progress: progress)
     }
 }

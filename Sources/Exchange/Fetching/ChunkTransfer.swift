@@ -10,14 +10,14 @@ final class ChunkTransfer: Sendable {
         /// The transfer is complete, or an object is unavailable.
         case finished
         /// This peer was dropped, or its task was cancelled.
-        case peerGone
+        case peerDropped
         /// This node's disk failed.
         case diskFailed(StoreError)
     }
 
     /// The minimum, initial and maximum bytes per request. Requests aim at half a second, so work shifts quickly to
     /// fast peers.
-    private static let budgets = (least: 64 << 10 as UInt64, first: 1 << 20 as UInt64, most: 16 << 20 as UInt64)
+    private static let requestBytes = (min: 64 << 10 as UInt64, initial: 1 << 20 as UInt64, max: 16 << 20 as UInt64)
     /// How long a relay may hold a request while it waits for the chunks itself.
     private static let maxRelayWait = TimeAmount.seconds(1)
     /// How often to poll the plan while there is nothing to request.
@@ -27,19 +27,19 @@ final class ChunkTransfer: Sendable {
     /// The number of consecutive failed requests after which a peer is dropped.
     private static let maxFailures = 3
     /// How long a receiver may deliver nothing once no source is left.
-    private static let noSourceTimeout: Duration = .seconds(5)
+    private static let relayOnlyTimeout: Duration = .seconds(5)
 
     private let downloader: ReleaseDownloader
-    private let delivery: ReleaseTransfer
+    private let transfer: ReleaseTransfer
     private let plan: Mutex<FetchPlan>
     private let progress: @Sendable (FetchProgress) -> Void
 
     init(
-        _ downloader: ReleaseDownloader, _ delivery: ReleaseTransfer, _ plan: FetchPlan,
+        _ downloader: ReleaseDownloader, _ transfer: ReleaseTransfer, _ plan: FetchPlan,
         progress: @escaping @Sendable (FetchProgress) -> Void
     ) {
         self.downloader = downloader
-        self.delivery = delivery
+        self.transfer = transfer
         self.plan = Mutex(plan)
         self.progress = progress
     }
@@ -51,16 +51,16 @@ final class ChunkTransfer: Sendable {
             for peer in peers { group.addTask { await self.fetch(from: peer) } }
             var error: StoreError?
             for await outcome in group {
-                if case .peerGone = outcome { continue }
+                if case .peerDropped = outcome { continue }
                 if case .diskFailed(let failure) = outcome { error = error ?? failure }
                 group.cancelAll()
             }
             return error
         }
         if let error { throw .store(error) }
-        let (isComplete, lost) = plan.withLock { ($0.isComplete, $0.unavailableObject) }
+        let (isComplete, unavailableObject) = plan.withLock { ($0.isComplete, $0.unavailableObject) }
         if isComplete { return }
-        throw Task.isCancelled ? .cancelled : lost.map { .damaged($0) } ?? .unreachable
+        throw Task.isCancelled ? .cancelled : unavailableObject.map { .damaged($0) } ?? .unreachable
     }
 
     private func reportProgress() {
@@ -68,16 +68,17 @@ final class ChunkTransfer: Sendable {
     }
 
     private func fetch(from peer: Peer) async -> Outcome {
-        var (failures, budget, lastSuccess) = (0, Self.budgets.first, Instant.now)
+        var (failures, budget, lastSuccess) = (0, Self.requestBytes.initial, Instant.now)
         while !Task.isCancelled {
             let start = Instant.now
-            let (isOver, hasSources, indices) = plan.withLock { plan in
-                let isOver = plan.isComplete || plan.unavailableObject != nil
+            let (isFinished, hasSources, indices) = plan.withLock { plan in
+                let isFinished = plan.isComplete || plan.unavailableObject != nil
                 return (
-                    isOver, plan.hasSources, isOver ? [] : plan.startRequest(to: peer.node, budget: budget, at: start)
+                    isFinished, plan.hasSources,
+                    isFinished ? [] : plan.startRequest(to: peer.node, budget: budget, at: start)
                 )
             }
-            if isOver { return .finished }
+            if isFinished { return .finished }
             var received = 0
             if !indices.isEmpty {
                 do {
@@ -93,22 +94,22 @@ final class ChunkTransfer: Sendable {
             }
             if received > 0 {
                 (failures, lastSuccess) = (0, .now)
-                budget = Self.budget(after: budget, taking: start.duration(to: lastSuccess))
+                budget = Self.nextBudget(after: budget, elapsed: start.duration(to: lastSuccess))
                 continue
             }
-            let hasTimedOut = !hasSources && lastSuccess.duration(to: .now) > Self.noSourceTimeout
+            let hasTimedOut = !hasSources && lastSuccess.duration(to: .now) > Self.relayOnlyTimeout
             if failures >= Self.maxFailures || hasTimedOut {
                 plan.withLock { $0.removePeer(peer.node) }
-                return .peerGone
+                return .peerDropped
             }
             try? await Task.sleep(for: indices.isEmpty ? Self.pollInterval : Self.retryDelay)
         }
-        return .peerGone
+        return .peerDropped
     }
 
-    private static func budget(after budget: UInt64, taking time: Duration) -> UInt64 {
-        if time < .milliseconds(250) { return min(budget * 2, budgets.most) }
-        return time > .seconds(1) ? max(budget / 2, budgets.least) : budget
+    private static func nextBudget(after budget: UInt64, elapsed: Duration) -> UInt64 {
+        if elapsed < .milliseconds(250) { return min(budget * 2, requestBytes.max) }
+        return elapsed > .seconds(1) ? max(budget / 2, requestBytes.min) : budget
     }
 
     /// Sends one chunk request and reads its responses. Returns the number of chunks received.
@@ -152,8 +153,8 @@ extension ChunkTransfer {
         let isIntact: Bool
         if chunk.isWholeObject, chunk.count <= Self.bufferBytes {
             let bytes = try await stream.read(Int(chunk.count))
-            isIntact = try await ExchangeThreads.runBlocking { [delivery] in
-                try bytes.withUnsafeReadableBytes { try delivery.add($0, as: chunk.object) }
+            isIntact = try await ExchangeThreads.runBlocking { [transfer] in
+                try bytes.withUnsafeReadableBytes { try transfer.add($0, as: chunk.object) }
             }
             if isIntact { _ = plan.withLock { $0.markReceived(index) } }
         } else {
@@ -178,17 +179,17 @@ extension ChunkTransfer {
             written += bytes.readableBytes
             // Another peer was faster.
             if plan.withLock({ $0.has(index) }) { continue }
-            try await ExchangeThreads.runBlocking { [delivery] in
-                try bytes.withUnsafeReadableBytes { try delivery.write($0, of: chunk.object, at: offset) }
+            try await ExchangeThreads.runBlocking { [transfer] in
+                try bytes.withUnsafeReadableBytes { try transfer.write($0, of: chunk.object, at: offset) }
             }
         }
-        delivery.finishPart(of: chunk.object, at: chunk.offset, count: UInt64(chunk.count))
+        transfer.finishPart(of: chunk.object, at: chunk.offset, count: UInt64(chunk.count))
     }
 
     /// Verifies the chunk's object if it is complete. Returns false if this chunk is known to be corrupt.
     private func verifyIfComplete(_ chunk: FetchChunk, _ index: Int) async throws -> Bool {
         guard chunk.isWholeObject || plan.withLock({ $0.markReceived(index) }) else { return true }
-        switch try await ExchangeThreads.runBlocking({ [delivery] in try delivery.finishObject(chunk.object) }) {
+        switch try await ExchangeThreads.runBlocking({ [transfer] in try transfer.finishObject(chunk.object) }) {
         case .valid: plan.withLock { chunk.isWholeObject ? _ = $0.markReceived(index) : $0.markVerified(index) }
         case .corrupt where chunk.isWholeObject: return false
         case .corrupt: plan.withLock { $0.reject(objectOf: index) }
@@ -198,8 +199,8 @@ extension ChunkTransfer {
     }
 
     private func commitIfNeeded() async throws {
-        let (pending, limit) = (delivery.uncommitted, downloader.settings.maxUncommitted)
+        let (pending, limit) = (transfer.uncommitted, downloader.settings.maxUncommitted)
         guard pending.objects >= limit.objects || pending.bytes >= limit.bytes else { return }
-        try await ExchangeThreads.runBlocking { [delivery] in try delivery.commit() }
+        try await ExchangeThreads.runBlocking { [transfer] in try transfer.commit() }
     }
 }

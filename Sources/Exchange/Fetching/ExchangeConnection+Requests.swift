@@ -18,9 +18,9 @@ extension ExchangeConnection {
             switch kind {
             case .absent: nil
             case .manifest: try await ExchangeThreads.runBlocking { try? Manifest(decoding: payload.elements) }
-            case .difference:
+            case .delta:
                 try await ExchangeThreads.runBlocking {
-                    Self.applyDifference(payload.elements, known: known, store: store)
+                    Self.applyDelta(payload.elements, known: known, store: store)
                 }
             case .unsupported, .chunk, .visits: throw StreamError.malformed
             }
@@ -28,10 +28,10 @@ extension ExchangeConnection {
         return manifest
     }
 
-    private static func applyDifference(_ payload: [UInt8], known: [ReleaseID], store: ObjectStore) -> Manifest? {
-        guard let old = ReleaseID(bytes: Array(payload.prefix(32))), known.contains(old) else { return nil }
-        let difference = ManifestDelta(bytes: Array(payload.dropFirst(32)))
-        return (try? store.manifestSkippingValidation(old)).flatMap(difference.applied)
+    private static func applyDelta(_ payload: [UInt8], known: [ReleaseID], store: ObjectStore) -> Manifest? {
+        guard let base = ReleaseID(bytes: Array(payload.prefix(32))), known.contains(base) else { return nil }
+        let delta = ManifestDelta(bytes: Array(payload.dropFirst(32)))
+        return (try? store.manifestSkippingValidation(base)).flatMap(delta.applied)
     }
 
     /// Requests chunks. Call ``readChunkHeader(of:)`` once for each of them afterwards.
@@ -44,7 +44,7 @@ extension ExchangeConnection {
 
     /// Reads the next chunk's index in the request, and whether its bytes follow. If they do, the caller must read all
     /// of them.
-    mutating func readChunkHeader(of chunks: [FetchChunk]) async throws -> (place: Int, isHere: Bool) {
+    mutating func readChunkHeader(of chunks: [FetchChunk]) async throws -> (index: Int, isPresent: Bool) {
         let (kind, count) = try await readResponseHeader()
         guard count >= 2, kind == .chunk || kind == .absent else { throw StreamError.malformed }
         var head = try await stream.read(2)

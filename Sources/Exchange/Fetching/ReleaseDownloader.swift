@@ -24,31 +24,32 @@ struct ReleaseDownloader: Sendable {
 
     func fetch(
         _ release: ReleaseID, localNode: NodeID, from sources: [Peer], with receivers: [Peer], known: [ReleaseID],
-        atMost limit: UInt64, progress: @escaping @Sendable (FetchProgress) -> Void
+        maxBytes: UInt64, progress: @escaping @Sendable (FetchProgress) -> Void
     ) async throws(FetchError) -> Manifest {
         let manifest = try await fetchManifest(of: release, from: sources, known: known)
-        let delivery = try await onDisk { [store] in try store.startTransfer(of: manifest, maxBytes: limit) }
+        let transfer = try await runOnDiskThread { [store] in try store.startTransfer(of: manifest, maxBytes: maxBytes)
+        }
         var failure: FetchError?
         do throws(FetchError) {
-            if !delivery.missing.isEmpty {
+            if !transfer.missing.isEmpty {
                 let sources = sources.prefix(settings.maxSources)
                 var plan = FetchPlan(
-                    missing: delivery.missing, localNode: localNode, sources: sources.map(\.node),
+                    missing: transfer.missing, localNode: localNode, sources: sources.map(\.node),
                     receivers: receivers.map(\.node), settings: settings.plan, at: .now)
                 // Resume interrupted large objects by skipping the chunks that are already on disk.
                 for (index, chunk) in plan.chunks.enumerated() where !chunk.isWholeObject {
-                    let isOnDisk = delivery.hasPart(of: chunk.object, at: chunk.offset, count: UInt64(chunk.count))
+                    let isOnDisk = transfer.hasPart(of: chunk.object, at: chunk.offset, count: UInt64(chunk.count))
                     if isOnDisk { _ = plan.markReceived(index) }
                 }
-                try await ChunkTransfer(self, delivery, plan, progress: progress).run(with: sources + receivers)
+                try await ChunkTransfer(self, transfer, plan, progress: progress).run(with: sources + receivers)
             }
-            try await onDisk { try delivery.complete() }
+            try await runOnDiskThread { try transfer.complete() }
         } catch {
             failure = error
         }
         // After a store error such as a full disk, free space matters more than the partial download.
         let keepsObjects = if case .store = failure { false } else { true }
-        try? await onDisk { delivery.close(keepingObjects: keepsObjects) }
+        try? await runOnDiskThread { transfer.close(keepingObjects: keepsObjects) }
         arrivals.notify()
         if let failure { throw failure }
         return manifest
@@ -57,7 +58,7 @@ struct ReleaseDownloader: Sendable {
     private func fetchManifest(
         of release: ReleaseID, from sources: [Peer], known: [ReleaseID]
     ) async throws(FetchError) -> Manifest {
-        if let manifest = try await onDisk({ [store] in try? store.manifest(release) }) { return manifest }
+        if let manifest = try await runOnDiskThread({ [store] in try? store.manifest(release) }) { return manifest }
         var isAbsent = false
         for source in sources {
             if Task.isCancelled { throw .cancelled }
@@ -98,7 +99,7 @@ struct ReleaseDownloader: Sendable {
             metadata: ["node": "\(peer.node.short)", "at": "\(peer.address)", "object": "\(object)"])
     }
 
-    private func onDisk<Value: Sendable>(
+    private func runOnDiskThread<Value: Sendable>(
         _ work: @escaping @Sendable () throws -> Value
     ) async throws(FetchError) -> Value {
         do { return try await ExchangeThreads.runBlocking(work) } catch {

@@ -22,9 +22,10 @@ final class ArrivalNotifier: Sendable {
         for promise in waiters { promise.succeed() }
     }
 
-    /// Returns a future that succeeds at the first notification after `generation`, or when `limit` has passed.
-    func wait(after generation: UInt64, within limit: TimeAmount, on eventLoop: any EventLoop) -> EventLoopFuture<Void>
-    {
+    /// Returns a future that succeeds at the first notification after `generation`, or when `timeout` has passed.
+    func wait(after generation: UInt64, within timeout: TimeAmount, on eventLoop: any EventLoop) -> EventLoopFuture<
+        Void
+    > {
         let promise = eventLoop.makePromise(of: Void.self)
         let wasNotified = state.withLock { state in
             if state.generation == generation { state.waiters.append(promise) }
@@ -34,8 +35,8 @@ final class ArrivalNotifier: Sendable {
             promise.succeed()
         } else {
             // Completing a promise a second time has no effect.
-            let timeout = eventLoop.scheduleTask(in: limit) { promise.succeed() }
-            promise.futureResult.whenComplete { _ in timeout.cancel() }
+            let timeoutTask = eventLoop.scheduleTask(in: timeout) { promise.succeed() }
+            promise.futureResult.whenComplete { _ in timeoutTask.cancel() }
         }
         return promise.futureResult
     }

@@ -12,7 +12,7 @@ struct ChunkReader: Sendable {
     /// The indices of the chunks still to be tried in this pass.
     private var remaining: ArraySlice<Int>
     /// The indices of the chunks that this node is still fetching itself.
-    private var expected: [Int] = []
+    private var pending: [Int] = []
     /// How many bytes of the first remaining chunk have been read.
     private var chunkOffset: UInt32 = 0
     /// The total number of object bytes read.
@@ -25,21 +25,21 @@ struct ChunkReader: Sendable {
     }
 
     /// Whether all available chunks have been read and others are still expected.
-    var isWaiting: Bool { remaining.isEmpty && !expected.isEmpty }
+    var isWaiting: Bool { remaining.isEmpty && !pending.isEmpty }
     /// Whether every chunk has a response.
-    var isDone: Bool { remaining.isEmpty && expected.isEmpty }
+    var isDone: Bool { remaining.isEmpty && pending.isEmpty }
 
     /// Starts another pass over the chunks that had not arrived yet.
-    mutating func retryExpected() {
-        remaining = expected[...]
-        expected = []
+    mutating func retryPending() {
+        remaining = pending[...]
+        pending = []
     }
 
     /// Returns `absent` frames for the chunks that have still not arrived.
-    mutating func abandonExpected() -> ByteBuffer {
+    mutating func abandonPending() -> ByteBuffer {
         var frames = ByteBuffer()
-        for index in expected { Self.writeHeader(.absent, index, count: 0, to: &frames) }
-        expected = []
+        for index in pending { Self.writeHeader(.absent, index, count: 0, to: &frames) }
+        pending = []
         return frames
     }
 
@@ -52,16 +52,16 @@ struct ChunkReader: Sendable {
             let count = min(Int(chunk.count - chunkOffset), Self.batchBytes)
             let start = frames.writerIndex
             if chunkOffset == 0 { Self.writeHeader(.chunk, index, count: Int(chunk.count), to: &frames) }
-            let reading = load(chunk, count, into: &frames)
-            guard reading == .success || chunkOffset == 0 else { throw StreamError.closed }
-            switch reading {
+            let result = load(chunk, count, into: &frames)
+            guard result == .success || chunkOffset == 0 else { throw StreamError.closed }
+            switch result {
             case .success:
                 chunkOffset += UInt32(count)
                 totalBytes += count
                 if chunkOffset < chunk.count { continue }
             case .pending:
                 frames.moveWriterIndex(to: start)
-                expected.append(index)
+                pending.append(index)
             case .missing:
                 frames.moveWriterIndex(to: start)
                 Self.writeHeader(.absent, index, count: 0, to: &frames)

@@ -50,9 +50,9 @@ struct ExchangeServer: Sendable {
     ) {
         guard let manifest = try? store.manifestSkippingValidation(request.release) else { return (.absent, []) }
         for known in request.known {
-            guard let old = try? store.manifestSkippingValidation(known) else { continue }
-            let difference = ManifestDelta(from: old, to: manifest).bytes
-            if difference.count < manifest.encoded.count { return (.difference, known.bytes + difference) }
+            guard let base = try? store.manifestSkippingValidation(known) else { continue }
+            let delta = ManifestDelta(from: base, to: manifest).bytes
+            if delta.count < manifest.encoded.count { return (.delta, known.bytes + delta) }
         }
         return (.manifest, manifest.encoded)
     }
@@ -69,13 +69,13 @@ struct ExchangeServer: Sendable {
         var written = stream.eventLoop.makeSucceededVoidFuture()
         while !reader.isDone {
             let generation = arrivals.generation
-            let (after, frames) = try await ExchangeThreads.runBlocking { [reader] in
+            let (advancedReader, frames) = try await ExchangeThreads.runBlocking { [reader] in
                 var reader = reader
                 let frames = try reader.nextBatch()
                 return (reader, frames)
             }
-            sentCounter.add(after.totalBytes - reader.totalBytes)
-            reader = after
+            sentCounter.add(advancedReader.totalBytes - reader.totalBytes)
+            reader = advancedReader
             // Reading the next bytes from disk overlaps with sending these.
             try await stream.closingWhenCancelled(written)
             if frames.readableBytes > 0 { written = stream.write(frames) }
@@ -83,9 +83,9 @@ struct ExchangeServer: Sendable {
             if NIODeadline.now() < deadline {
                 let arrival = arrivals.wait(after: generation, within: deadline - .now(), on: stream.eventLoop)
                 try await stream.closingWhenCancelled(arrival)
-                reader.retryExpected()
+                reader.retryPending()
             } else {
-                try await stream.closingWhenCancelled(stream.write(reader.abandonExpected()))
+                try await stream.closingWhenCancelled(stream.write(reader.abandonPending()))
             }
         }
         try await stream.closingWhenCancelled(written)

@@ -31,7 +31,7 @@ enum Frames {
         /// An encoded manifest.
         case manifest = 1
         /// The ID of a release that both nodes have (32 bytes), and the `ManifestDelta` from it.
-        case difference = 2
+        case delta = 2
         /// The chunk's index in the request (2 bytes), and its bytes. Chunks come in any order.
         case chunk = 3
         /// The peer lacks the manifest or chunk. For a chunk, the payload is its index in the request (2 bytes).

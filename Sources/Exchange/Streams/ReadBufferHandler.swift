@@ -11,7 +11,7 @@ final class ReadBufferHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     private var buffer = ByteBuffer()
     private var pendingRead: EventLoopPromise<ByteBuffer>?
-    private var timeout: Scheduled<Void>?
+    private var timeoutTask: Scheduled<Void>?
     private var error: StreamError?
     private var context: ChannelHandlerContext?
     /// Called when the first decrypted bytes arrive, which proves that the peer has a cluster key.
@@ -19,8 +19,8 @@ final class ReadBufferHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     init(onAuthenticated: (() -> Void)? = nil) { self.onAuthenticated = onAuthenticated }
 
-    /// Completes the promise with the buffered bytes, or with the next ones that arrive within `limit`.
-    func read(within limit: TimeAmount, to promise: EventLoopPromise<ByteBuffer>) {
+    /// Completes the promise with the buffered bytes, or with the next ones that arrive within `timeout`.
+    func read(within timeout: TimeAmount, to promise: EventLoopPromise<ByteBuffer>) {
         if buffer.readableBytes > 0 {
             let isFull = buffer.readableBytes >= Self.highWatermark
             promise.succeed(buffer)
@@ -30,7 +30,9 @@ final class ReadBufferHandler: ChannelInboundHandler, RemovableChannelHandler {
             promise.fail(error)
         } else {
             pendingRead = promise
-            timeout = promise.futureResult.eventLoop.assumeIsolated().scheduleTask(in: limit) { self.fail(.timedOut) }
+            timeoutTask = promise.futureResult.eventLoop.assumeIsolated().scheduleTask(in: timeout) {
+                self.fail(.timedOut)
+            }
         }
     }
 
@@ -56,8 +58,8 @@ final class ReadBufferHandler: ChannelInboundHandler, RemovableChannelHandler {
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
-        if buffer.readableBytes > 0, let waiting = takePendingRead() {
-            waiting.succeed(buffer)
+        if buffer.readableBytes > 0, let promise = takePendingRead() {
+            promise.succeed(buffer)
             buffer = ByteBuffer()
         }
         if buffer.readableBytes < Self.highWatermark { context.read() }
@@ -78,8 +80,8 @@ final class ReadBufferHandler: ChannelInboundHandler, RemovableChannelHandler {
     }
 
     private func takePendingRead() -> EventLoopPromise<ByteBuffer>? {
-        timeout?.cancel()
-        defer { (pendingRead, timeout) = (nil, nil) }
+        timeoutTask?.cancel()
+        defer { (pendingRead, timeoutTask) = (nil, nil) }
         return pendingRead
     }
 }

@@ -3,24 +3,24 @@ internal import Synchronization
 
 /// Counts the open tunnels from peers to apps on this node.
 final class TunnelCounter: Sendable {
-    private let byApp = Mutex<[String: Int]>([:])
+    private let countsByApp = Mutex<[String: Int]>([:])
     /// The total is atomic because the node thread reads it and must not wait for a lock.
     private let total = Atomic(0)
 
     /// Counts a tunnel until its channel closes.
     func add(_ channel: any Channel, to app: String) {
-        change(app, by: 1)
-        channel.closeFuture.whenComplete { _ in self.change(app, by: -1) }
+        adjustCount(app, by: 1)
+        channel.closeFuture.whenComplete { _ in self.adjustCount(app, by: -1) }
     }
 
     /// Returns the number of tunnels to an app, or to all apps for nil.
     func count(to app: String?) -> Int {
         guard let app else { return total.load(ordering: .relaxed) }
-        return byApp.withLock { $0[app] ?? 0 }
+        return countsByApp.withLock { $0[app] ?? 0 }
     }
 
-    private func change(_ app: String, by delta: Int) {
-        byApp.withLock { $0[app, default: 0] += delta }
+    private func adjustCount(_ app: String, by delta: Int) {
+        countsByApp.withLock { $0[app, default: 0] += delta }
         total.add(delta, ordering: .relaxed)
     }
 }
