@@ -207,7 +207,7 @@ struct SystemdTests {
     @Test("a reload tells the time it began, as the manager asks")
     func reloading() throws {
         let before = MonotonicClock.now().nanoseconds / 1000
-        let lines = Systemd.field(.reloading).split(separator: "\n")
+        let lines = Systemd.encode(.reloading).split(separator: "\n")
         #expect(lines.first == "RELOADING=1")
         let time = try #require(lines.last?.split(separator: "=").last.flatMap { Int64($0) })
         #expect(time >= before)

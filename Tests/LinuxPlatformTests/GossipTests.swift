@@ -10,7 +10,7 @@ private func ip(_ text: String) -> IPAddress { IPAddress(text) ?? .v4(0) }
 extension GossipSocket {
     /// Uses every interface that there is and fit. Returns the groups that could not be joined.
     fileprivate func useAll(floating: Set<IPAddress> = []) throws -> [SystemError] {
-        let interfaces = try InterfaceList.current().filter(\.isForGossip)
+        let interfaces = try InterfaceList.current().filter(\.supportsGossip)
         update(interfaces: interfaces, floating: floating)
         return groups.join(on: interfaces)
     }

@@ -81,8 +81,8 @@ struct KernelNetworkTests {
         #expect(interfaces.map(\.name) == ["lo", "a"])
         let loopback = try #require(interfaces.first)
         let cable = try #require(interfaces.last)
-        #expect(loopback.isLoopback && !loopback.isForGossip && loopback.mac == nil)
-        #expect(cable.isUp && cable.isRunning && cable.canBroadcast && cable.canMulticast && cable.isForGossip)
+        #expect(loopback.isLoopback && !loopback.supportsGossip && loopback.mac == nil)
+        #expect(cable.isUp && cable.isRunning && cable.canBroadcast && cable.canMulticast && cable.supportsGossip)
         #expect(cable.mac != nil && cable.mtu == 1500)
         #expect(
             Set(cable.addresses.map { "\($0.ip)/\($0.prefix)" })

@@ -76,7 +76,7 @@ struct LifelineTests {
     func brokenAndRefused() throws {
         let listener = try LifelineListener(port: 0)
         let line = try Line(to: address(of: listener))
-        #expect(try line.drive { line.caller.status == .held })
+        #expect(try line.drive { line.caller.status == .connected })
         #expect(eventually { listener.statistics.connectionCounts == [loopback: 1] })
         #expect(line.caller.nextDeadline == nil && line.changes.isEmpty)
         listener.close()
@@ -85,7 +85,7 @@ struct LifelineTests {
         try line.drive(for: .milliseconds(400))
         #expect(line.changes == [.disconnected, .refused])
         let again = try LifelineListener(port: listener.port)
-        #expect(try line.drive { line.caller.status == .held })
+        #expect(try line.drive { line.caller.status == .connected })
         #expect(line.changes == [.disconnected, .refused])
         again.close()
         #expect(try line.drive { line.changes == [.disconnected, .refused, .disconnected, .refused] })
@@ -98,14 +98,14 @@ struct LifelineTests {
         #expect(!line.caller.takeProbeAck())
         #expect(!line.caller.sendProbe(at: MonotonicClock.now()), "there is no connection yet")
         #expect(!line.caller.takeProbeAck())
-        #expect(try line.drive { line.caller.status == .held })
+        #expect(try line.drive { line.caller.status == .connected })
         for _ in 0..<40 {
             #expect(line.caller.sendProbe(at: MonotonicClock.now()))
             #expect(try line.drive { line.caller.takeProbeAck() })
             #expect(!line.caller.takeProbeAck(), "it is taken once")
             try line.drive(for: .milliseconds(20))
         }
-        #expect(line.changes.isEmpty && line.caller.status == .held)
+        #expect(line.changes.isEmpty && line.caller.status == .connected)
     }
 
     @Test(
@@ -116,7 +116,7 @@ struct LifelineTests {
             try shell("ip link set lo up")
             let listener = try LifelineListener(port: 0)
             let line = try Line(to: SocketAddress(ip: loopback, port: listener.port))
-            #expect(try line.drive { line.caller.status == .held })
+            #expect(try line.drive { line.caller.status == .connected })
             try shell("ip link set lo down")
             for _ in 0..<5 {
                 _ = line.caller.sendProbe(at: MonotonicClock.now())
@@ -139,7 +139,7 @@ struct LifelineTests {
         // What Linux puts off, it puts off by 40 ms at least, time and again; a busy machine delays some.
         let isPrompt = try (0..<20).contains { _ in
             let line = try Line(to: SocketAddress(ip: loopback, port: reception.port))
-            #expect(try line.drive { line.caller.status == .held })
+            #expect(try line.drive { line.caller.status == .connected })
             let times = (0..<12).map { _ in timeOfSign(from: line.caller) }
             return times.sorted()[6] < .milliseconds(30)
         }
@@ -168,7 +168,7 @@ struct LifelineTests {
         let listener = try LifelineListener(port: 0)
         // The listener breaks connections that talk. The caller never does, so its descriptor is borrowed.
         let line = try Line(to: address(of: listener))
-        #expect(try line.drive { line.caller.status == .held })
+        #expect(try line.drive { line.caller.status == .connected })
         #expect(eventually { listener.statistics.connectionCounts == [loopback: 1] })
         let number = try #require(openSocket(to: listener.port))
         // One piece after the other, so that most are read by themselves.
@@ -176,7 +176,7 @@ struct LifelineTests {
             _ = send(number, "x", 1, Int32(MSG_NOSIGNAL))
             usleep(1000)
         }
-        #expect(try line.drive { line.changes == [.disconnected] && line.caller.status == .held })
+        #expect(try line.drive { line.changes == [.disconnected] && line.caller.status == .connected })
         #expect(listener.statistics.rejectedCount == 1)
         #expect(eventually { listener.statistics.connectionCounts == [loopback: 1] })
     }
@@ -236,7 +236,7 @@ struct LifelineTests {
     func taken() throws {
         let listener = try LifelineListener(port: 0)
         let line = try Line(to: address(of: listener))
-        #expect(try line.drive { line.caller.status == .held })
+        #expect(try line.drive { line.caller.status == .connected })
         let error = #expect(throws: SystemError.self) { try LifelineListener(port: listener.port) }
         #expect(error?.code == EADDRINUSE)
         #expect(error?.advice?.contains("ss -ltnp 'sport = :\(listener.port)'") == true)
@@ -249,7 +249,7 @@ struct LifelineTests {
     func ownTable() throws {
         let listener = try LifelineListener(port: 0)
         let line = try Line(to: address(of: listener))
-        #expect(try line.drive { line.caller.status == .held })
+        #expect(try line.drive { line.caller.status == .connected })
         #expect(eventually { listener.statistics.connectionCounts == [loopback: 1] })
         #expect(!(3..<1024).contains { bramble_local_port($0) == Int32(listener.port) })
     }
@@ -274,7 +274,7 @@ struct LifelineTests {
             let listener = try cable.at(.right) { try LifelineListener(port: 7373) }
             let ip = try #require(IPAddress(address))
             let line = try Line(to: SocketAddress(ip: ip, port: 7373))
-            #expect(try line.drive { line.caller.status == .held })
+            #expect(try line.drive { line.caller.status == .connected })
             // From here on, all that is sent goes to a network card that nobody has.
             try shell("ip neigh replace \(address) lladdr 02:00:00:00:00:99 dev a nud permanent")
             listener.close()

@@ -27,7 +27,7 @@ struct RemotePortProberTests {
                 if let answer = knocker.handleEvent(token, with: poller, at: MonotonicClock.now()) { return answer }
             }
             let late = knocker.expireProbes(at: MonotonicClock.now())
-            if let answer = late.first?.answer { return answer }
+            if let answer = late.first?.outcome { return answer }
         }
         return nil
     }

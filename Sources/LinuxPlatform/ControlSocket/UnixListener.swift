@@ -28,8 +28,8 @@ public final class UnixListener {
         try check(chmod(path, mode), operation)
         try check(listen(socket.rawValue, 16), operation)
         var identity = (device: UInt64(0), inode: UInt64(0))
-        let found = bramble_is_socket(path, &identity.device, &identity.inode)
-        self.identity = found == 1 ? identity : nil
+        let socketStatus = bramble_is_socket(path, &identity.device, &identity.inode)
+        self.identity = socketStatus == 1 ? identity : nil
         self.socket = socket
         self.path = path
         directoryLock.lock(LOCK_UN)
@@ -49,19 +49,19 @@ public final class UnixListener {
 
     /// Accepts the next pending connection; nil if there is none.
     public func accept() throws(SystemError) -> UnixConnection? {
-        guard let number = try acceptDescriptor() else { return nil }
-        return UnixConnection(Descriptor(owning: number))
+        guard let accepted = try acceptDescriptor() else { return nil }
+        return UnixConnection(Descriptor(owning: accepted))
     }
 
     /// Like `accept()`, but returns a connection that can also pass file descriptors.
     public func acceptChannel() throws(SystemError) -> UnixChannel? {
-        guard let number = try acceptDescriptor() else { return nil }
-        return UnixChannel(Descriptor(owning: number))
+        guard let accepted = try acceptDescriptor() else { return nil }
+        return UnixChannel(Descriptor(owning: accepted))
     }
 
     private func acceptDescriptor() throws(SystemError) -> Int32? {
-        let number = bramble_accept(socket.rawValue)
-        guard number < 0 else { return number }
+        let accepted = bramble_accept(socket.rawValue)
+        guard accepted < 0 else { return accepted }
         if [EAGAIN, EINTR, ECONNABORTED].contains(errno) { return nil }
         throw .fromErrno("accept a connection at \(path)")
     }
@@ -79,9 +79,9 @@ public final class UnixListener {
     /// Removes a socket file left behind by a dead process.
     private static func removeStaleSocket(_ path: String) throws(SystemError) {
         var identity = (device: UInt64(0), inode: UInt64(0))
-        let found = bramble_is_socket(path, &identity.device, &identity.inode)
-        if found < 0 { return }
-        guard found == 1 else {
+        let socketStatus = bramble_is_socket(path, &identity.device, &identity.inode)
+        if socketStatus < 0 { return }
+        guard socketStatus == 1 else {
             throw SystemError(
                 operation: "listen at \(path)", code: ENOTSOCK,
                 advice: "There is a file with this name that isn't a socket. Move it away.")

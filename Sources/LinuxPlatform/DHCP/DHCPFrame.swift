@@ -54,16 +54,16 @@ public struct DHCPFrame: Hashable, Sendable {
         guard InternetChecksum.compute(header) == 0 else { throw .badValue }
         var fields = ByteReader(header)
         _ = try fields.readInteger(UInt16.self)
-        let total = Int(try fields.readInteger(UInt16.self))
+        let totalLength = Int(try fields.readInteger(UInt16.self))
         _ = try fields.readInteger(UInt16.self)
         let fragment = try fields.readInteger(UInt16.self)
         _ = try fields.readInteger(UInt8.self)
-        guard fragment & 0x3FFF == 0, try fields.readInteger() == Self.udpProtocol, total >= headerSize else {
+        guard fragment & 0x3FFF == 0, try fields.readInteger() == Self.udpProtocol, totalLength >= headerSize else {
             throw .badValue
         }
         _ = try fields.readInteger(UInt16.self)
         let (from, to) = (try fields.readInteger(UInt32.self), try fields.readInteger(UInt32.self))
-        let datagram = Array(try ip.readBytes(total - headerSize))
+        let datagram = Array(try ip.readBytes(totalLength - headerSize))
         var udp = ByteReader(datagram)
         guard try udp.readInteger() == Self.serverPort, try udp.readInteger() == Self.clientPort else {
             throw .badValue
@@ -71,8 +71,10 @@ public struct DHCPFrame: Hashable, Sendable {
         let length = Int(try udp.readInteger(UInt16.self))
         guard length >= 8, length <= datagram.count else { throw .truncated }
         let checksum = try udp.readInteger(UInt16.self)
-        let covered = Self.pseudoHeader(from, to, length) + datagram.prefix(length)
-        guard isChecksumPending || checksum == 0 || InternetChecksum.compute(covered) == 0 else { throw .badValue }
+        let checksumInput = Self.pseudoHeader(from, to, length) + datagram.prefix(length)
+        guard isChecksumPending || checksum == 0 || InternetChecksum.compute(checksumInput) == 0 else {
+            throw .badValue
+        }
         self.source = source
         message = Array(datagram[8..<length])
     }

@@ -25,7 +25,7 @@ struct GossipFloodFilter {
     private var changedAt = Instant(nanoseconds: 0)
 
     /// Creates a filter for a socket that accepts datagrams starting with `requiredPrefix`.
-    init(to socket: Int32, isIPv4: Bool, requiredPrefix: [UInt8]) {
+    init(socket: Int32, isIPv4: Bool, requiredPrefix: [UInt8]) {
         (self.socket, self.requiredPrefix) = (socket, requiredPrefix)
         sourceOffset = isIPv4 ? 12 : 20
     }
@@ -39,12 +39,12 @@ struct GossipFloodFilter {
 
     /// Updates the member addresses and lowers the level when due. Call this several times a second.
     mutating func update(members addresses: Set<IPAddress>, at now: Instant) {
-        let before = memberSuffixes
+        let oldSuffixes = memberSuffixes
         memberSuffixes = Set(addresses.map(Self.suffix))
         guard level > 0 else { return }
         if now >= changedAt.advanced(by: Self.relaxInterval) {
             setLevel(to: level - 1, at: now)
-        } else if memberSuffixes != before {
+        } else if memberSuffixes != oldSuffixes {
             _ = attach(level)
         }
     }

@@ -19,8 +19,8 @@ public final class GossipGroups: Sendable {
     }
 
     /// Duplicates a descriptor, because the original's number could be reused once it is closed.
-    private static func duplicate(_ number: Int32) throws(SystemError) -> Descriptor {
-        try Descriptor(fcntl(number, F_DUPFD_CLOEXEC, 0), "share a UDP socket")
+    private static func duplicate(_ descriptor: Int32) throws(SystemError) -> Descriptor {
+        try Descriptor(fcntl(descriptor, F_DUPFD_CLOEXEC, 0), "share a UDP socket")
     }
 
     /// Joins the groups on any of these interfaces that have not joined yet.
@@ -29,11 +29,11 @@ public final class GossipGroups: Sendable {
     /// there.
     public func join(on interfaces: [Interface]) -> [SystemError] {
         let wanted = BroadcastTarget.memberships(of: interfaces)
-        let known = joined.withLock { joined in
+        let alreadyJoined = joined.withLock { joined in
             joined.formIntersection(wanted)
             return joined
         }
-        return wanted.filter { !known.contains($0) }.compactMap { membership in
+        return wanted.filter { !alreadyJoined.contains($0) }.compactMap { membership in
             if let failure = join(membership) { return failure }
             joined.withLock { _ = $0.insert(membership) }
             return nil

@@ -59,11 +59,12 @@ public final class GossipSocket {
         let ipv4Socket = try Self.open(AF_INET, .v4(0), port, requiredPrefix)
         let boundPort = bramble_local_port(ipv4Socket.rawValue)
         self.port = UInt16(clamping: boundPort)
-        ipv4FloodFilter = GossipFloodFilter(to: ipv4Socket.rawValue, isIPv4: true, requiredPrefix: requiredPrefix)
+        ipv4FloodFilter = GossipFloodFilter(socket: ipv4Socket.rawValue, isIPv4: true, requiredPrefix: requiredPrefix)
         self.ipv4Socket = ipv4Socket
         do throws(SystemError) {
             let ipv6Socket = try Self.open(AF_INET6, .v6(0, 0), self.port, requiredPrefix)
-            ipv6FloodFilter = GossipFloodFilter(to: ipv6Socket.rawValue, isIPv4: false, requiredPrefix: requiredPrefix)
+            ipv6FloodFilter = GossipFloodFilter(
+                socket: ipv6Socket.rawValue, isIPv4: false, requiredPrefix: requiredPrefix)
             self.ipv6Socket = consume ipv6Socket
         } catch {
             guard [EAFNOSUPPORT, EADDRNOTAVAIL, ENOPROTOOPT].contains(error.code) else { throw error }

@@ -14,9 +14,9 @@ enum PseudoFile {
     /// Writes the text in a single write(2) call, as sysfs requires.
     static func write(_ text: String, to path: String) throws(SystemError) {
         let advice = "Allow the service to write there."
-        let number = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC)
-        guard number >= 0 else { throw .fromErrno("write \(path)") { $0 == EACCES ? advice : nil } }
-        let file = Descriptor(owning: number)
+        let descriptor = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC)
+        guard descriptor >= 0 else { throw .fromErrno("write \(path)") { $0 == EACCES ? advice : nil } }
+        let file = Descriptor(owning: descriptor)
         guard file.writeAll(Array(text.utf8)) else { throw .fromErrno("write \(path)") }
     }
 }

@@ -7,7 +7,7 @@ public enum WallClock {
     /// exist.
     static let minValidTime = 1_796_000_000
     /// A constant (`minValidTime`, not the real build time) for use as a past date when the clock can't be trusted.
-    public static let buildDate = Int64(minValidTime)
+    public static let earliestValidDate = Int64(minValidTime)
     /// The directory where systemd-timesyncd records that it has set the clock: systemd-timesyncd.service(8).
     static let timesyncDirectory = "/run/systemd/timesync"
 

@@ -8,7 +8,7 @@ internal import Wire
 final class LifelineAcceptor {
     /// The accept rate limit. Further connections wait in the listen backlog.
     static let maxAcceptsPerWindow = 16
-    static let window = Duration.milliseconds(100)
+    static let rateWindow = Duration.milliseconds(100)
     /// The read rate limit per connection. A probing peer sends one byte every 5 ms.
     static let maxReadsPerWindow = 40
     private static let receiveBufferSize: Int32 = 16384
@@ -25,7 +25,7 @@ final class LifelineAcceptor {
 
         /// Counts one read and returns whether the connection is within its rate limit.
         mutating func recordRead(at now: Instant) -> Bool {
-            if windowEnd <= now { (windowEnd, readCount) = (now.advanced(by: LifelineAcceptor.window), 0) }
+            if windowEnd <= now { (windowEnd, readCount) = (now.advanced(by: LifelineAcceptor.rateWindow), 0) }
             readCount += 1
             return readCount <= LifelineAcceptor.maxReadsPerWindow
         }
@@ -87,14 +87,14 @@ final class LifelineAcceptor {
     }
 
     private static func advice(for code: Int32, _ port: UInt16) -> String? {
-        let unaffected = "Without it, the other nodes take a little longer to notice when this one fails."
+        let consequence = "Without it, the other nodes take a little longer to notice when this one fails."
         switch code {
         case EADDRINUSE:
             return
                 "Another program is using the port; `ss -ltnp 'sport = :\(port)'` shows which. Stop it and restart "
-                + "bramble, or set a different port under [cluster], the same on every node. \(unaffected)"
-        case EACCES, EPERM: return "Ports below 1024 need root or the capability CAP_NET_BIND_SERVICE. \(unaffected)"
-        default: return unaffected
+                + "bramble, or set a different port under [cluster], the same on every node. \(consequence)"
+        case EACCES, EPERM: return "Ports below 1024 need root or the capability CAP_NET_BIND_SERVICE. \(consequence)"
+        default: return consequence
         }
     }
 
@@ -105,10 +105,10 @@ final class LifelineAcceptor {
     func handle(_ event: Poller.Event, at now: Instant) {
         guard event.token != Self.listenerToken else { return accept(at: now) }
         guard let received = connections[event.token.rawValue]?.socket.receive() else { return }
-        switch received.reading {
+        switch received.result {
         case .wouldBlock: return
         case .data where connections[event.token.rawValue]?.recordRead(at: now) == true:
-            if received.isAsked, isDaemonResponsive(now) {
+            if received.hasLivenessRequest, isDaemonResponsive(now) {
                 connections[event.token.rawValue]?.socket.sendLivenessResponse()
             }
         case .data:
@@ -128,18 +128,18 @@ final class LifelineAcceptor {
     }
 
     private func accept(at now: Instant) {
-        if windowEnd <= now { (windowEnd, acceptCount) = (now.advanced(by: Self.window), 0) }
+        if windowEnd <= now { (windowEnd, acceptCount) = (now.advanced(by: Self.rateWindow), 0) }
         for listener in listeners {
             while acceptCount < Self.maxAcceptsPerWindow {
                 var source = bramble_endpoint()
-                let number = bramble_accept_from(listener.descriptor, &source)
-                guard number >= 0 else {
+                let accepted = bramble_accept_from(listener.descriptor, &source)
+                guard accepted >= 0 else {
                     if [EAGAIN, EINTR, ECONNABORTED].contains(errno) { break }
                     // The kernel is out of resources. The connection stays in the backlog.
                     return pauseAccepting(until: now.advanced(by: Self.resourceErrorBackoff))
                 }
                 acceptCount += 1
-                admit(LifelineSocket(Descriptor(owning: number)), from: source.ip, at: now)
+                admit(LifelineSocket(Descriptor(owning: accepted)), from: source.ip, at: now)
             }
         }
         // Stop polling the listeners, or pending connections would wake this thread continuously.

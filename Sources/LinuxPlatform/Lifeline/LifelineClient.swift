@@ -17,9 +17,9 @@ public final class LifelineClient {
         /// Disconnected, and waiting for the next attempt.
         case waiting
         /// A connection attempt is in progress.
-        case calling
+        case connecting = "calling"
         /// The connection is established.
-        case held
+        case connected = "held"
     }
 
     private enum State {
@@ -60,8 +60,8 @@ public final class LifelineClient {
     public var status: Status {
         switch state {
         case .waiting: .waiting
-        case .connecting: .calling
-        case .connected: .held
+        case .connecting: .connecting
+        case .connected: .connected
         }
     }
 
@@ -72,10 +72,10 @@ public final class LifelineClient {
     /// - Returns: whether a probe is in flight; false without a connection.
     public func sendProbe(at now: Instant) -> Bool {
         guard case .connected(let socket, _, _) = state else { return false }
-        let isNew = !isProbePending
+        let isFirstProbe = !isProbePending
         isProbePending = true
         if let probeSentAt, now < probeSentAt.advanced(by: Self.minProbeInterval) { return true }
-        if isNew || socket.isAcknowledged { deliveredBeforeProbe = socket.deliveredSegments }
+        if isFirstProbe || socket.isAcknowledged { deliveredBeforeProbe = socket.deliveredSegments }
         isProbePending = socket.sendProbe()
         if isProbePending { probeSentAt = now }
         return isProbePending

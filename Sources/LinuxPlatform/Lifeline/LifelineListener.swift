@@ -49,7 +49,7 @@ public final class LifelineListener: Sendable {
             Self.threadMain(shared, port, priority, commandEvent: rawDescriptors.0, replyEvent: rawDescriptors.1)
         }
         Self.wait(for: replyEvent)
-        switch shared.value.withLock({ $0.bindResult }) {
+        switch shared.state.withLock({ $0.bindResult }) {
         case .success(let port): self.port = port
         case .failure(let error): throw error
         }
@@ -58,15 +58,15 @@ public final class LifelineListener: Sendable {
     deinit { close() }
 
     /// The current connection statistics.
-    public var statistics: Statistics { shared.value.withLock { $0.statistics } }
+    public var statistics: Statistics { shared.state.withLock { $0.statistics } }
 
     /// Sets the addresses of known members, for which connection slots are reserved.
     public func update(members: Set<IPAddress>) {
-        let isNew = shared.value.withLock { shared in
+        let hasChanged = shared.state.withLock { shared in
             defer { shared.members = members }
             return shared.members != members
         }
-        if isNew { commandEvent.signal() }
+        if hasChanged { commandEvent.signal() }
     }
 
     /// Records that the daemon is making progress.
@@ -80,7 +80,7 @@ public final class LifelineListener: Sendable {
 
     /// Closes all connections and the listening sockets before returning. Peers notice immediately.
     public func close() {
-        let isOpen = shared.value.withLock { shared in
+        let isOpen = shared.state.withLock { shared in
             defer { shared.isClosing = true }
             return !shared.isClosing && shared.bindResult.isSuccess
         }
@@ -97,7 +97,7 @@ public final class LifelineListener: Sendable {
     }
 
     private final class SharedState: Sendable {
-        let value = Mutex(ListenerState())
+        let state = Mutex(ListenerState())
         /// The monotonic time of the last heartbeat, in nanoseconds.
         let lastHeartbeat = Atomic(MonotonicClock.now().nanoseconds)
     }
@@ -126,11 +126,11 @@ public final class LifelineListener: Sendable {
             }
             try poller.add(commandEvent, token: commandToken)
         } catch {
-            return shared.value.withLock { $0.bindResult = .failure(error) }
+            return shared.state.withLock { $0.bindResult = .failure(error) }
         }
-        shared.value.withLock { $0.bindResult = .success(acceptor.port) }
+        shared.state.withLock { $0.bindResult = .success(acceptor.port) }
         signal(replyEvent)
-        while !shared.value.withLock({ $0.isClosing }) {
+        while !shared.state.withLock({ $0.isClosing }) {
             guard let ready = try? poller.wait(until: acceptor.nextDeadline) else { return }
             for event in ready {
                 if event.token == commandToken {
@@ -140,7 +140,7 @@ public final class LifelineListener: Sendable {
                 }
             }
             acceptor.resumeAccepting(at: MonotonicClock.now())
-            shared.value.withLock {
+            shared.state.withLock {
                 acceptor.limiter.members = $0.members
                 $0.statistics = Statistics(
                     connectionCounts: acceptor.limiter.connectionCounts, rejectedCount: acceptor.rejectedCount)

@@ -106,10 +106,10 @@ final class LifelineSocket {
     }
 
     /// Reads and discards up to 32 bytes; never blocks.
-    func discardInput() -> ReadResult { receive().reading }
+    func discardInput() -> ReadResult { receive().result }
 
-    /// Reads up to 32 bytes without blocking. `isAsked` is true if they contain a liveness request.
-    func receive() -> (reading: ReadResult, isAsked: Bool) {
+    /// Reads up to 32 bytes without blocking. `hasLivenessRequest` is true if they contain a liveness request.
+    func receive() -> (result: ReadResult, hasLivenessRequest: Bool) {
         var buffer: (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)
         let count = withUnsafeMutableBytes(of: &buffer) {
             recv(socket.rawValue, $0.baseAddress, $0.count, Int32(MSG_DONTWAIT))

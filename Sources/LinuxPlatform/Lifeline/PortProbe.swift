@@ -45,9 +45,10 @@ public enum PortProbe {
 
         init(_ address: SocketAddress) {
             guard let socket = try? LifelineSocket(for: address.ip) else { return }
-            var (off, reset) = (Int32(0), linger(l_onoff: 1, l_linger: 0))
-            setsockopt(socket.descriptor, Int32(IPPROTO_TCP), TCP_QUICKACK, &off, socklen_t(MemoryLayout<Int32>.size))
-            setsockopt(socket.descriptor, SOL_SOCKET, SO_LINGER, &reset, socklen_t(MemoryLayout<linger>.size))
+            var (quickAck, resetOnClose) = (Int32(0), linger(l_onoff: 1, l_linger: 0))
+            setsockopt(
+                socket.descriptor, Int32(IPPROTO_TCP), TCP_QUICKACK, &quickAck, socklen_t(MemoryLayout<Int32>.size))
+            setsockopt(socket.descriptor, SOL_SOCKET, SO_LINGER, &resetOnClose, socklen_t(MemoryLayout<linger>.size))
             (self.socket, result) = (socket, .timedOut)
             record(socket.connect(to: address))
             // For a local address, the result is usually known when `connect` returns.
@@ -57,8 +58,8 @@ public enum PortProbe {
         mutating func poll(timeout: Duration) {
             guard let socket else { return }
             polls += 1
-            var entry = pollfd(fd: socket.descriptor, events: Int16(POLLOUT), revents: 0)
-            if Glibc.poll(&entry, 1, Int32(timeout / .milliseconds(1))) > 0 { record(socket.finishConnect()) }
+            var pollDescriptor = pollfd(fd: socket.descriptor, events: Int16(POLLOUT), revents: 0)
+            if Glibc.poll(&pollDescriptor, 1, Int32(timeout / .milliseconds(1))) > 0 { record(socket.finishConnect()) }
         }
 
         private mutating func record(_ outcome: LifelineSocket.ConnectResult) {

@@ -72,9 +72,9 @@ public final class RemotePortProber {
     }
 
     /// Removes the probes whose deadline has passed and returns their outcomes in token order.
-    public func expireProbes(at now: Instant) -> [(token: Poller.Token, answer: Outcome)] {
+    public func expireProbes(at now: Instant) -> [(token: Poller.Token, outcome: Outcome)] {
         let expired = attempts.filter { $0.value.deadline <= now }.sorted { $0.key < $1.key }
-        for (number, _) in expired { attempts[number] = nil }
+        for (token, _) in expired { attempts[token] = nil }
         return expired.map { (Poller.Token($0.key), $0.value.isConnected ? .accepted : .timedOut) }
     }
 

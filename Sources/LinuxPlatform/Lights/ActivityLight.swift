@@ -89,9 +89,9 @@ public final class ActivityLight: LightOutput {
 
     /// Saves the trigger. Errors are ignored: at worst the LED stays on after a crash.
     private static func saveTrigger(_ trigger: String, in triggerFile: String) {
-        let number = open(triggerFile, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0o600)
-        guard number >= 0 else { return }
-        _ = Descriptor(owning: number).writeAll(Array("\(trigger)\n".utf8))
+        let descriptor = open(triggerFile, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0o600)
+        guard descriptor >= 0 else { return }
+        _ = Descriptor(owning: descriptor).writeAll(Array("\(trigger)\n".utf8))
     }
 
     /// Sets the LED to `act` and ignores the other lights.

@@ -28,8 +28,8 @@ public final class TerminalLights: LightOutput {
     /// Renders the line: a carriage return, then a coloured dot (ECMA-48) for each lit light and a ring for each unlit
     /// one.
     public static func line(green: Bool, yellow: Bool, red: Bool, act: Bool) -> String {
-        func lamp(_ lit: Bool, _ colour: Int) -> String { lit ? "\u{1B}[\(colour)m●" : "\u{1B}[90m○" }
-        let lamps = [lamp(green, 92), lamp(yellow, 93), lamp(red, 91), lamp(act, 97)]
-        return "\r" + lamps.joined(separator: " ") + "\u{1B}[0m\u{1B}[K"
+        func dot(_ lit: Bool, _ colour: Int) -> String { lit ? "\u{1B}[\(colour)m●" : "\u{1B}[90m○" }
+        let dots = [dot(green, 92), dot(yellow, 93), dot(red, 91), dot(act, 97)]
+        return "\r" + dots.joined(separator: " ") + "\u{1B}[0m\u{1B}[K"
     }
 }

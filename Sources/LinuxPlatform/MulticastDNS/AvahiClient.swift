@@ -130,20 +130,20 @@ public final class AvahiClient {
     /// does not detect foreign hosts with the name, so the caller must browse for it first. No reverse record is added:
     /// the addresses resolve to the machine's host name.
     public func publish(_ records: [MulticastRecord]) throws(AvahiError) -> EntryGroup {
-        let handle = EntryGroup(path: try objectPath(of: callServer("EntryGroupNew")))
+        let group = EntryGroup(path: try objectPath(of: callServer("EntryGroupNew")))
         do throws(AvahiError) {
-            for record in records { try add(record, to: handle) }
-            try call(method: (Self.serviceName, handle.path, Self.entryGroupInterface, "Commit"))
+            for record in records { try add(record, to: group) }
+            try call(method: (Self.serviceName, group.path, Self.entryGroupInterface, "Commit"))
         } catch {
-            try? withdraw(handle)
+            try? withdraw(group)
             throw error
         }
-        return handle
+        return group
     }
 
-    private func add(_ record: MulticastRecord, to handle: EntryGroup) throws(AvahiError) {
+    private func add(_ record: MulticastRecord, to group: EntryGroup) throws(AvahiError) {
         try call(
-            method: (Self.serviceName, handle.path, Self.entryGroupInterface, "AddRecord"),
+            method: (Self.serviceName, group.path, Self.entryGroupInterface, "AddRecord"),
             [
                 .int32(Int32(truncatingIfNeeded: record.interface)), Self.unspecified, .uint32(Self.publishByMulticast),
                 .string(record.key.name), .uint16(Self.dnsClassIN), .uint16(record.key.kind.rawValue),
@@ -152,8 +152,8 @@ public final class AvahiClient {
     }
 
     /// Withdraws records. Avahi sends goodbye packets to clear other hosts' caches (RFC 6762 §10.1).
-    public func withdraw(_ handle: EntryGroup) throws(AvahiError) {
-        try call(method: (Self.serviceName, handle.path, Self.entryGroupInterface, "Free"))
+    public func withdraw(_ group: EntryGroup) throws(AvahiError) {
+        try call(method: (Self.serviceName, group.path, Self.entryGroupInterface, "Free"))
     }
 
     /// Returns the events since the last call. Never blocks; throws if the bus connection is lost.

@@ -15,10 +15,10 @@ struct BusError: Error {
     }
 
     init(_ error: sd_bus_error, code: Int32) {
-        let plain = BusError(code: code)
+        let fallback = BusError(code: code)
         self.code = code
         name = error.name.map { String(cString: $0) } ?? ""
-        message = error.message.map { String(cString: $0) } ?? plain.message
+        message = error.message.map { String(cString: $0) } ?? fallback.message
     }
 }
 

@@ -78,7 +78,7 @@ public struct Interface: Hashable, Sendable {
     }
 
     /// Whether gossip can use the interface: it is up, is not loopback, and supports broadcast or multicast.
-    public var isForGossip: Bool { isUp && !isLoopback && (canBroadcast || canMulticast) }
+    public var supportsGossip: Bool { isUp && !isLoopback && (canBroadcast || canMulticast) }
 
     /// The address of one family that packets on this interface should be sent from.
     ///

@@ -33,7 +33,7 @@ public enum InterfaceList {
     }
 
     private static func dumpRequest(_ type: Int) -> NetlinkRequest {
-        var request = NetlinkRequest(type: Int32(type), flags: NLM_F_DUMP_VALUE)
+        var request = NetlinkRequest(type: Int32(type), flags: netlinkDumpFlags)
         // An all-zero header (family 0) requests everything. struct ifinfomsg is twice as long as struct ifaddrmsg.
         for _ in 0..<(type == RTM_GETLINK ? 4 : 2) { request.append(UInt32(0)) }
         return request
@@ -41,7 +41,7 @@ public enum InterfaceList {
 }
 
 /// NLM_F_ROOT | NLM_F_MATCH: the kernel's macro is an expression, which Swift does not import.
-let NLM_F_DUMP_VALUE: Int32 = 0x300
+let netlinkDumpFlags: Int32 = 0x300
 
 extension Interface {
     /// Parses an RTM_NEWLINK or RTM_DELLINK message (struct ifinfomsg and attributes); nil if it is truncated.

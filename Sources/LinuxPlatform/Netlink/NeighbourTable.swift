@@ -7,7 +7,7 @@ public enum NeighbourTable {
     public static func mac(of ip: IPAddress, on interface: UInt32) throws(SystemError) -> MACAddress? {
         let socket = try NetlinkSocket()
         // struct ndmsg. Older kernels ignore the interface index and list all interfaces.
-        var request = NetlinkRequest(type: Int32(RTM_GETNEIGH), flags: NLM_F_DUMP_VALUE)
+        var request = NetlinkRequest(type: Int32(RTM_GETNEIGH), flags: netlinkDumpFlags)
         request.append(UInt8(ip.isIPv4 ? AF_INET : AF_INET6))
         for _ in 0..<3 { request.append(UInt8(0)) }
         request.append(interface)

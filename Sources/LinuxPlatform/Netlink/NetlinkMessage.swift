@@ -29,22 +29,22 @@ struct NetlinkMessage {
     /// Parses the attributes after a fixed header of `size` bytes. If a type repeats, the last one wins.
     func attributes(after size: Int) -> [UInt16: ArraySlice<UInt8>] {
         var remaining = payload.dropFirst(NetlinkMessage.aligned(size))
-        var found: [UInt16: ArraySlice<UInt8>] = [:]
+        var attributes: [UInt16: ArraySlice<UInt8>] = [:]
         while let length = remaining.hostInteger(UInt16.self, at: 0).map(Int.init), length >= 4,
             length <= remaining.count
         {
             guard let type = remaining.hostInteger(UInt16.self, at: 2) else { break }
-            found[type & UInt16(NLA_TYPE_MASK_VALUE)] = remaining.dropFirst(4).prefix(length - 4)
+            attributes[type & UInt16(attributeTypeMask)] = remaining.dropFirst(4).prefix(length - 4)
             remaining = remaining.dropFirst(NetlinkMessage.aligned(length))
         }
-        return found
+        return attributes
     }
 
     static func aligned(_ length: Int) -> Int { (length + 3) & ~3 }
 }
 
 /// Netlink marks nested and byte-swapped attributes in the two top bits of their type.
-private let NLA_TYPE_MASK_VALUE: UInt16 = 0x3FFF
+private let attributeTypeMask: UInt16 = 0x3FFF
 
 extension ArraySlice<UInt8> {
     /// Reads an integer in host byte order at `offset`; nil if the slice is too short.

@@ -13,15 +13,15 @@ public enum NetlinkSender {
     /// exited, its PID may be reused, and procfs may be hidden. Reads only procfs, so it never waits for a disk.
     public static func describe(portID port: UInt32) -> String? {
         guard port > 1, port <= 1 << 22, port != UInt32(getpid()) else { return nil }
-        guard let first = processInfo(port) else { return "a process that has ended or is hidden (\(port))" }
+        guard let sender = processInfo(port) else { return "a process that has ended or is hidden (\(port))" }
         var parents: [String] = []
-        var next = first.parent
+        var next = sender.parent
         while parents.count < maxAncestors, next > 1, let parent = processInfo(next) {
             parents.append(parent.name)
             next = parent.parent
         }
         let origin = parents.isEmpty ? "" : ", started by " + parents.joined(separator: ", ")
-        return "\(first.name) (process \(port)\(origin))"
+        return "\(sender.name) (process \(port)\(origin))"
     }
 
     /// The name and parent PID of a live process. The name is untrusted.

@@ -14,7 +14,7 @@ public enum SocketDiagnostics {
         to addresses: Set<IPAddress>, ports: Set<UInt16>? = nil
     ) throws(SystemError) -> [IPAddress: [SocketAddress]] {
         let socket = try NetlinkSocket(protocol: NETLINK_SOCK_DIAG)
-        var found: [IPAddress: [SocketAddress]] = [:]
+        var peers: [IPAddress: [SocketAddress]] = [:]
         // IPv4 connections of dual-stack sockets appear in the IPv6 list.
         for family in [AF_INET, AF_INET6] {
             for message in try socket.dump(
@@ -23,15 +23,15 @@ public enum SocketDiagnostics {
                 guard let (local, peer) = endpoints(message), addresses.contains(local.ip),
                     ports?.contains(local.port) != false
                 else { continue }
-                found[local.ip, default: []].append(peer)
+                peers[local.ip, default: []].append(peer)
             }
         }
-        return found
+        return peers
     }
 
     /// struct inet_diag_req_v2 (linux/inet_diag.h).
     static func dumpRequest(_ family: Int32, _ protocolNumber: Int) -> NetlinkRequest {
-        var request = NetlinkRequest(type: 20, flags: NLM_F_DUMP_VALUE)
+        var request = NetlinkRequest(type: 20, flags: netlinkDumpFlags)
         request.append(UInt8(family))
         request.append(UInt8(truncatingIfNeeded: protocolNumber))
         request.append(UInt16(0))

@@ -221,9 +221,9 @@ public struct HandoverRules: Hashable, Sendable {
     private var links: [Link] { Self.distinct(adoptions.map(\.link) + suppressions.map(\.link)) }
 
     private static func distinct(_ links: [Link]) -> [Link] {
-        var found: [Link] = []
-        for link in links where !found.contains(where: { $0.index == link.index }) { found.append(link) }
-        return found
+        var unique: [Link] = []
+        for link in links where !unique.contains(where: { $0.index == link.index }) { unique.append(link) }
+        return unique
     }
 }
 

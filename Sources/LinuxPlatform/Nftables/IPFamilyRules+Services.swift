@@ -11,7 +11,7 @@ internal import Wire
 /// So the first packet is rewritten before other NAT chains see it, and Bramble's own DNAT comes after them, if none
 /// has matched.
 extension IPFamilyRules {
-    var serviceChains: [(name: String, text: String, isHook: Bool)] {
+    var serviceChains: [(name: String, text: String, isBaseChain: Bool)] {
         let groupIndices = rules.groups.indices.filter { rules.groups[$0].servicePort != nil }
         guard !groupIndices.isEmpty else { return [] }
         let services = groupIndices.map { ServiceRules(rules.groups[$0], self) }
@@ -37,9 +37,9 @@ extension IPFamilyRules {
     }
 
     private func baseChain(_ name: String, _ type: String, _ lines: [String]) -> (
-        name: String, text: String, isHook: Bool
+        name: String, text: String, isBaseChain: Bool
     ) {
-        chain(name, ["\(type); policy accept;"] + lines, isHook: true)
+        chain(name, ["\(type); policy accept;"] + lines, isBaseChain: true)
     }
 
     /// The rules for one service on this node, grouped by chain.
@@ -58,24 +58,26 @@ extension IPFamilyRules {
         /// The addresses of the nodes that have the service, if this node does not.
         var remoteAddresses: [IPAddress] = []
 
-        init(_ group: ShareRules.PortGroup, _ rules: IPFamilyRules) {
+        init(_ group: ShareRules.PortGroup, _ generator: IPFamilyRules) {
+            let rules = generator.rules
             let port = group.servicePort ?? 0
-            let match = "\(rules.family) daddr \(rules.floatingSet) tcp dport \(IPFamilyRules.setLiteral(group.ports))"
-            let serviceAddresses = rules.isIPv4 ? group.ring.compactMap(rules.address) : []
-            let isLocal = group.ring.contains(rules.rules.ownIndex)
-            let original =
-                "meta l4proto tcp ct original \(rules.family) daddr \(rules.floatingSet) "
+            let match =
+                "\(generator.family) daddr \(generator.floatingSet) tcp dport \(IPFamilyRules.setLiteral(group.ports))"
+            let serviceAddresses = generator.isIPv4 ? group.ring.compactMap(generator.address) : []
+            let isLocal = group.ring.contains(rules.ownIndex)
+            let originalMatch =
+                "meta l4proto tcp ct original \(generator.family) daddr \(generator.floatingSet) "
                 + "ct original proto-dst \(IPFamilyRules.setLiteral(group.ports))"
             if !serviceAddresses.isEmpty {
                 let staleMatch =
-                    "ct status dnat ct direction original \(original) ip daddr != \(IPFamilyRules.setLiteral(serviceAddresses))"
+                    "ct status dnat ct direction original \(originalMatch) ip daddr != \(IPFamilyRules.setLiteral(serviceAddresses))"
                 // A local container has its own address, so in that case reject only connections to nodes: the known
                 // ones, and this node's /24, because a restart forgets departed nodes.
-                let neighbours = rules.address(rules.rules.ownIndex).map { "ip daddr \($0)/24 " }
-                let known =
-                    rules.rules.knownNodes.isEmpty
-                    ? nil : "ip daddr \(IPFamilyRules.setLiteral(rules.rules.knownNodes)) "
-                staleRejects = (isLocal ? [known, neighbours].compactMap { $0 } : [""]).map {
+                let subnetMatch = generator.address(rules.ownIndex).map { "ip daddr \($0)/24 " }
+                let knownNodeMatch =
+                    rules.knownNodes.isEmpty
+                    ? nil : "ip daddr \(IPFamilyRules.setLiteral(rules.knownNodes)) "
+                staleRejects = (isLocal ? [knownNodeMatch, subnetMatch].compactMap { $0 } : [""]).map {
                     "\(staleMatch) \($0)reject with tcp reset"
                 }
             } else if group.ring.isEmpty {
@@ -84,25 +86,25 @@ extension IPFamilyRules {
                 staleRejects = ["ct state new \(match) \(IPFamilyRules.rejectRules[0])"]
             }
             guard !isLocal else {
-                let localAddress = rules.address(rules.rules.ownIndex)
-                let rewrite = localAddress.map { "\(rules.family) daddr set \($0) " } ?? ""
+                let localAddress = generator.address(rules.ownIndex)
+                let rewrite = localAddress.map { "\(generator.family) daddr set \($0) " } ?? ""
                 let nat =
-                    localAddress.flatMap { rules.isIPv4 ? "dnat to \($0):\(port)" : nil } ?? "redirect to :\(port)"
+                    localAddress.flatMap { generator.isIPv4 ? "dnat to \($0):\(port)" : nil } ?? "redirect to :\(port)"
                 prerouting = ["\(match) \(rewrite)tcp dport set \(port)"]
-                localDNAT = ["\(original) \(nat)"]
+                localDNAT = ["\(originalMatch) \(nat)"]
                 output = prerouting
                 return
             }
             // IPv6 reaches nodes by link-local address, which is unusable as a DNAT target without an interface.
             remoteAddresses =
-                rules.isIPv4 ? group.ring.filter(rules.peerIndices.contains).compactMap(rules.address) : []
+                generator.isIPv4 ? group.ring.filter(generator.peerIndices.contains).compactMap(generator.address) : []
             if remoteAddresses.count > 1 {
                 let map = remoteAddresses.enumerated().map { "\($0) : \($1)" }.joined(separator: ", ")
                 output = ["\(match) dnat to numgen inc mod \(remoteAddresses.count) map { \(map) } : \(port)"]
             } else if let only = remoteAddresses.first {
                 output = ["\(match) dnat to \(only):\(port)"]
             }
-            prerouting = output.map { "iifname != \"\(rules.rules.interfaceName)\" \($0)" }
+            prerouting = output.map { "iifname != \"\(rules.interfaceName)\" \($0)" }
             inputRejects = ["\(match) \(IPFamilyRules.rejectRules[0])"]
         }
     }

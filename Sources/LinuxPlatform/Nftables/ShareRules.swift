@@ -148,7 +148,7 @@ struct IPFamilyRules {
         chains += peerIndices.map {
             chain("to-\($0)", ["dup to \(addressText($0)) device \"\(rules.interfaceName)\"", "drop"])
         }
-        for (number, group) in rules.groups.enumerated() { chains += routingChains(group, number) }
+        for (groupIndex, group) in rules.groups.enumerated() { chains += routingChains(group, groupIndex) }
         chains += serviceChains
         // Run before conntrack, which would otherwise track the connection on two nodes.
         chains.append(
@@ -156,7 +156,7 @@ struct IPFamilyRules {
                 "entry", priority: -310, for: rules.groups.indices.filter { rules.groups[$0].servicePort == nil },
                 icmpErrorRules + probeRules))
         // Declare the chains first, because a rule can only refer to an existing chain.
-        let names = chains.filter { !$0.isHook }.map { "add chain \(family) \(rules.table) \($0.name)\n" }
+        let names = chains.filter { !$0.isBaseChain }.map { "add chain \(family) \(rules.table) \($0.name)\n" }
         return "add table \(family) \(rules.table)\n" + names.joined()
             + "table \(family) \(rules.table) {\n\(chains.map(\.text).joined())}\n"
     }
@@ -166,16 +166,16 @@ struct IPFamilyRules {
     /// Builds the prerouting base chain that dispatches packets for the given port groups.
     func preroutingChain(
         _ name: String, priority: Int, for groups: [Int], _ extraRules: [String] = []
-    ) -> (name: String, text: String, isHook: Bool) {
-        let ports = groups.map { number in
-            "\(family) daddr \(floatingSet) tcp dport \(Self.setLiteral(rules.groups[number].ports)) goto arrived-\(number)"
+    ) -> (name: String, text: String, isBaseChain: Bool) {
+        let ports = groups.map { groupIndex in
+            "\(family) daddr \(floatingSet) tcp dport \(Self.setLiteral(rules.groups[groupIndex].ports)) goto arrived-\(groupIndex)"
         }
         return chain(
             name,
             [
                 "type filter hook prerouting priority \(priority); policy accept;",
                 "iifname != \"\(rules.interfaceName)\" accept",
-            ] + ports + extraRules, isHook: true)
+            ] + ports + extraRules, isBaseChain: true)
     }
 
     /// Copies ICMP "packet too big" and "unreachable" errors to all nodes, because any of them may have sent the
@@ -184,11 +184,11 @@ struct IPFamilyRules {
         guard !peerIndices.isEmpty else { return [] }
         let kind =
             isIPv4 ? "icmp type destination-unreachable" : "icmpv6 type { destination-unreachable, packet-too-big }"
-        let copies = peerIndices.map { "dup to \(addressText($0)) device \"\(rules.interfaceName)\"" }.joined(
+        let dupStatements = peerIndices.map { "dup to \(addressText($0)) device \"\(rules.interfaceName)\"" }.joined(
             separator: " ")
         return [
             "\(family) daddr \(floatingSet) \(kind) \(ttl) > \(rules.ownerTTL) limit rate 500/second "
-                + "\(ttl) set \(rules.ownerTTL + 1) \(copies)",
+                + "\(ttl) set \(rules.ownerTTL + 1) \(dupStatements)",
             "\(family) daddr \(floatingSet) \(kind) goto keep",
         ]
     }
@@ -208,10 +208,10 @@ struct IPFamilyRules {
     // MARK: - Port group chains
 
     private func routingChains(_ group: ShareRules.PortGroup, _ groupIndex: Int) -> [(
-        name: String, text: String, isHook: Bool
+        name: String, text: String, isBaseChain: Bool
     )] {
         let next = nextNode(in: group)
-        let known =
+        let connectionLookup =
             group.servicePort == nil
             ? [
                 // A SYN stays if it matches the listener or an existing connection.
@@ -233,15 +233,16 @@ struct IPFamilyRules {
         // The holder may learn of a local service before these rules do. A connection accepted now would never get its
         // DNAT.
         let isServicePending = group.servicePort != nil && !group.ring.contains(rules.ownIndex)
-        let arrived = [
+        let forwardedRules = [
             "\(ttl) <= \(Self.maxHandoverTTL) goto here-\(groupIndex)",
             "\(ttl) <= \(rules.ownerTTL) goto known-\(groupIndex)",
         ]
         return [
             chain(
-                "arrived-\(groupIndex)", arrived + peerClientRules(groupIndex) + slotDispatchRules(group, groupIndex)),
+                "arrived-\(groupIndex)",
+                forwardedRules + peerClientRules(groupIndex) + slotDispatchRules(group, groupIndex)),
             chain("here-\(groupIndex)", ["\(ttl) set \(rules.ownerTTL)", "goto known-\(groupIndex)"]),
-            chain("known-\(groupIndex)", isServicePending ? ["drop"] : known),
+            chain("known-\(groupIndex)", isServicePending ? ["drop"] : connectionLookup),
             chain(
                 "elsewhere-\(groupIndex)",
                 next.map { listenerFallback + ["\(lastHopMatch) reject with tcp reset", "goto to-\($0)"] } ?? [
@@ -258,7 +259,7 @@ struct IPFamilyRules {
 
     /// Builds the rules that send a packet to the owner of its slot.
     private func slotDispatchRules(_ group: ShareRules.PortGroup, _ groupIndex: Int) -> [String] {
-        func chain(of owner: Int) -> String { peerIndices.contains(owner) ? "to-\(owner)" : "here-\(groupIndex)" }
+        func targetChain(of owner: Int) -> String { peerIndices.contains(owner) ? "to-\(owner)" : "here-\(groupIndex)" }
         // Never fall back to this node for a service that it does not have.
         let owners =
             group.servicePort == nil
@@ -266,8 +267,10 @@ struct IPFamilyRules {
         guard let first = owners.first else { return Self.rejectRules }
         // Forwarding to another node decrements the TTL.
         let setTTL = "\(ttl) set \(rules.ownerTTL + 1)"
-        if owners.allSatisfy({ chain(of: $0) == chain(of: first) }) { return [setTTL, "goto \(chain(of: first))"] }
-        let slots = owners.enumerated().map { "\($0) : goto \(chain(of: $1))" }.joined(separator: ", ")
+        if owners.allSatisfy({ targetChain(of: $0) == targetChain(of: first) }) {
+            return [setTTL, "goto \(targetChain(of: first))"]
+        }
+        let slots = owners.enumerated().map { "\($0) : goto \(targetChain(of: $1))" }.joined(separator: ", ")
         let hashKey = rules.hashesClientPort || group.servicePort != nil ? "saddr . tcp sport" : "saddr"
         return [setTTL, "jhash \(family) \(hashKey) mod \(owners.count) seed 0x62726d62 vmap { \(slots) }"]
     }
@@ -280,7 +283,9 @@ struct IPFamilyRules {
         return (group.ring[(own + 1)...] + group.ring[..<own]).first(where: peerIndices.contains)
     }
 
-    func chain(_ name: String, _ lines: [String], isHook: Bool = false) -> (name: String, text: String, isHook: Bool) {
-        (name, "  chain \(name) {\n\(lines.map { "    \($0)\n" }.joined())  }\n", isHook)
+    func chain(_ name: String, _ lines: [String], isBaseChain: Bool = false) -> (
+        name: String, text: String, isBaseChain: Bool
+    ) {
+        (name, "  chain \(name) {\n\(lines.map { "    \($0)\n" }.joined())  }\n", isBaseChain)
     }
 }

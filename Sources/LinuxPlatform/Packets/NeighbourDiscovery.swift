@@ -37,13 +37,13 @@ enum NeighbourDiscovery {
 
     /// Computes a message's checksum; zero if the message already contains a valid one.
     static func checksum(_ message: [UInt8], from: IPAddress, to: IPAddress) -> [UInt8] {
-        var covered = ByteWriter(capacity: 96)
-        covered.writeBytes(from.bytes)
-        covered.writeBytes(to.bytes)
-        covered.writeInteger(UInt32(message.count))
-        covered.writeInteger(UInt32(icmpv6))
-        covered.writeBytes(message)
-        let sum = InternetChecksum.compute(covered.bytes)
+        var checksumInput = ByteWriter(capacity: 96)
+        checksumInput.writeBytes(from.bytes)
+        checksumInput.writeBytes(to.bytes)
+        checksumInput.writeInteger(UInt32(message.count))
+        checksumInput.writeInteger(UInt32(icmpv6))
+        checksumInput.writeBytes(message)
+        let sum = InternetChecksum.compute(checksumInput.bytes)
         return [UInt8(sum >> 8), UInt8(sum & 0xFF)]
     }
 }

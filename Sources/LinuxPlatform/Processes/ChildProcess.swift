@@ -50,8 +50,8 @@ public final class ChildProcess {
         guard code == 0 else { throw SystemError(operation: "start \(path)", code: code) }
         pid = childPID
         output = readEnd
-        let handle = bramble_pidfd_open(childPID)
-        pidfd = handle >= 0 ? Descriptor(owning: handle) : nil
+        let descriptor = bramble_pidfd_open(childPID)
+        pidfd = descriptor >= 0 ? Descriptor(owning: descriptor) : nil
     }
 
     /// Runs a system program and blocks until it exits. If it fails, throws an error with the first line of its output.

@@ -26,7 +26,7 @@ public enum Systemd {
     /// error.
     @discardableResult
     public static func notify(_ notifications: Notification...) -> SystemError? {
-        let result = sd_notify(0, notifications.map(field).joined(separator: "\n"))
+        let result = sd_notify(0, notifications.map(encode).joined(separator: "\n"))
         return result < 0 ? SystemError(operation: "notify the service manager", code: -result) : nil
     }
 
@@ -44,7 +44,7 @@ public enum Systemd {
 
     /// Formats a notification as assignments. Newlines are removed from a status, so that it cannot inject another
     /// field.
-    static func field(_ notification: Notification) -> String {
+    static func encode(_ notification: Notification) -> String {
         switch notification {
         case .ready: "READY=1"
         case .status(let text): "STATUS=" + text.split(whereSeparator: \.isNewline).joined(separator: " ")
