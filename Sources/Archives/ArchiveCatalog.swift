@@ -9,12 +9,14 @@ struct ArchiveCatalog {
     }
 
     private var items: [[UInt8]: Item] = [:]
+    /// The total length of all paths and link targets.
     private var pathBytes = 0
     /// Whether the archive has a `./` entry, which shows that its root is the site's root.
     var hasRootEntry = false
 
     subscript(path: [UInt8]) -> Item? { items[path] }
 
+    /// Adds or replaces an item. Throws if the archive exceeds a manifest's limits.
     mutating func set(_ item: Item, at path: [UInt8]) throws(ArchiveError) {
         // Ignore link targets longer than any system allows. A duplicate link counts toward the size limit again.
         if case .symlink(let target) = item {

@@ -107,6 +107,7 @@ public struct ArchiveExtractor {
         if mkdir(cString(path), 0o755) != 0, errno != EEXIST { try check(-1, path) }
     }
 
+    /// Throws `unwritable` with the current `errno` if a system call's result is negative.
     private static func check(_ result: Int32, _ path: [UInt8]) throws(Failure) {
         let code = errno
         if result < 0 { throw .unwritable(String(decoding: path, as: UTF8.self), code: code) }

@@ -47,6 +47,7 @@ public enum ArchiveImporter {
         return spooled
     }
 
+    /// Writes every file's content to the object store, and returns the entries by path.
     private static func storeEntries(
         _ reader: ArchiveReader, in site: inout SiteAssembler, _ skippedFiles: inout SkipSummary,
         _ onProgress: (Int) -> Void

@@ -37,6 +37,8 @@ struct ArchiveTreeWalker {
         try visit([], as: [], [], body)
     }
 
+    /// Calls `body` for all files below `directory`, which appears in the site at `sitePrefix`. Recurses for each link
+    /// to a directory.
     private mutating func visit(
         _ directory: [UInt8], as sitePrefix: [UInt8], _ ancestors: [DirectoryChain],
         _ body: (StoredFile, String) throws(ImportError) -> Void

@@ -3,8 +3,8 @@ internal import Glibc
 
 /// Feeds a zip file to libarchive, and limits how much it may read for one header.
 ///
-/// For the first header, libarchive loads the whole central directory, whatever size the end record claims. It also loads a link's
-/// whole target. Without a limit, either could use up the service's memory.
+/// For the first header, libarchive loads the whole central directory, whatever size the end record claims. It also
+/// loads a link's whole target. Without a limit, either could use up the service's memory.
 final class ZipFile {
     /// libarchive needs about 200 bytes per entry. A site of 100,000 files also has folders, and macOS adds a metadata
     /// entry per file.
@@ -49,6 +49,8 @@ final class ZipFile {
         return read()
     }
 
+    /// Reads the next block for libarchive. Returns its length, or -1 on an error or if the header's budget is
+    /// exceeded.
     private func read() -> Int {
         let count = pread(descriptor, block.baseAddress, block.count, off_t(offset))
         guard count >= 0 else { return fail(.unreadable(code: errno)) }
@@ -62,6 +64,7 @@ final class ZipFile {
         return count
     }
 
+    /// Counts the central directory entries in the first `count` bytes of the block, by their signature.
     private func countEntries(inFirst count: Int) -> Int {
         guard let start = block.baseAddress else { return 0 }
         var (entryCount, position) = (0, 0)
@@ -72,6 +75,7 @@ final class ZipFile {
         return entryCount
     }
 
+    /// Records the error and returns libarchive's failure code.
     private func fail(_ error: ArchiveError) -> Int {
         self.error = error
         return -1

@@ -42,7 +42,7 @@ struct ZstdWindowChecker {
         }
     }
 
-    /// Does nothing until the header is complete.
+    /// Dispatches on the magic number. Like the other parse methods, it does nothing until the header is complete.
     private mutating func parseFrameHeader() {
         guard header.count >= 6 else { return }
         switch integer(at: 0..<4) {

@@ -3,6 +3,6 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <lzma.h>
-// Swift does not see this macro.
+// Swift can't import this macro.
 static const uint32_t BRAMBLE_LZMA_CONCATENATED = LZMA_CONCATENATED;
 #endif

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <sys/timex.h>
 
-/* Whether something keeps the system's clock in step: 1 or 0; -1 where asking is forbidden. */
+/* Returns 1 if the kernel reports the clock as synchronized (by NTP), 0 if not, and -1 if adjtimex(2) is denied. */
 static inline int bramble_clock_is_synchronized(void) {
     struct timex state;
     memset(&state, 0, sizeof state);

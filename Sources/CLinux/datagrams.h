@@ -2,13 +2,14 @@
 #define BRAMBLE_DATAGRAMS_H
 #include "headers.h"
 
-/* UDP with the interface and the local address of each datagram (IP_PKTINFO, IPV6_PKTINFO). */
+/* Datagram sockets that report or set each datagram's interface and local address (IP_PKTINFO, IPV6_PKTINFO). */
 
+/* setsockopt(2) for an int option. */
 static inline int bramble_set_option(int fd, int level, int option, int value) {
     return setsockopt(fd, level, option, &value, sizeof value);
 }
 
-/* What the kernel tells of a socket's queue: one of the counts of SK_MEMINFO, or 0. */
+/* Returns one SK_MEMINFO_* field of a socket's SO_MEMINFO; 0 on error. */
 static inline uint32_t bramble_socket_meminfo(int fd, int field) {
     uint32_t counts[SK_MEMINFO_VARS];
     socklen_t length = sizeof counts;
@@ -17,21 +18,22 @@ static inline uint32_t bramble_socket_meminfo(int fd, int field) {
     return counts[field];
 }
 
-/* How many datagrams the kernel has dropped at a socket: its filter refused them, or its queue was full. */
+/* Returns the number of datagrams that the kernel dropped because of the socket filter or a full receive queue. */
 static inline uint32_t bramble_drop_count(int fd) { return bramble_socket_meminfo(fd, SK_MEMINFO_DROPS); }
 
-/* Whether more than half of a socket's queue is taken. */
+/* Whether a socket's receive queue is more than half full. */
 static inline int bramble_is_queue_half_full(int fd) {
     return bramble_socket_meminfo(fd, SK_MEMINFO_RMEM_ALLOC) > bramble_socket_meminfo(fd, SK_MEMINFO_RCVBUF) / 2;
 }
 
-/* struct in6_pktinfo, field glibc shows to GNU sources only. */
+/* A copy of struct in6_pktinfo, which glibc declares only with _GNU_SOURCE. */
 struct bramble_in6_pktinfo {
     struct in6_addr ipi6_addr;
     uint32_t ipi6_ifindex;
 };
 
-/* An IPv4 or IPv6 endpoint, as plain numbers. family is AF_INET or AF_INET6; port in host order. */
+/* An IPv4 or IPv6 socket address in a form that Swift can use without casts. `family` is AF_INET or AF_INET6,
+   `interface` is an interface index, and `port` is in host byte order. */
 struct bramble_endpoint {
     uint8_t address[16];
     uint32_t interface;
@@ -39,6 +41,7 @@ struct bramble_endpoint {
     uint16_t port;
 };
 
+/* Converts an endpoint to a sockaddr, and returns its length. */
 static inline socklen_t bramble_to_sockaddr(const struct bramble_endpoint *from, struct sockaddr_storage *to) {
     memset(to, 0, sizeof *to);
     if (from->family == AF_INET) {
@@ -62,6 +65,7 @@ static inline int bramble_bind(int fd, const struct bramble_endpoint *endpoint) 
     return bind(fd, (struct sockaddr *)&address, length);
 }
 
+/* Returns a socket's bound port; -1 on error. */
 static inline int bramble_local_port(int fd) {
     struct sockaddr_storage address;
     socklen_t length = sizeof address;
@@ -70,8 +74,8 @@ static inline int bramble_local_port(int fd) {
     return ntohs(((struct sockaddr_in6 *)&address)->sin6_port);
 }
 
-/* One datagram, never blocking. `destination` is where it was sent to and the interface it came in by. `hop_limit` is
-   -1 unless the socket was told to report it. */
+/* Receives one datagram without blocking. `destination` gets its destination address and the receiving interface.
+   `hop_limit` is -1 unless IP_RECVTTL or IPV6_RECVHOPLIMIT is set. */
 static inline ssize_t bramble_receive(int fd, void *buffer, size_t capacity, struct bramble_endpoint *source,
                                       struct bramble_endpoint *destination, int *hop_limit) {
     struct sockaddr_storage from;
@@ -125,7 +129,8 @@ static inline ssize_t bramble_receive(int fd, void *buffer, size_t capacity, str
     return count;
 }
 
-/* One datagram, never blocking. `origin` may be NULL; a zero address or interface in it leaves that to the kernel. */
+/* Sends one datagram without blocking. `origin` sets the source address and the outgoing interface. The kernel chooses
+   if it is NULL, or for a field that is zero. */
 static inline ssize_t bramble_send(int fd, const void *bytes, size_t count, const struct bramble_endpoint *to,
                                    const struct bramble_endpoint *origin) {
     struct sockaddr_storage address;
@@ -170,7 +175,7 @@ static inline ssize_t bramble_send(int fd, const void *bytes, size_t count, cons
     return sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-/* Joins or leaves the multicast group on the interface. */
+/* Joins or leaves a multicast group on `group->interface`. */
 static inline int bramble_set_membership(int fd, const struct bramble_endpoint *group, int join) {
     if (group->family == AF_INET) {
         struct ip_mreqn request;

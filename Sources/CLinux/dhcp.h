@@ -3,10 +3,11 @@
 #include "headers.h"
 #include <linux/filter.h>
 
-/* A packet socket that hears only DHCP answers to one client, and may have a second hardware address. */
+/* Packet socket helpers for a DHCP client that may have a different MAC address than its interface. */
 
-/* Only whole UDP datagrams for port 68 which carry a server's message (BOOTREPLY) for this client. To the kernel the
-   client's own address is another machine's, and so is everything from a VLAN that is not set up here. */
+/* Attaches a BPF filter that accepts only unfragmented BOOTREPLY datagrams to UDP port 68 for the MAC address `client`.
+   The kernel marks frames for a second MAC address as PACKET_OTHERHOST, like those of unconfigured VLANs, so such
+   frames pass only if they are addressed to `client`. */
 static inline int bramble_attach_dhcp_filter(int fd, const uint8_t client[6]) {
     const uint32_t high = (uint32_t)client[0] << 24 | (uint32_t)client[1] << 16 | (uint32_t)client[2] << 8 | client[3];
     const uint32_t low = (uint32_t)client[4] << 8 | client[5];
@@ -21,7 +22,7 @@ static inline int bramble_attach_dhcp_filter(int fd, const uint8_t client[6]) {
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 0x0800, 0, 14),
         BPF_STMT(BPF_LD | BPF_B | BPF_ABS, 23),            /* protocol */
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 17, 0, 12),
-        BPF_STMT(BPF_LD | BPF_H | BPF_ABS, 20),            /* no fragment */
+        BPF_STMT(BPF_LD | BPF_H | BPF_ABS, 20),            /* drop fragments */
         BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, 0x3fff, 10, 0),
         BPF_STMT(BPF_LDX | BPF_B | BPF_MSH, 14),           /* X: length of the IP header */
         BPF_STMT(BPF_LD | BPF_H | BPF_IND, 16),            /* destination port */
@@ -39,7 +40,7 @@ static inline int bramble_attach_dhcp_filter(int fd, const uint8_t client[6]) {
     return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
 }
 
-/* Has the card take frames for this address, too, until the socket is closed. */
+/* Adds a MAC address to the NIC's unicast filter until the socket is closed. */
 static inline int bramble_add_hardware_address(int fd, uint32_t interface, const uint8_t address[6]) {
     struct packet_mreq request;
     memset(&request, 0, sizeof request);
@@ -50,7 +51,8 @@ static inline int bramble_add_hardware_address(int fd, uint32_t interface, const
     return setsockopt(fd, SOL_PACKET, PACKET_ADD_MEMBERSHIP, &request, sizeof request);
 }
 
-/* One frame, never blocking. *checksum_pending: it never was on a wire, and its UDP checksum is not made yet. */
+/* Receives one frame without blocking, and returns its full length, which may exceed `capacity`. `checksum_pending` is
+   set if the frame comes from this host and its UDP checksum has not been computed yet (checksum offload). */
 static inline ssize_t bramble_receive_frame(int fd, void *buffer, size_t capacity, int *checksum_pending) {
     union {
         struct cmsghdr header;
@@ -75,6 +77,7 @@ static inline ssize_t bramble_receive_frame(int fd, void *buffer, size_t capacit
     return count;
 }
 
+/* Enables PACKET_AUXDATA, which bramble_receive_frame needs for `checksum_pending`. */
 static inline int bramble_enable_auxdata(int fd) {
     return bramble_set_option(fd, SOL_PACKET, PACKET_AUXDATA, 1);
 }

@@ -2,7 +2,7 @@
 #define BRAMBLE_FILES_H
 #include "headers.h"
 
-/* Writes out all that one file system holds back: the one that the descriptor is on. */
+/* syncfs(2): flushes the whole file system that contains `fd` to disk. */
 static inline int bramble_sync_file_system(int fd) { return (int)syscall(SYS_syncfs, fd); }
 
 #endif

@@ -1,9 +1,9 @@
-/* The C library's and the kernel's own headers, in an order in which they agree. */
+/* The libc and kernel headers, in an order that avoids conflicting definitions. */
 #ifndef BRAMBLE_HEADERS_H
 #define BRAMBLE_HEADERS_H
 /* No _GNU_SOURCE here: Swift's own Glibc module is built without it, and the two must agree on every type. */
 #include <arpa/inet.h>
-#include <net/if.h> /* before the kernel's own headers, which then leave its types alone */
+#include <net/if.h> /* before the kernel headers, so that they don't redefine its types */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>

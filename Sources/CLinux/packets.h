@@ -25,13 +25,13 @@ static inline ssize_t bramble_send_frame(int fd, const void *frame, size_t count
     return sendto(fd, frame, count, MSG_DONTWAIT | MSG_NOSIGNAL, (struct sockaddr *)&address, sizeof address);
 }
 
-/* Has the kernel drop what the program refuses, before anyone is woken. */
+/* Attaches a classic BPF socket filter, so that the kernel drops unwanted packets without waking the reader. */
 static inline int bramble_attach_filter(int fd, struct sock_filter *program, uint16_t count) {
     struct sock_fprog filter = {count, program};
     return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter);
 }
 
-/* Receives a packet without its link-layer header, never blocking; `source` has room for 6 bytes. */
+/* Receives a packet without its link-layer header; never blocks. `source` gets the sender's 6-byte MAC address. */
 static inline ssize_t bramble_receive_packet(int fd, void *buffer, size_t capacity, uint32_t *interface,
                                              uint8_t *source) {
     struct sockaddr_ll address;
@@ -44,6 +44,7 @@ static inline ssize_t bramble_receive_packet(int fd, void *buffer, size_t capaci
     return count;
 }
 
+/* Binds a netlink socket and subscribes it to the multicast groups in the mask `groups`. */
 static inline int bramble_bind_netlink(int fd, uint32_t groups) {
     struct sockaddr_nl address;
     memset(&address, 0, sizeof address);
@@ -52,7 +53,8 @@ static inline int bramble_bind_netlink(int fd, uint32_t groups) {
     return bind(fd, (struct sockaddr *)&address, sizeof address);
 }
 
-/* The length that the message really has (it may exceed capacity); *sender is 0 when the kernel sent it. */
+/* Receives a netlink datagram and returns its full length, which may exceed `capacity`. `sender` gets the sender's port
+   ID, which is 0 for the kernel. */
 static inline ssize_t bramble_receive_netlink(int fd, void *buffer, size_t capacity, int flags, uint32_t *sender) {
     struct sockaddr_nl address;
     socklen_t length = sizeof address;

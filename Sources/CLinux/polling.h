@@ -2,8 +2,7 @@
 #define BRAMBLE_POLLING_H
 #include "headers.h"
 
-/* epoll with nanoseconds. */
-/* Nanosecond timeout; seconds < 0 waits for ever. */
+/* epoll_pwait2(2), which has a nanosecond timeout. Negative `seconds` wait indefinitely. */
 static inline int bramble_epoll_wait(int fd, struct epoll_event *events, int count, int64_t seconds,
                                      int64_t nanoseconds) {
 #ifdef SYS_epoll_pwait2
@@ -17,7 +16,8 @@ static inline int bramble_epoll_wait(int fd, struct epoll_event *events, int cou
 #endif
 }
 
-/* epoll_event is packed on x86-64 and its data a union: these two spare Swift both. */
+/* epoll_ctl(2) with a 64-bit token. struct epoll_event is packed on x86-64 and contains a union, so it is filled and
+   read in C. */
 static inline int bramble_epoll_control(int epoll, int operation, int fd, uint32_t events, uint64_t token) {
     struct epoll_event event;
     memset(&event, 0, sizeof event);

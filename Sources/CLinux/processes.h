@@ -6,16 +6,16 @@
 #include <spawn.h>
 #include <sys/wait.h>
 
-/* Programs of the user's, started with nothing of ours but what is handed to them. */
+/* Child processes, file credentials and capabilities. */
 
-/* Shown by glibc to GNU sources only. */
+/* glibc defines this only with _GNU_SOURCE. */
 #ifndef POSIX_SPAWN_SETSID
 #define POSIX_SPAWN_SETSID 0x80
 #endif
 
-/* Starts a program in a session of its own: standard input is /dev/null, output and errors go to `output`, every other
-   descriptor is closed; signals and scheduling are as a program expects them; the directory is /. 0, or an error
-   number, also when the program is not there or cannot be executed. */
+/* Starts a program in a new session, with default signal handling and scheduling, and / as its working directory. stdin
+   is /dev/null, stdout and stderr go to `output`, and all other descriptors are closed. Returns 0 or an errno, also if
+   the program is missing or not executable. */
 static inline int bramble_spawn(pid_t *child, const char *path, char *const arguments[], char *const environment[],
                                 int output) {
     posix_spawnattr_t attributes;
@@ -50,10 +50,10 @@ static inline int bramble_spawn(pid_t *child, const char *path, char *const argu
     return code;
 }
 
-/* Both ends close on exec from the start. */
+/* Creates a pipe with O_CLOEXEC set atomically on both ends. */
 static inline int bramble_pipe(int ends[2]) { return (int)syscall(SYS_pipe2, ends, O_CLOEXEC); }
 
-/* A descriptor that becomes readable when the child has ended; -1 where the kernel has none (before 5.3). */
+/* Opens a descriptor that becomes readable when the child exits; -1 on error, as on kernels before 5.3. */
 static inline int bramble_pidfd_open(pid_t child) {
 #ifdef SYS_pidfd_open
     return (int)syscall(SYS_pidfd_open, child, 0);
@@ -63,15 +63,16 @@ static inline int bramble_pidfd_open(pid_t child) {
 #endif
 }
 
-/* Whether the child has ended and has not been reaped: its number, and that of its group, are still its own. */
+/* Whether the child has exited or doesn't exist. It is not reaped, so its PID and process group ID can't be reused
+   yet. */
 static inline int bramble_has_exited(pid_t child) {
     siginfo_t info;
     memset(&info, 0, sizeof info);
     return waitid(P_PID, (id_t)child, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid == child;
 }
 
-/* Looks whether the child has ended: 1 with its exit code or the signal that ended it (the other is -1), 0 if it runs,
-   -1 when there is no such child. */
+/* Reaps the child without blocking. Returns 1 if it has terminated, with either `code` or `signal_number` set and the
+   other -1. Returns 0 if it is running, and -1 if there is no such child. */
 static inline int bramble_reap(pid_t child, int *code, int *signal_number) {
     int status = 0;
     pid_t reaped;
@@ -84,7 +85,8 @@ static inline int bramble_reap(pid_t child, int *code, int *signal_number) {
     return 1;
 }
 
-/* Whether the calling thread has no capability, and gets none by executing a plain program: as root it would. */
+/* Whether the calling thread has no capabilities and would gain none by executing an ordinary program. Root gains them
+   unless no_new_privs is set. */
 static inline int bramble_has_no_capabilities(void) {
     struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
     struct __user_cap_data_struct data[2];
@@ -93,7 +95,7 @@ static inline int bramble_has_no_capabilities(void) {
     return (geteuid() != 0 && getuid() != 0) || prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 1;
 }
 
-/* What decides over files: whose credentials, and which capabilities beside them. */
+/* The user, groups and capabilities that the kernel checks for a thread's file access. */
 struct bramble_file_credentials {
     uid_t user;
     gid_t group;
@@ -102,7 +104,7 @@ struct bramble_file_credentials {
     struct __user_cap_data_struct capabilities[2];
 };
 
-/* Notes the calling thread's credentials over files. 0, or -1 with errno. */
+/* Reads the calling thread's file credentials. Returns 0, or -1 with errno. */
 static inline int bramble_get_file_credentials(struct bramble_file_credentials *credentials) {
     struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
     credentials->user = geteuid();
@@ -111,7 +113,8 @@ static inline int bramble_get_file_credentials(struct bramble_file_credentials *
     return credentials->group_count < 0 ? -1 : (int)syscall(SYS_capget, &header, credentials->capabilities);
 }
 
-/* Gives the calling thread these, and leaves other threads theirs. 0, or -1 with errno: then it may have some of both. */
+/* Sets the file credentials of the calling thread only. Returns 0, or -1 with errno; a failure may leave them partly
+   changed. */
 static inline int bramble_set_file_credentials(const struct bramble_file_credentials *credentials) {
     struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
     syscall(SYS_setfsuid, 0); /* only root may change the groups */
@@ -121,17 +124,17 @@ static inline int bramble_set_file_credentials(const struct bramble_file_credent
     return (int)syscall(SYS_capset, &header, credentials->capabilities);
 }
 
-/* Takes out what passes over permissions. */
+/* Clears the effective capabilities that bypass file permissions. */
 static inline void bramble_clear_dac_override(struct bramble_file_credentials *credentials) {
     credentials->capabilities[0].effective &= ~(1u << CAP_DAC_OVERRIDE | 1u << CAP_DAC_READ_SEARCH);
 }
 
-/* The calling thread, and whatever it starts, has no capability from now on and gets none by executing anything, as
-   root neither. Where capset is refused, an ordinary user's thread keeps its own, and what it starts has none. Other
-   threads keep theirs. 0, or an error number: then what it starts may have some still.
+/* Permanently drops the capabilities of the calling thread and of all programs that it starts, even as root. Other
+   threads keep theirs. If capset is denied to an unprivileged user, the thread keeps its own, but its programs get
+   none. Returns 0, or an errno if its programs may still get some.
 
-   In a process whose memory is locked, a thread without CAP_IPC_LOCK gets new memory only as far as RLIMIT_MEMLOCK goes:
-   the limit is lifted first, and where it may not be, that one capability stays. */
+   With locked memory, a thread without CAP_IPC_LOCK can allocate only up to RLIMIT_MEMLOCK. So the limit is lifted
+   first, and if that is denied, CAP_IPC_LOCK is kept. */
 static inline int bramble_drop_capabilities(void) {
     struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
     struct __user_cap_data_struct kept[2];
@@ -144,7 +147,7 @@ static inline int bramble_drop_capabilities(void) {
         (prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0) == 0 || errno == EINVAL);
     if (inherits_none && syscall(SYS_capset, &header, kept) == 0) return 0;
     int error = errno;
-    /* What an ordinary user executes has the ambient capabilities and no others: capabilities(7). */
+    /* A program that an unprivileged user executes gets only the ambient capabilities: capabilities(7). */
     int is_unprivileged = geteuid() != 0 && getuid() != 0;
     return (inherits_none && is_unprivileged) || bramble_has_no_capabilities() ? 0 : error;
 }

@@ -4,6 +4,7 @@
 
 /* TCP. */
 
+/* Converts a sockaddr to an endpoint. */
 static inline void bramble_from_sockaddr(const struct sockaddr_storage *from, struct bramble_endpoint *to) {
     memset(to, 0, sizeof *to);
     to->family = from->ss_family;
@@ -19,7 +20,7 @@ static inline void bramble_from_sockaddr(const struct sockaddr_storage *from, st
     }
 }
 
-/* The next connection that waits, and where it comes from. */
+/* Accepts a connection as a non-blocking socket. `source` gets the peer's address. */
 static inline int bramble_accept_from(int fd, struct bramble_endpoint *source) {
     struct sockaddr_storage address;
     socklen_t length = sizeof address;
@@ -51,8 +52,8 @@ static inline int bramble_is_connected(int fd) {
     return getpeername(fd, (struct sockaddr *)&address, &length) == 0;
 }
 
-/* Has the kernel look for a peer that vanished: after `idle` seconds of silence, three times, each `interval` seconds
- * after the one before. */
+/* Enables TCP keepalive: three probes, `interval` seconds apart, after `idle` seconds without traffic. Unacknowledged
+   data times out after the same total time. */
 static inline void bramble_enable_keepalive(int fd, int idle, int interval) {
     bramble_set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
     bramble_set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, idle);
@@ -61,20 +62,20 @@ static inline void bramble_enable_keepalive(int fd, int idle, int interval) {
     bramble_set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, (idle + 3 * interval) * 1000);
 }
 
-/* How many bytes the other end has not acknowledged yet; -1 if that is not known. */
+/* Returns the number of queued bytes that the peer has not acknowledged; -1 on error. */
 static inline int bramble_unacked_bytes(int fd) {
     int count = -1;
     return ioctl(fd, SIOCOUTQ, &count) == 0 ? count : -1;
 }
 
-/* How many bytes have not been sent yet; -1 if that is not known. */
+/* Returns the number of queued bytes that have not been transmitted; -1 on error. */
 static inline int bramble_unsent_bytes(int fd) {
     int count = -1;
     return ioctl(fd, SIOCOUTQNSD, &count) == 0 ? count : -1;
 }
 
-/* How many segments the other end has acknowledged, those beyond a gap included (tcpi_delivered, since Linux 4.18); -1 if
- * that is not known. It lies at byte 192 of struct tcp_info, whose full form and the C library's exclude each other. */
+/* Returns the number of acknowledged segments, including by SACK (tcpi_delivered, Linux 4.18); -1 if unavailable. The
+   field is read by offset, because glibc's struct tcp_info lacks it and conflicts with the kernel's. */
 static inline long long bramble_delivered_segments(int fd) {
     unsigned char info[256];
     uint32_t count;
@@ -84,7 +85,7 @@ static inline long long bramble_delivered_segments(int fd) {
     return count;
 }
 
-/* The error that waits on a socket, which is cleared; 0 for none. */
+/* Returns and clears a socket's pending error (SO_ERROR); 0 if there is none. */
 static inline int bramble_take_socket_error(int fd) {
     int error = 0;
     socklen_t length = sizeof error;

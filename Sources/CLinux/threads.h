@@ -2,11 +2,11 @@
 #define BRAMBLE_THREADS_H
 #include "headers.h"
 
-/* What a thread is called, may do and lives in. */
+/* Per-thread settings: name, capabilities, scheduling, descriptor table and network namespace. */
 
 static inline void bramble_set_thread_name(const char *name) { prctl(PR_SET_NAME, name, 0, 0, 0); }
 
-/* Whether the calling thread has the capability in effect. */
+/* Whether a capability is in the calling thread's effective set. */
 static inline int bramble_has_capability(int capability) {
     struct __user_cap_header_struct header = {_LINUX_CAPABILITY_VERSION_3, 0};
     struct __user_cap_data_struct data[2];
@@ -15,7 +15,7 @@ static inline int bramble_has_capability(int capability) {
     return (int)(data[capability >> 5].effective >> (capability & 31) & 1);
 }
 
-/* Whether no limit applies to locked memory. */
+/* Whether RLIMIT_MEMLOCK is unlimited. */
 static inline int bramble_is_memlock_unlimited(void) {
     struct rlimit limit;
     return getrlimit(RLIMIT_MEMLOCK, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
@@ -28,8 +28,8 @@ static inline int bramble_set_scheduler(int policy, int priority) {
     return sched_setscheduler(0, policy, &parameter);
 }
 
-/* Gives the calling thread a table of descriptors of its own, with 0, 1, 2, `first` and `second` in it and no other; the
- * other threads keep theirs. 0, or -1 with errno and nothing changed. */
+/* Gives the calling thread a private descriptor table that contains only 0, 1, 2, `first` and `second`. Returns 0, or
+   -1 with errno and nothing changed. */
 static inline int bramble_unshare_descriptors(int first, int second) {
     int low = first < second ? first : second, high = first < second ? second : first;
     if (syscall(SYS_unshare, CLONE_FILES) != 0) return -1;
@@ -46,7 +46,7 @@ static inline int bramble_unshare_descriptors(int first, int second) {
     return 0;
 }
 
-/* Namespaces of the calling thread: for tests, and for looking into another node's network. */
+/* For tests: these two move the calling thread to a new or an existing network namespace. */
 static inline int bramble_new_network_namespace(void) { return (int)syscall(SYS_unshare, CLONE_NEWNET); }
 static inline int bramble_enter_network_namespace(int fd) {
     return (int)syscall(SYS_setns, fd, CLONE_NEWNET);

@@ -4,7 +4,7 @@
 
 /* Unix sockets. */
 
-/* -1 with ENAMETOOLONG when the path does not fit. */
+/* Fills in a sockaddr_un. Returns 0, or -1 with ENAMETOOLONG if the path does not fit. */
 static inline int bramble_unix_address(const char *path, struct sockaddr_un *address) {
     memset(address, 0, sizeof *address);
     address->sun_family = AF_UNIX;
@@ -32,7 +32,7 @@ static inline int bramble_accept(int fd) {
     return (int)syscall(SYS_accept4, fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 }
 
-/* Sends bytes, never blocking, and with them an open file unless it is -1. */
+/* Sends bytes without blocking, and passes the descriptor `passed_fd` (SCM_RIGHTS) unless it is -1. */
 static inline ssize_t bramble_send_with_fd(int fd, const void *bytes, size_t count, int passed_fd) {
     union {
         struct cmsghdr header;
@@ -56,7 +56,8 @@ static inline ssize_t bramble_send_with_fd(int fd, const void *bytes, size_t cou
     return sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-/* Receives bytes, never blocking, and the open file that came with them, or -1. The kernel closes any others. */
+/* Receives bytes without blocking. `passed_fd` gets the descriptor that came with them, or -1. The kernel closes any
+   further descriptors. */
 static inline ssize_t bramble_receive_with_fd(int fd, void *buffer, size_t capacity, int *passed_fd) {
     union {
         struct cmsghdr header;
@@ -79,7 +80,8 @@ static inline ssize_t bramble_receive_with_fd(int fd, void *buffer, size_t capac
     return count;
 }
 
-/* 1 when the path is a socket, 0 when it is something else, -1 with errno when it cannot be looked at. */
+/* Returns 1 if the path is a socket, 0 for another file type, or -1 with errno. `device` and `inode` identify the
+   file. */
 static inline int bramble_is_socket(const char *path, uint64_t *device, uint64_t *inode) {
     struct stat status;
     if (lstat(path, &status) != 0) return -1;

@@ -1,6 +1,6 @@
 public import Wire
 
-/// Another node and the address of its exchange.
+/// Another node and the address of its ``Exchange``, the TLS service between nodes.
 public struct Peer: Hashable, Sendable {
     /// The peer's node ID.
     public let node: NodeID

@@ -1,6 +1,6 @@
 public import Wire
 
-/// The TCP port of a node's exchange, which is derived from its gossip port.
+/// The TCP port on which a node's ``Exchange`` transfers releases and accepts tunnels: its gossip port plus one.
 public enum ReleasePort {
     /// Returns the port that follows the gossip port.
     public static func forGossipPort(_ port: UInt16) -> UInt16 { port == .max ? 1 : port + 1 }

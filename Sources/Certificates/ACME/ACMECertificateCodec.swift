@@ -44,6 +44,7 @@ enum ACMECertificateCodec {
         throw ACMEError(.other, "the issuer has sent a certificate that wasn't ordered", invalidatesOrder: true)
     }
 
+    /// The certificate's DNS subject alternative names, in lower case.
     static func dnsNames(of certificate: Certificate) throws -> Set<String> {
         let names: [String?] =
             try certificate.extensions.subjectAlternativeNames?.map { name in

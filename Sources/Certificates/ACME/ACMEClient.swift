@@ -91,6 +91,7 @@ public struct ACMEClient: Sendable {
         }
     }
 
+    /// Posts `newOrder`. Registers the account again if the server has lost it and `mayRegister` is true.
     private mutating func postNewOrder(
         _ request: ACMEMessage.NewOrder, mayRegister: Bool = true
     ) async throws(ACMEError) -> ACMEResponse {
@@ -182,6 +183,7 @@ public struct ACMEClient: Sendable {
         return authorizations
     }
 
+    /// Submits the CSR for an order whose names are all validated.
     private mutating func finalize(
         _ resource: ACMEMessage.Order, _ order: Issuance.Order
     ) async throws(ACMEError) {

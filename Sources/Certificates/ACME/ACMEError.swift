@@ -56,8 +56,8 @@ public struct ACMEError: Error, Sendable {
         isAccountDeactivated = problemType == "unauthorized" && !isValidationError && detail.contains("deactivated")
     }
 
-    /// Whether the challenge was already answered. Boulder keeps a challenge `pending` while validating it, and rejects
-    /// a second POST.
+    /// Whether the challenge was already answered. Boulder, Let's Encrypt's server, keeps a challenge `pending` while
+    /// validating it, and rejects a second POST.
     var isChallengeAlreadyAnswered: Bool {
         problemType == "conflict"
             || problemType == "malformed" && (detail.contains("pending") || detail.contains("processing"))

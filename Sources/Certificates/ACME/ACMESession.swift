@@ -102,6 +102,7 @@ struct ACMESession: Sendable {
         return try await post(payload, to: url, as: signer)
     }
 
+    /// Signs and posts a payload, retrying after `badNonce` and overload. Throws for any other unsuccessful response.
     mutating func post(
         _ payload: [UInt8], to url: String, as signer: ACMEAccountKey.Signer
     ) async throws(ACMEError) -> ACMEResponse {
@@ -130,6 +131,7 @@ struct ACMESession: Sendable {
         }
     }
 
+    /// Consumes the nonce from the last response, or fetches a new one.
     private mutating func takeNonce() async throws(ACMEError) -> String {
         defer { nonce = nil }
         if let nonce { return nonce }

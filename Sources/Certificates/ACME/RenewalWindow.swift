@@ -40,7 +40,7 @@ public struct RenewalWindow: Hashable, Sendable {
         return Base64URL.encode(authority) + "." + Base64URL.encode(padding + serial)
     }
 
-    /// Parses an RFC 3339 timestamp into Unix seconds. Drops the fraction, because Boulder writes nanoseconds.
+    /// Parses an RFC 3339 timestamp into Unix seconds. Drops the fraction, because Let's Encrypt sends nanoseconds.
     private static func parseTimestamp(_ text: String) -> Int64? {
         let withoutFraction = text.prefix(19) + text.dropFirst(19).drop { $0 == "." || $0.isNumber }
         guard let seconds = (try? Date(String(withoutFraction), strategy: .iso8601))?.timeIntervalSince1970,

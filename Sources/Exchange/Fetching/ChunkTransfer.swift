@@ -18,7 +18,7 @@ final class ChunkTransfer: Sendable {
     /// The minimum, initial and maximum bytes per request. Requests aim at half a second, so work shifts quickly to
     /// fast peers.
     private static let requestBytes = (min: 64 << 10 as UInt64, initial: 1 << 20 as UInt64, max: 16 << 20 as UInt64)
-    /// How long a relay may hold a request while it waits for the chunks itself.
+    /// How long a peer may hold a request for chunks that it is still downloading itself.
     private static let maxRelayWait = TimeAmount.seconds(1)
     /// How often to poll the plan while there is nothing to request.
     private static let pollInterval = Duration.milliseconds(20)
@@ -26,7 +26,7 @@ final class ChunkTransfer: Sendable {
     private static let retryDelay = Duration.milliseconds(100)
     /// The number of consecutive failed requests after which a peer is dropped.
     private static let maxFailures = 3
-    /// How long a receiver may deliver nothing once no source is left.
+    /// How long a peer may deliver nothing once no peer with the complete release is left.
     private static let relayOnlyTimeout: Duration = .seconds(5)
 
     private let downloader: ReleaseDownloader
@@ -67,6 +67,7 @@ final class ChunkTransfer: Sendable {
         progress(plan.withLock { FetchProgress(missingBytes: $0.missingBytes, missingFiles: $0.missingObjects) })
     }
 
+    /// Requests chunks from one peer until the transfer ends or the peer is dropped.
     private func fetch(from peer: Peer) async -> Outcome {
         var (failures, budget, lastSuccess) = (0, Self.requestBytes.initial, Instant.now)
         while !Task.isCancelled {
@@ -107,6 +108,7 @@ final class ChunkTransfer: Sendable {
         return .peerDropped
     }
 
+    /// Returns the next request's size in bytes: doubled after a fast request, halved after a slow one.
     private static func nextBudget(after budget: UInt64, elapsed: Duration) -> UInt64 {
         if elapsed < .milliseconds(250) { return min(budget * 2, requestBytes.max) }
         return elapsed > .seconds(1) ? max(budget / 2, requestBytes.min) : budget
@@ -171,6 +173,7 @@ extension ChunkTransfer {
         return isIntact
     }
 
+    /// Streams a chunk to disk in blocks.
     private func write(_ chunk: FetchChunk, _ index: Int, from stream: inout ByteStream) async throws {
         var written = 0
         while written < chunk.count {
@@ -198,6 +201,7 @@ extension ChunkTransfer {
         return true
     }
 
+    /// Makes the received objects durable once they reach `FetchSettings.maxUncommitted`.
     private func commitIfNeeded() async throws {
         let (pending, limit) = (transfer.uncommitted, downloader.settings.maxUncommitted)
         guard pending.objects >= limit.objects || pending.bytes >= limit.bytes else { return }

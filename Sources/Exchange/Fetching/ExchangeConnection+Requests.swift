@@ -28,6 +28,8 @@ extension ExchangeConnection {
         return manifest
     }
 
+    /// Applies a `delta` response to the local manifest that it names; nil if that manifest is unavailable or the delta
+    /// is invalid.
     private static func applyDelta(_ payload: [UInt8], known: [ReleaseID], store: ObjectStore) -> Manifest? {
         guard let base = ReleaseID(bytes: Array(payload.prefix(32))), known.contains(base) else { return nil }
         let delta = ManifestDelta(bytes: Array(payload.dropFirst(32)))

@@ -22,6 +22,7 @@ struct ReleaseDownloader: Sendable {
     let logger: Logger
     let settings: FetchSettings
 
+    /// Implements `Exchange.fetch`, which describes the parameters.
     func fetch(
         _ release: ReleaseID, localNode: NodeID, from sources: [Peer], with receivers: [Peer], known: [ReleaseID],
         maxBytes: UInt64, progress: @escaping @Sendable (FetchProgress) -> Void
@@ -99,6 +100,7 @@ struct ReleaseDownloader: Sendable {
             metadata: ["node": "\(peer.node.short)", "at": "\(peer.address)", "object": "\(object)"])
     }
 
+    /// Runs blocking store work on the disk thread pool, and converts its error.
     private func runOnDiskThread<Value: Sendable>(
         _ work: @escaping @Sendable () throws -> Value
     ) async throws(FetchError) -> Value {

@@ -24,7 +24,7 @@ struct ChunkReader: Sendable {
         remaining = Array(chunks.indices)[...]
     }
 
-    /// Whether all available chunks have been read and others are still expected.
+    /// Whether all available chunks have been read and others are still pending.
     var isWaiting: Bool { remaining.isEmpty && !pending.isEmpty }
     /// Whether every chunk has a response.
     var isDone: Bool { remaining.isEmpty && pending.isEmpty }

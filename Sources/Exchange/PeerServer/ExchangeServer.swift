@@ -45,6 +45,7 @@ struct ExchangeServer: Sendable {
         try await send(kind, payload, on: stream)
     }
 
+    /// Returns a delta from a release that the client has if that is smaller, and otherwise the whole manifest.
     private static func manifestResponse(_ request: ManifestRequest, from store: ObjectStore) -> (
         Frames.ResponseKind, [UInt8]
     ) {
@@ -63,6 +64,7 @@ struct ExchangeServer: Sendable {
         try await stream.closingWhenCancelled(stream.write(frame))
     }
 
+    /// Sends the stored chunks, then waits until the request's deadline for those that this node is still downloading.
     private func respond(_ request: ChunkRequest, on stream: ByteStream) async throws {
         let deadline = NIODeadline.now() + .milliseconds(Int64(request.maxWaitMilliseconds))
         var reader = ChunkReader(request.chunks, from: store)
@@ -102,5 +104,6 @@ final class SentByteCounter: Sendable {
 }
 
 extension ByteBuffer {
+    /// A copy of the readable bytes.
     var elements: [UInt8] { Array(readableBytesView) }
 }

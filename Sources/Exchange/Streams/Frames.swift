@@ -75,6 +75,7 @@ struct ManifestRequest: Equatable {
 /// A request for chunks, with how long the server may wait for those that it is still fetching itself.
 struct ChunkRequest: Equatable {
     static let maxChunks = 512
+    /// The cap that the server applies to `maxWaitMilliseconds`.
     static let waitLimitMilliseconds = 5000
 
     var maxWaitMilliseconds: UInt16

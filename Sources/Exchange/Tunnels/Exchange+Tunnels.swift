@@ -120,6 +120,7 @@ private final class TunnelClientHandler: ChannelInboundHandler, RemovableChannel
         if opened == nil { context.pipeline.syncOperations.removeHandler(self, promise: nil) }
     }
 
+    /// Completes the handshake promise once, and closes the channel on failure.
     private func finish(_ result: Result<any Channel, any Error>, _ channel: any Channel) {
         timeoutTask?.cancel()
         guard let opened else { return }

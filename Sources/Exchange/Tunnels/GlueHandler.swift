@@ -6,6 +6,7 @@ final class GlueHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
+    /// Whether the channel uses TLS. The TLS handler takes a `ByteBuffer`, and a plain socket takes `IOData`.
     private let isEncrypted: Bool
     private var partner: GlueHandler?
     private var context: ChannelHandlerContext?

@@ -56,6 +56,7 @@ final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler 
         }
     }
 
+    /// Sends an error status and closes the connection.
     private func refuse(_ status: TunnelStatus, _ context: ChannelHandlerContext) {
         let sent = context.eventLoop.makePromise(of: Void.self)
         let channel = context.channel
@@ -63,6 +64,7 @@ final class TunnelServerHandler: ChannelInboundHandler, RemovableChannelHandler 
         context.writeAndFlush(wrapOutboundOut(ByteBuffer(integer: status.rawValue)), promise: sent)
     }
 
+    /// Confirms the tunnel, and replaces this handler with a pair of `GlueHandler`s.
     private func startRelaying(_ app: any Channel, _ context: ChannelHandlerContext) {
         let (peerSide, appSide) = GlueHandler.pair(isEncrypted: (true, false))
         do {

@@ -88,6 +88,7 @@ public struct DHCPFrame: Hashable, Sendable {
         return writer.bytes
     }
 
+    /// Returns `bytes` with the checksum field at `offset` set to `sum`.
     private static func checksummed(_ bytes: [UInt8], _ sum: UInt16, at offset: Int) -> [UInt8] {
         bytes[..<offset] + [UInt8(sum >> 8), UInt8(sum & 0xFF)] + bytes[(offset + 2)...]
     }

@@ -46,12 +46,13 @@ public final class DHCPSocket: Sendable {
     /// The file descriptor to poll for reading.
     public var descriptor: Int32 { socket.rawValue }
 
-    /// Broadcasts a message from 0.0.0.0.
+    /// Broadcasts a message from 0.0.0.0. Returns nil on success, otherwise the error.
     public func broadcast(_ message: [UInt8]) -> SystemError? {
         send(DHCPFrame.request(message, from: hardwareAddress))
     }
 
-    /// Sends a message to a server from a local address. Uses a link-layer broadcast if `mac` is nil.
+    /// Sends a message to a server from a local address. Uses a link-layer broadcast if `mac` is nil. Returns nil on
+    /// success, otherwise the error.
     public func send(_ message: [UInt8], from source: UInt32, to server: UInt32, at mac: MACAddress?) -> SystemError? {
         send(
             DHCPFrame.request(

@@ -63,6 +63,7 @@ struct GossipFloodFilter {
         (self.level, changedAt) = (level, now)
     }
 
+    /// Installs the BPF program for a level. Returns false if the kernel rejects it.
     private func attach(_ level: Int) -> Bool {
         let acceptAll = BPFFilter.accept(ifPayloadStartsWith: requiredPrefix)
         let sampling = BPFFilter.accept(

@@ -6,7 +6,7 @@ public enum WallClock {
     /// A lower bound for any valid time, in seconds since 1970: 30 November 2026, before which this program did not
     /// exist.
     static let minValidTime = 1_796_000_000
-    /// A constant (`minValidTime`, not the real build time) for use as a past date when the clock can't be trusted.
+    /// `minValidTime` in Unix seconds: a date that is certainly in the past, for when the clock can't be trusted.
     public static let earliestValidDate = Int64(minValidTime)
     /// The directory where systemd-timesyncd records that it has set the clock: systemd-timesyncd.service(8).
     static let timesyncDirectory = "/run/systemd/timesync"

@@ -2,9 +2,9 @@ internal import CLinux
 internal import Glibc
 internal import Wire
 
-/// Accepts and holds lifeline connections, on the thread that created it.
+/// Accepts and holds lifelines: idle TCP connections whose closing tells a peer that this process has died.
 ///
-/// The work per loop iteration and per second is bounded, whatever peers do.
+/// It is confined to one thread. The work per loop iteration and per second is bounded, whatever peers do.
 final class LifelineAcceptor {
     /// The accept rate limit. Further connections wait in the listen backlog.
     static let maxAcceptsPerWindow = 16
@@ -146,6 +146,7 @@ final class LifelineAcceptor {
         if acceptCount == Self.maxAcceptsPerWindow { pauseAccepting(until: windowEnd) }
     }
 
+    /// Starts polling an accepted connection, or closes it if a connection limit is reached.
     private func admit(_ socket: LifelineSocket, from ip: IPAddress?, at now: Instant) {
         guard let ip, limiter.acquire(ip) else {
             // A peer that only checks liveness still gets its response.

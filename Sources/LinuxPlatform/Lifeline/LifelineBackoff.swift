@@ -1,6 +1,6 @@
 internal import Wire
 
-/// The reconnect policy of a lifeline: a burst of fast retries after a disconnect, then exponential backoff.
+/// The reconnect policy of a `LifelineClient`: a burst of fast retries after a disconnect, then exponential backoff.
 ///
 /// A single retry could be lost. While a process exits, its kernel drops SYNs that arrive after its connections close
 /// but before its listener does, and TCP would retransmit only after a second.

@@ -1,6 +1,7 @@
 public import Wire
 
-/// Keeps a lifeline (an idle TCP connection) open to one other node, and reconnects whenever it closes.
+/// Keeps a lifeline open to one other node: an idle TCP connection that the peer's kernel closes when the peer's
+/// process dies. Reconnects whenever it closes.
 ///
 /// The client is confined to the thread that created it and never blocks.
 public final class LifelineClient {
@@ -12,7 +13,7 @@ public final class LifelineClient {
         case refused
     }
 
-    /// The state of the connection.
+    /// The state of the connection. The raw values appear in status reports.
     public enum Status: String, Hashable, Sendable {
         /// Disconnected, and waiting for the next attempt.
         case waiting

@@ -1,6 +1,6 @@
 internal import Wire
 
-/// Limits incoming lifelines, because each costs memory and any host on the network can connect.
+/// Limits the connections to a `LifelineListener`, because each costs memory and any host on the network can connect.
 ///
 /// At a limit, the new connection is rejected. Evicting old ones instead would let any host break members' lifelines at
 /// will. Some slots are reserved for members.

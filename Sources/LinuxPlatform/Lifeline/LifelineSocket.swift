@@ -2,7 +2,8 @@ internal import CLinux
 internal import Glibc
 internal import Wire
 
-/// One end of a lifeline: a non-blocking, normally idle TCP connection. Closed on deinitialization.
+/// A non-blocking TCP socket for port probes and lifelines (idle connections whose closing reveals a dead peer). Closed
+/// on deinitialization.
 final class LifelineSocket {
     /// The result of a read.
     enum ReadResult: Hashable {

@@ -36,6 +36,7 @@ public enum PortProbe {
         return attempt.result
     }
 
+    /// One non-blocking connection attempt, which is polled until it has a result.
     private struct Attempt {
         private var socket: LifelineSocket?
         private var polls = 0

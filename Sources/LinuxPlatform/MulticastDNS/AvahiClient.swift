@@ -163,6 +163,7 @@ public final class AvahiClient {
         return events
     }
 
+    /// Converts a D-Bus signal to events, and tracks avahi-daemon's bus name.
     private func handleSignal(_ message: BusMessage) -> [Event] {
         if message.sender == Self.busName, message.member == "NameOwnerChanged",
             message.readString() == Self.serviceName
@@ -199,6 +200,7 @@ public final class AvahiClient {
         return DiscoveredRecord(key: key, data: data, interface: interface, ipProtocol: version)
     }
 
+    /// Subscribes to the D-Bus signals that match a rule.
     private func addMatch(_ rule: String) throws(BusError) {
         try connection.call(
             Self.busName, "/org/freedesktop/DBus", Self.busName, "AddMatch", [.string("type='signal',\(rule)")])

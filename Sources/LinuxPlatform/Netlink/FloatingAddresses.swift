@@ -65,6 +65,7 @@ public final class FloatingAddresses {
         return request
     }
 
+    /// Executes a request. Returns nil on success, otherwise the errno.
     private func send(_ request: NetlinkRequest) -> Int32? {
         sequence &+= 1
         return socket.execute(request, sequence: sequence)

@@ -40,7 +40,7 @@ public enum InterfaceList {
     }
 }
 
-/// NLM_F_ROOT | NLM_F_MATCH: the kernel's macro is an expression, which Swift does not import.
+/// NLM_F_DUMP (NLM_F_ROOT | NLM_F_MATCH). The kernel's macro is an expression, which Swift does not import.
 let netlinkDumpFlags: Int32 = 0x300
 
 extension Interface {

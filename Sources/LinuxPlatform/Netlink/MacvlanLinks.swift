@@ -41,7 +41,7 @@ public final class MacvlanLinks {
         try execute(upRequest, "turn on \(name)")
     }
 
-    /// Removes an interface created by `add`. A missing interface is not an error.
+    /// Removes an interface created by `add`. Returns nil on success or if it is missing, otherwise the error.
     public func remove(_ interface: Interface) -> SystemError? {
         do throws(SystemError) {
             try execute(linkRequest(RTM_DELLINK, flags: 0, index: interface.index), "remove \(interface.name)")

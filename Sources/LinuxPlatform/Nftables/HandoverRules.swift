@@ -1,7 +1,7 @@
 internal import Glibc
 public import Wire
 
-/// The desired nftables state while an address moves between nodes, and the commands that apply it.
+/// The nftables rules that keep TCP connections alive while a floating address moves to another node, its *holder*.
 ///
 /// **On the new holder**, the address is *adopted*: connections that start here stay here. All other TCP packets for
 /// the address belong to connections on the former holder, and are forwarded to its MAC address on the same link. This
@@ -166,6 +166,7 @@ public struct HandoverRules: Hashable, Sendable {
         return lines.map { $0 + "\n" }.joined()
     }
 
+    /// Creates an adoption's set of local connections, and the chain that forwards all others to the former holder.
     private func adoptionCommands(_ adoption: Adoption) -> [String] {
         let family = adoption.ip.family
         let client = "\(family) saddr . tcp sport"
@@ -197,6 +198,7 @@ public struct HandoverRules: Hashable, Sendable {
         return lines
     }
 
+    /// Drops address resolution requests for the address, and rewrites the source of outgoing ones.
     private func suppressionCommands(_ suppression: Suppression) -> [String] {
         let link = suppression.link
         if suppression.ip.isIPv4 {

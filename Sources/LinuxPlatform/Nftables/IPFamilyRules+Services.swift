@@ -11,6 +11,7 @@ internal import Wire
 /// So the first packet is rewritten before other NAT chains see it, and Bramble's own DNAT comes after them, if none
 /// has matched.
 extension IPFamilyRules {
+    /// The base chains for all services; empty if no port group has a service port.
     var serviceChains: [(name: String, text: String, isBaseChain: Bool)] {
         let groupIndices = rules.groups.indices.filter { rules.groups[$0].servicePort != nil }
         guard !groupIndices.isEmpty else { return [] }

@@ -2,8 +2,9 @@ public import Wire
 
 /// The nftables rules that spread connections to the floating addresses across nodes.
 ///
-/// A client's packet goes to the node that owns its slot. A node that does not know the packet's connection forwards it
-/// to the next node in the ring. `SharePlan` defines these terms; this type implements them in the kernel:
+/// All packets arrive at the *holder*, the node that has the address. It hashes the client to a bucket (*slot*), and
+/// forwards the packet to that slot's *owner*. A node that does not know the packet's connection forwards it to the
+/// next node in a fixed order (the *ring*). `SharePlan` computes the assignment; this type implements it in the kernel:
 ///
 /// - The slot is a hash of the client's address, and optionally its port, that is the same on every node.
 /// - Packets are forwarded at the network layer (`dup`), so the kernel resolves the MAC address and decrements the TTL.
@@ -141,6 +142,7 @@ struct IPFamilyRules {
         "{ \(members.map(\.description).joined(separator: ", ")) }"
     }
 
+    /// The address of the next hop at `index`; nil if it has none of this IP version.
     func address(_ index: Int) -> IPAddress? { rules.nextHops[index].address(ipv4: isIPv4) }
 
     var commands: String {
@@ -207,6 +209,8 @@ struct IPFamilyRules {
 
     // MARK: - Port group chains
 
+    /// Builds a port group's chains. `arrived` picks the slot's owner, `here` sets the owner's TTL, `known` keeps the
+    /// packet if its connection is local, and `elsewhere` forwards it along the ring.
     private func routingChains(_ group: ShareRules.PortGroup, _ groupIndex: Int) -> [(
         name: String, text: String, isBaseChain: Bool
     )] {
@@ -278,11 +282,13 @@ struct IPFamilyRules {
     /// Resets new connections at once. Packets of established ones are dropped, so they can resume when a node is back.
     static let rejectRules = ["tcp flags & (syn | ack | rst | fin) == syn reject with tcp reset", "drop"]
 
+    /// The index of the next reachable node in the ring; nil if there is none, or if this node is not in the ring.
     private func nextNode(in group: ShareRules.PortGroup) -> Int? {
         guard let own = group.ring.firstIndex(of: rules.ownIndex) else { return nil }
         return (group.ring[(own + 1)...] + group.ring[..<own]).first(where: peerIndices.contains)
     }
 
+    /// Formats a chain definition.
     func chain(_ name: String, _ lines: [String], isBaseChain: Bool = false) -> (
         name: String, text: String, isBaseChain: Bool
     ) {

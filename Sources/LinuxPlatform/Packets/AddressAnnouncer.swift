@@ -32,14 +32,17 @@ public final class AddressAnnouncer: Sendable {
         return send(frames, "announce \(ip) on \(interface.name)", interface)
     }
 
-    /// Sends one ARP probe for an IPv4 address (RFC 5227 §2.1.1). An `ARPWatcher` receives any reply.
+    /// Sends one ARP probe for an IPv4 address (RFC 5227 §2.1.1). Returns the error if sending fails.
+    ///
+    /// An `ARPWatcher` receives any reply.
     public func probe(_ ip: UInt32, on interface: Interface) -> SystemError? {
         guard let mac = interface.mac else { return notEthernetError(.v4(ip), interface) }
         let frame = EthernetFrame.broadcast(.probe(for: ip, from: mac))
         return send([frame], "probe for \(IPAddress.v4(ip)) on \(interface.name)", interface)
     }
 
-    /// Sends one duplicate address detection probe for an IPv6 address (RFC 4862 §5.4.2).
+    /// Sends one duplicate address detection probe for an IPv6 address (RFC 4862 §5.4.2). Returns the error if sending
+    /// fails.
     ///
     /// A `NeighbourWatcher` receives any reply. The nonce identifies the probe's sender (RFC 7527 §4.1).
     public func solicit(_ ip: IPAddress, nonce: [UInt8], on interface: Interface) -> SystemError? {
