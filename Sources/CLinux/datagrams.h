@@ -59,6 +59,22 @@ static inline socklen_t bramble_to_sockaddr(const struct bramble_endpoint *from,
     return sizeof *ipv6;
 }
 
+/* Converts a sockaddr to an endpoint. */
+static inline void bramble_from_sockaddr(const struct sockaddr_storage *from, struct bramble_endpoint *to) {
+    memset(to, 0, sizeof *to);
+    to->family = from->ss_family;
+    if (from->ss_family == AF_INET) {
+        const struct sockaddr_in *ipv4 = (const struct sockaddr_in *)from;
+        memcpy(to->address, &ipv4->sin_addr, 4);
+        to->port = ntohs(ipv4->sin_port);
+    } else if (from->ss_family == AF_INET6) {
+        const struct sockaddr_in6 *ipv6 = (const struct sockaddr_in6 *)from;
+        memcpy(to->address, &ipv6->sin6_addr, 16);
+        to->port = ntohs(ipv6->sin6_port);
+        to->interface = ipv6->sin6_scope_id;
+    }
+}
+
 static inline int bramble_bind(int fd, const struct bramble_endpoint *endpoint) {
     struct sockaddr_storage address;
     socklen_t length = bramble_to_sockaddr(endpoint, &address);
@@ -97,19 +113,9 @@ static inline ssize_t bramble_receive(int fd, void *buffer, size_t capacity, str
     ssize_t count = recvmsg(fd, &message, MSG_DONTWAIT);
     if (count < 0) return count;
     *hop_limit = -1;
-    memset(source, 0, sizeof *source);
+    bramble_from_sockaddr(&from, source);
     memset(destination, 0, sizeof *destination);
-    source->family = destination->family = from.ss_family;
-    if (from.ss_family == AF_INET) {
-        const struct sockaddr_in *ipv4 = (const struct sockaddr_in *)&from;
-        memcpy(source->address, &ipv4->sin_addr, 4);
-        source->port = ntohs(ipv4->sin_port);
-    } else if (from.ss_family == AF_INET6) {
-        const struct sockaddr_in6 *ipv6 = (const struct sockaddr_in6 *)&from;
-        memcpy(source->address, &ipv6->sin6_addr, 16);
-        source->port = ntohs(ipv6->sin6_port);
-        source->interface = ipv6->sin6_scope_id;
-    }
+    destination->family = from.ss_family;
     for (struct cmsghdr *cmsg = CMSG_FIRSTHDR(&message); cmsg; cmsg = CMSG_NXTHDR(&message, cmsg)) {
         if (cmsg->cmsg_level == IPPROTO_IP && cmsg->cmsg_type == IP_PKTINFO) {
             struct in_pktinfo info;

@@ -4,22 +4,6 @@
 
 /* TCP. */
 
-/* Converts a sockaddr to an endpoint. */
-static inline void bramble_from_sockaddr(const struct sockaddr_storage *from, struct bramble_endpoint *to) {
-    memset(to, 0, sizeof *to);
-    to->family = from->ss_family;
-    if (from->ss_family == AF_INET) {
-        const struct sockaddr_in *ipv4 = (const struct sockaddr_in *)from;
-        memcpy(to->address, &ipv4->sin_addr, 4);
-        to->port = ntohs(ipv4->sin_port);
-    } else if (from->ss_family == AF_INET6) {
-        const struct sockaddr_in6 *ipv6 = (const struct sockaddr_in6 *)from;
-        memcpy(to->address, &ipv6->sin6_addr, 16);
-        to->port = ntohs(ipv6->sin6_port);
-        to->interface = ipv6->sin6_scope_id;
-    }
-}
-
 /* Accepts a connection as a non-blocking socket. `source` gets the peer's address. */
 static inline int bramble_accept_from(int fd, struct bramble_endpoint *source) {
     struct sockaddr_storage address;

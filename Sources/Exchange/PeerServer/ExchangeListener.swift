@@ -22,7 +22,7 @@ enum ExchangeListener {
     static func open(_ address: IPAddress?, port: UInt16, to authenticator: PeerAuthenticator) async throws(ListenError)
         -> any Channel
     {
-        guard address == nil else { return try await bind(address ?? .v4(0), port, authenticator) }
+        if let address { return try await bind(address, port, authenticator) }
         do throws(ListenError) { return try await bind(.v6(0, 0), port, authenticator) } catch {
             guard error.code == EAFNOSUPPORT || error.code == EADDRNOTAVAIL else { throw error }
             return try await bind(.v4(0), port, authenticator)

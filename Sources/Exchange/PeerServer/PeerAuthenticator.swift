@@ -53,9 +53,6 @@ final class PeerAuthenticator: Sendable {
         self.tunnels = tunnels
     }
 
-    /// The number of open connections, authenticated or not, without tunnels.
-    var connectionCount: Int { state.withLock { $0.connections.count } }
-
     /// Closes all connections and tunnels.
     func closeAll() {
         for channel in state.withLock({ Array($0.connections.values) + Array($0.tunnels.values) }) {

@@ -43,14 +43,10 @@ extension Exchange {
         let opened = eventLoop.makePromise(of: (any Channel).self)
         do {
             let connected = ClientBootstrap(group: eventLoop)
-                .connectTimeout(timeout)
-                .channelOption(.autoRead, value: false)
+                .withBackpressure(within: timeout)
                 .channelOption(.socketOption(.so_keepalive), value: 1)
                 .channelOption(KeepAlive.idle, value: 30)
                 .channelOption(KeepAlive.interval, value: 10)
-                .channelOption(.maxMessagesPerRead, value: 1)
-                .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-                .channelOption(.writeBufferWaterMark, value: .init(low: 16 << 10, high: 64 << 10))
                 .channelInitializer { channel in
                     channel.eventLoop.makeCompletedFuture {
                         try channel.pipeline.syncOperations.addHandlers(

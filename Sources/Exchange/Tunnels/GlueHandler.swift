@@ -40,11 +40,7 @@ final class GlueHandler: ChannelInboundHandler {
 
     /// Reads if the partner's channel is writable, and otherwise defers the read.
     private func readIfPartnerWritable() {
-        guard let context, let partnerContext = partner?.context else {
-            hasPendingRead = true
-            return
-        }
-        guard partnerContext.channel.isWritable else {
+        guard let context, let partnerContext = partner?.context, partnerContext.channel.isWritable else {
             hasPendingRead = true
             return
         }

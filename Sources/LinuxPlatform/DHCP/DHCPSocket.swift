@@ -22,13 +22,7 @@ public final class DHCPSocket: Sendable {
     ///
     /// If `hardwareAddress` is not the interface's own, the interface also accepts frames for it.
     public init(on interface: Interface, hardwareAddress: MACAddress) throws(SystemError) {
-        do throws(SystemError) {
-            let type = Int32(SOCK_RAW.rawValue | SOCK_NONBLOCK.rawValue)
-            // The protocol is set by bind, after the filter is attached, so no unfiltered packet is queued.
-            socket = try .socket(AF_PACKET, type, 0, "a packet socket for DHCP")
-        } catch {
-            throw error.withAdvice(error.code == EPERM ? rawSocketAdvice : nil)
-        }
+        socket = try .packetSocket(Int32(SOCK_RAW.rawValue), "a packet socket for DHCP")
         self.interface = interface.index
         self.hardwareAddress = hardwareAddress
         try check(bramble_attach_dhcp_filter(socket.rawValue, hardwareAddress.bytes), "filter DHCP packets")

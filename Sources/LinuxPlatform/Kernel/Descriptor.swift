@@ -44,6 +44,16 @@ public struct Descriptor: ~Copyable, Sendable {
     ) throws(SystemError) -> Descriptor {
         try Descriptor(CLinux.socket(family, type | Int32(SOCK_CLOEXEC.rawValue), proto), "open \(purpose)")
     }
+
+    /// Opens a non-blocking AF_PACKET socket. It receives nothing until it is bound to a protocol, so a filter can be
+    /// attached first.
+    static func packetSocket(_ type: Int32, _ purpose: String = "a packet socket") throws(SystemError) -> Descriptor {
+        do throws(SystemError) {
+            return try Descriptor.socket(AF_PACKET, type | Int32(SOCK_NONBLOCK.rawValue), 0, purpose)
+        } catch {
+            throw error.withAdvice(error.code == EPERM ? rawSocketAdvice : nil)
+        }
+    }
 }
 
 /// Throws a `SystemError` for `operation` with the current `errno` if `result` is negative.

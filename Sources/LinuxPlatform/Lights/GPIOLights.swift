@@ -63,13 +63,8 @@ private final class Line {
 
     func set(_ high: Bool) throws(SystemError) {
         guard high != isHigh else { return }
-        try setValue(high)
+        guard bramble_line_set(line, high) == 0 else { throw .fromErrno("set the GPIO line \(name)") }
         isHigh = high
-    }
-
-    private func setValue(_ high: Bool) throws(SystemError) {
-        guard bramble_line_set(line, high) != 0 else { return }
-        throw .fromErrno("set the GPIO line \(name)")
     }
 
     private static func requestError(

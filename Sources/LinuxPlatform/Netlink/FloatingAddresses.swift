@@ -71,8 +71,6 @@ public final class FloatingAddresses {
         return socket.execute(request, sequence: sequence)
     }
 
-    private func hostBytes(_ value: UInt32) -> [UInt8] { withUnsafeBytes(of: value) { Array($0) } }
-
     private func advice(for code: Int32, _ ip: IPAddress) -> String? {
         switch code {
         case EPERM: "Run bramble as root, or give the service the capability CAP_NET_ADMIN."

@@ -102,6 +102,4 @@ public final class MacvlanLinks {
             }
         throw SystemError(operation: operation, code: code, advice: advice)
     }
-
-    private func hostBytes(_ value: UInt32) -> [UInt8] { withUnsafeBytes(of: value) { Array($0) } }
 }

@@ -79,8 +79,6 @@ public final class MarkedRoutes {
 
     private func family(_ isIPv4: Bool) -> UInt8 { UInt8(isIPv4 ? AF_INET : AF_INET6) }
 
-    private func hostBytes(_ value: UInt32) -> [UInt8] { withUnsafeBytes(of: value) { Array($0) } }
-
     /// Sends a request and returns whether it changed anything. Ignores the errno `expected` and a kernel without IPv6.
     @discardableResult
     private func execute(_ request: NetlinkRequest, ignoring expected: Int32) throws(SystemError) -> Bool {

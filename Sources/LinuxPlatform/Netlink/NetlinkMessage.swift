@@ -34,7 +34,7 @@ struct NetlinkMessage {
             length <= remaining.count
         {
             guard let type = remaining.hostInteger(UInt16.self, at: 2) else { break }
-            attributes[type & UInt16(attributeTypeMask)] = remaining.dropFirst(4).prefix(length - 4)
+            attributes[type & attributeTypeMask] = remaining.dropFirst(4).prefix(length - 4)
             remaining = remaining.dropFirst(NetlinkMessage.aligned(length))
         }
         return attributes
@@ -60,6 +60,9 @@ extension ArraySlice<UInt8> {
     /// The bytes before the first NUL, as text.
     var nullTerminatedString: String { String(decoding: prefix { $0 != 0 }, as: UTF8.self) }
 }
+
+/// Encodes an attribute value in host byte order.
+func hostBytes(_ value: UInt32) -> [UInt8] { withUnsafeBytes(of: value) { Array($0) } }
 
 /// Builds one netlink request.
 struct NetlinkRequest {

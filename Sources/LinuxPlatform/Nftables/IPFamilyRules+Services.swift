@@ -12,7 +12,7 @@ internal import Wire
 /// has matched.
 extension IPFamilyRules {
     /// The base chains for all services; empty if no port group has a service port.
-    var serviceChains: [(name: String, text: String, isBaseChain: Bool)] {
+    var serviceChains: [Chain] {
         let groupIndices = rules.groups.indices.filter { rules.groups[$0].servicePort != nil }
         guard !groupIndices.isEmpty else { return [] }
         let services = groupIndices.map { ServiceRules(rules.groups[$0], self) }
@@ -37,9 +37,7 @@ extension IPFamilyRules {
         ]
     }
 
-    private func baseChain(_ name: String, _ type: String, _ lines: [String]) -> (
-        name: String, text: String, isBaseChain: Bool
-    ) {
+    private func baseChain(_ name: String, _ type: String, _ lines: [String]) -> Chain {
         chain(name, ["\(type); policy accept;"] + lines, isBaseChain: true)
     }
 

@@ -62,7 +62,7 @@ public struct ShareRules: Hashable, Sendable {
     public var ownerTTL: UInt8
 
     let table: String
-    private let port: UInt16
+    let gossipPort: UInt16
 
     /// The UDP source port that marks a probe datagram, which another node sent from a floating address.
     ///
@@ -74,7 +74,7 @@ public struct ShareRules: Hashable, Sendable {
         port: UInt16, addresses: [IPAddress], interfaceName: String, nextHops: [NextHop], ownIndex: Int,
         groups: [PortGroup], ownerTTL: UInt8
     ) {
-        (self.port, table) = (port, Self.tableName(port))
+        (gossipPort, table) = (port, Self.tableName(port))
         (self.addresses, self.interfaceName, self.nextHops, self.ownIndex) = (
             addresses, interfaceName, nextHops, ownIndex
         )
@@ -107,17 +107,18 @@ public struct ShareRules: Hashable, Sendable {
     }
 
     /// The commands that replace the installed rules with these, in one transaction.
-    public var commands: String { Self.removalCommands(port: port) + families.map(\.commands).joined() }
+    public var commands: String { Self.removalCommands(port: gossipPort) + families.map(\.commands).joined() }
 
     /// The commands that delete these rules' tables. Prepended to ``commands``, they fail the transaction if another
     /// program has already deleted a table.
     public var strictRemovalCommands: String { families.map { "delete table \($0.family) \(table)\n" }.joined() }
-
-    var gossipPort: UInt16 { port }
 }
 
 /// Generates the rules for one IP version.
 struct IPFamilyRules {
+    /// An nftables chain and its definition. A base chain is attached to a hook; the others are jump targets.
+    typealias Chain = (name: String, text: String, isBaseChain: Bool)
+
     let rules: ShareRules
     let isIPv4: Bool
     let family: String
@@ -168,7 +169,7 @@ struct IPFamilyRules {
     /// Builds the prerouting base chain that dispatches packets for the given port groups.
     func preroutingChain(
         _ name: String, priority: Int, for groups: [Int], _ extraRules: [String] = []
-    ) -> (name: String, text: String, isBaseChain: Bool) {
+    ) -> Chain {
         let ports = groups.map { groupIndex in
             "\(family) daddr \(floatingSet) tcp dport \(Self.setLiteral(rules.groups[groupIndex].ports)) goto arrived-\(groupIndex)"
         }
@@ -211,9 +212,7 @@ struct IPFamilyRules {
 
     /// Builds a port group's chains. `arrived` picks the slot's owner, `here` sets the owner's TTL, `known` keeps the
     /// packet if its connection is local, and `elsewhere` forwards it along the ring.
-    private func routingChains(_ group: ShareRules.PortGroup, _ groupIndex: Int) -> [(
-        name: String, text: String, isBaseChain: Bool
-    )] {
+    private func routingChains(_ group: ShareRules.PortGroup, _ groupIndex: Int) -> [Chain] {
         let next = nextNode(in: group)
         let connectionLookup =
             group.servicePort == nil
@@ -289,9 +288,7 @@ struct IPFamilyRules {
     }
 
     /// Formats a chain definition.
-    func chain(_ name: String, _ lines: [String], isBaseChain: Bool = false) -> (
-        name: String, text: String, isBaseChain: Bool
-    ) {
+    func chain(_ name: String, _ lines: [String], isBaseChain: Bool = false) -> Chain {
         (name, "  chain \(name) {\n\(lines.map { "    \($0)\n" }.joined())  }\n", isBaseChain)
     }
 }

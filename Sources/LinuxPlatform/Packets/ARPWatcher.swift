@@ -23,13 +23,7 @@ public final class ARPWatcher: Sendable {
 
     /// Listens on the interface with this index, or on all of them (0). Needs CAP_NET_RAW.
     public init(interface: UInt32 = 0) throws(SystemError) {
-        do throws(SystemError) {
-            let type = Int32(SOCK_DGRAM.rawValue | SOCK_NONBLOCK.rawValue)
-            // The protocol is set by bind, so no packet from another interface is queued before that.
-            socket = try .socket(AF_PACKET, type, 0, "a packet socket")
-        } catch {
-            throw error.withAdvice(error.code == EPERM ? rawSocketAdvice : nil)
-        }
+        socket = try .packetSocket(Int32(SOCK_DGRAM.rawValue))
         _ = bramble_set_option(socket.rawValue, SOL_SOCKET, SO_RCVBUF, 1 << 16)
         try BPFFilter.attach(BPFFilter.requireAddressedToHost(), to: socket.rawValue)
         try check(bramble_bind_packet(socket.rawValue, EtherType.arp, interface), "listen for ARP")

@@ -8,12 +8,7 @@ public final class AddressAnnouncer: Sendable {
 
     /// Opens a packet socket that only sends, in the calling thread's network namespace. Needs CAP_NET_RAW.
     public init() throws(SystemError) {
-        do throws(SystemError) {
-            // With protocol 0, the socket receives no packets.
-            socket = try .socket(AF_PACKET, Int32(SOCK_RAW.rawValue | SOCK_NONBLOCK.rawValue), 0, "a packet socket")
-        } catch {
-            throw error.withAdvice(error.code == EPERM ? rawSocketAdvice : nil)
-        }
+        socket = try .packetSocket(Int32(SOCK_RAW.rawValue))
     }
 
     /// Announces once that `ip` is on this interface. Returns nil on success, otherwise the first error.

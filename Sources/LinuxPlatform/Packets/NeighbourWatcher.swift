@@ -20,13 +20,7 @@ public final class NeighbourWatcher: Sendable {
 
     /// Listens on all interfaces for these addresses (RFC 4862 §5.4). Needs CAP_NET_RAW.
     public init(for addresses: [IPAddress]) throws(SystemError) {
-        do throws(SystemError) {
-            let type = Int32(SOCK_DGRAM.rawValue | SOCK_NONBLOCK.rawValue)
-            // The protocol is set by bind, after the filter is attached.
-            socket = try .socket(AF_PACKET, type, 0, "a packet socket")
-        } catch {
-            throw error.withAdvice(error.code == EPERM ? rawSocketAdvice : nil)
-        }
+        socket = try .packetSocket(Int32(SOCK_DGRAM.rawValue))
         membershipSocket = try .socket(AF_INET6, Int32(SOCK_DGRAM.rawValue), 0, "a UDP socket")
         _ = bramble_set_option(socket.rawValue, SOL_SOCKET, SO_RCVBUF, 1 << 16)
         try listen(for: addresses)
@@ -53,10 +47,7 @@ public final class NeighbourWatcher: Sendable {
     /// Joins the address's solicited-node group on an interface (RFC 4862 §5.4.2). One call is enough.
     public func join(_ address: IPAddress, on interface: UInt32) {
         guard let group = NeighbourDiscovery.solicitedNodeGroup(of: address) else { return }
-        var endpoint = bramble_endpoint()
-        endpoint.family = UInt16(AF_INET6)
-        endpoint.interface = interface
-        withUnsafeMutableBytes(of: &endpoint.address) { $0.copyBytes(from: group.bytes) }
+        var endpoint = bramble_endpoint(group, interface: interface)
         // Errors are harmless: the group is already joined, or the link has no multicast and so no solicitations.
         _ = bramble_join_group(membershipSocket.rawValue, &endpoint)
     }

@@ -33,9 +33,6 @@ public enum Systemd {
     /// Whether a service manager accepts notifications from this process (NOTIFY_SOCKET is set).
     public static var hasNotifySocket: Bool { getenv("NOTIFY_SOCKET") != nil }
 
-    /// Whether this machine was booted with systemd.
-    public static var isBooted: Bool { sd_booted() > 0 }
-
     /// The watchdog timeout; nil if the watchdog is not enabled for this process. Ping at half this interval.
     public static func watchdogInterval() -> Duration? {
         var microseconds: UInt64 = 0
