@@ -197,8 +197,12 @@ static inline int bramble_set_membership(int fd, const struct bramble_endpoint *
     return setsockopt(fd, IPPROTO_IPV6, join ? IPV6_JOIN_GROUP : IPV6_LEAVE_GROUP, &request, sizeof request);
 }
 
-static inline int bramble_join_group(int fd, const struct bramble_endpoint *group) { return bramble_set_membership(fd, group, 1); }
+static inline int bramble_join_group(int fd, const struct bramble_endpoint *group) {
+    return bramble_set_membership(fd, group, 1);
+}
 
-static inline int bramble_leave_group(int fd, const struct bramble_endpoint *group) { return bramble_set_membership(fd, group, 0); }
+static inline int bramble_leave_group(int fd, const struct bramble_endpoint *group) {
+    return bramble_set_membership(fd, group, 0);
+}
 
 #endif
