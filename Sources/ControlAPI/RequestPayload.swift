@@ -11,13 +11,18 @@ struct RequestPayload: Codable {
     var address: String?
     var force: Bool?
     var fingerprint: String?
-    var wish: String?
+    var pairingAction: String?
     var seconds: UInt16?
     var number: UInt32?
     var release: String?
     var site: String?
     var name: String?
     var digest: String?
+
+    enum CodingKeys: String, CodingKey {
+        case command, node, app, address, force, fingerprint, seconds, number, release, site, name, digest
+        case pairingAction = "wish"
+    }
 
     /// The maximum length in bytes of a node, app or address argument.
     private static let maxArgumentLength = 64
@@ -63,7 +68,7 @@ struct RequestPayload: Codable {
         case "drop_key": return .dropKey(force: force ?? false)
         case "admit": return .admit(fingerprint: try Self.validateFingerprint(fingerprint))
         case "pair":
-            switch wish {
+            switch pairingAction {
             case "open": return .pair(.open)
             case "close": return .pair(.close)
             case "join": return .pair(.join(fingerprint: try Self.validateFingerprint(fingerprint)))
@@ -144,9 +149,9 @@ extension RequestPayload {
         case .rotateKey: self.init(command: "rotate_key")
         case .dropKey(let force): self.init(command: "drop_key", force: force)
         case .admit(let fingerprint): self.init(command: "admit", fingerprint: fingerprint)
-        case .pair(.join(let fingerprint)): self.init(command: "pair", fingerprint: fingerprint, wish: "join")
-        case .pair(.open): self.init(command: "pair", wish: "open")
-        case .pair(.close): self.init(command: "pair", wish: "close")
+        case .pair(.join(let fingerprint)): self.init(command: "pair", fingerprint: fingerprint, pairingAction: "join")
+        case .pair(.open): self.init(command: "pair", pairingAction: "open")
+        case .pair(.close): self.init(command: "pair", pairingAction: "close")
         case .rollBack(let release, let site):
             self.init(
                 command: site == nil ? "roll_back" : "roll_back_site", release: release, site: site?.description)

@@ -11,7 +11,7 @@ struct ExitStatusTests {
     func status() {
         var report = SampleReports.healthy
         #expect(report.exitStatus == 0)
-        (report.warnings, report.site.differences) = ([behind], [behind])
+        (report.warnings, report.site.replicationProblems) = ([behind], [behind])
         #expect(report.exitStatus == 3)
         report.warnings.append("Member oak doesn't answer.")
         #expect(report.exitStatus == 1)

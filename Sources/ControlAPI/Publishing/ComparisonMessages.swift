@@ -39,11 +39,16 @@ public struct ComparisonHeader: Codable, Hashable, Sendable {
     /// The display name of the newer release.
     public var new: String?
     /// The reason why the request was rejected, and what to do; nil on success.
-    public var refusal: String?
+    public var rejectionReason: String?
 
     /// Creates a header.
-    public init(before: String? = nil, new: String? = nil, refusal: String? = nil) {
-        (self.before, self.new, self.refusal) = (before, new, refusal)
+    public init(before: String? = nil, new: String? = nil, rejectionReason: String? = nil) {
+        (self.before, self.new, self.rejectionReason) = (before, new, rejectionReason)
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case before, new
+        case rejectionReason = "refusal"
     }
 }
 

@@ -5,10 +5,10 @@ enum LineEscaping {
     private static let carriageReturn = UInt8(ascii: "\r")
 
     /// Escapes backslashes, line feeds and carriage returns, all of which a path may contain.
-    static func escape(_ path: String) -> String {
-        guard path.utf8.contains(where: { [backslash, newline, carriageReturn].contains($0) }) else { return path }
+    static func escape(_ text: String) -> String {
+        guard text.utf8.contains(where: { [backslash, newline, carriageReturn].contains($0) }) else { return text }
         var escaped: [UInt8] = []
-        for byte in path.utf8 {
+        for byte in text.utf8 {
             switch byte {
             case backslash: escaped += "\\\\".utf8
             case newline: escaped += "\\n".utf8

@@ -7,7 +7,7 @@ public struct PublishOptions: Codable, Hashable, Sendable {
     /// Whether to publish even if a safety check would reject the site.
     public var isForced: Bool
     /// Whether no folder was named, so the source is the node's own site folder, which may be older than the live site.
-    public var isFolder: Bool
+    public var isSiteFolder: Bool
     /// The absolute path of the source folder, if the source is a folder.
     public var path: String?
     /// True for a draft, which only people with its URL can see; otherwise nil.
@@ -22,15 +22,20 @@ public struct PublishOptions: Codable, Hashable, Sendable {
 
     /// Creates options for a site that comes from `origin`.
     public init(
-        isForced: Bool = false, isFolder: Bool = false, path: String? = nil, isDraft: Bool = false, origin: String,
+        isForced: Bool = false, isSiteFolder: Bool = false, path: String? = nil, isDraft: Bool = false, origin: String,
         site: HostName? = nil
     ) {
         self.site = site?.description
         self.isDraft = isDraft ? true : nil
         self.isForced = isForced
-        self.isFolder = isFolder
+        self.isSiteFolder = isSiteFolder
         self.path = path
         self.origin = origin
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case isForced, path, isDraft, origin, site
+        case isSiteFolder = "isFolder"
     }
 }
 
@@ -68,11 +73,11 @@ public struct PublishProgress: Codable, Hashable, Sendable {
 
     /// A one-line progress message.
     public var text: String {
-        let all = total ?? done
+        let expected = total ?? done
         return switch step {
         case .reading: "Reading: \(HumanFormat.count(done, "file"))"
-        case .staged: "Copied to \(done) of \(HumanFormat.count(all, "node"))"
-        case .live: "Live on \(done) of \(HumanFormat.count(all, "node"))"
+        case .staged: "Copied to \(done) of \(HumanFormat.count(expected, "node"))"
+        case .live: "Live on \(done) of \(HumanFormat.count(expected, "node"))"
         }
     }
 }
@@ -92,11 +97,16 @@ public struct PublishOutcome: Codable, Hashable, Sendable {
     /// The draft's URL; nil if the release isn't a draft.
     public var draft: String?
     /// The reason why the site wasn't published, and what to do; nil on success.
-    public var refusal: String?
+    public var rejectionReason: String?
     /// The host that the site belongs to; nil for the main site.
     public var site: String?
     /// The node's fault, if the rejection wasn't caused by the site.
     public var fault: Fault?
+
+    enum CodingKeys: String, CodingKey {
+        case number, release, nodes, missing, unchanged, draft, site, fault
+        case rejectionReason = "refusal"
+    }
 
     /// Why a node couldn't store a site.
     public enum Fault: String, Codable, Sendable {
@@ -124,7 +134,7 @@ public struct PublishOutcome: Codable, Hashable, Sendable {
 
     /// Makes the outcome for a site that was rejected.
     public static func rejected(_ reason: String, fault: Fault? = nil) -> PublishOutcome {
-        PublishOutcome(refusal: reason, fault: fault)
+        PublishOutcome(rejectionReason: reason, fault: fault)
     }
 }
 
@@ -137,25 +147,25 @@ public struct PublishReport: Codable, Hashable, Sendable {
     /// The total size of the files, in bytes.
     public var bytes: UInt64?
     /// The files that were left out of the site.
-    public var leftOut: SkippedFilesStatus?
+    public var skippedFiles: SkippedFilesStatus?
     /// Warnings that didn't prevent publishing.
     public var warnings: [String]?
 
     /// Creates a report.
     public init(
-        outcome: PublishOutcome, files: Int? = nil, bytes: UInt64? = nil, leftOut: SkippedFilesStatus? = nil,
+        outcome: PublishOutcome, files: Int? = nil, bytes: UInt64? = nil, skippedFiles: SkippedFilesStatus? = nil,
         warnings: [String]? = nil
     ) {
         self.outcome = outcome
         self.files = files
         self.bytes = bytes
-        self.leftOut = leftOut
+        self.skippedFiles = skippedFiles
         self.warnings = warnings
     }
 
     enum CodingKeys: String, CodingKey {
         case outcome, files, bytes, warnings
-        case leftOut = "left_out"
+        case skippedFiles = "left_out"
     }
 }
 
@@ -193,15 +203,21 @@ public struct PublishRequest: Codable, Hashable, Sendable {
     /// The display name of the folder or archive.
     public var name: String
     /// The publishing options.
-    public var wish: PublishOptions
+    public var options: PublishOptions
     /// Whether the folder has no index page, so that the daemon can reject it before reading all files.
-    public var lacksFirstPage: Bool?
+    public var lacksIndexPage: Bool?
 
     /// Creates a request; the source becomes its host variant if the options name a site.
-    public init(source: Source, name: String, options: PublishOptions, lacksFirstPage: Bool? = nil) {
+    public init(source: Source, name: String, options: PublishOptions, lacksIndexPage: Bool? = nil) {
         self.source = options.site == nil ? source : source.hostVariant
         self.name = name
-        self.wish = options
-        self.lacksFirstPage = lacksFirstPage
+        self.options = options
+        self.lacksIndexPage = lacksIndexPage
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case source, name
+        case options = "wish"
+        case lacksIndexPage = "lacksFirstPage"
     }
 }

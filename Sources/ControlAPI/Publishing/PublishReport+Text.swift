@@ -7,13 +7,13 @@ extension PublishReport {
         self.init(outcome: outcome)
         guard let site else { return }
         (files, bytes) = (site.manifest.files.count, site.manifest.totalSize)
-        leftOut = SkippedFilesStatus(site.skippedFiles)
+        skippedFiles = SkippedFilesStatus(site.skippedFiles)
         warnings = site.warnings.map(\.description)
     }
 
     /// The lines to print: what was published, then any warnings. Empty if the site was rejected.
     public var text: [String] {
-        guard outcome.refusal == nil else { return [] }
+        guard outcome.rejectionReason == nil else { return [] }
         var lines = [summary]
         if let draft = outcome.draft {
             let name = outcome.release.map { String($0.prefix(8)) } ?? ""
@@ -22,11 +22,11 @@ extension PublishReport {
             lines.append("To publish it exactly as it is, run `bramble releases publish\(site) \(name)`.")
         }
         if let missing = outcome.missing { lines.append("Not yet on \(missing.joined(separator: "; ")).") }
-        if let leftOut {
-            if let text = leftOut.text { lines.append("Left out: \(text).") }
-            if leftOut.faults.count > 0 {
+        if let skippedFiles {
+            if let text = skippedFiles.text { lines.append("Left out: \(text).") }
+            if skippedFiles.problems.count > 0 {
                 lines.append(
-                    "Warning: left out of the site: \(leftOut.faults.text). If a file can't be read, make it readable "
+                    "Warning: left out of the site: \(skippedFiles.problems.text). If a file can't be read, make it readable "
                         + "(chmod -R a+rX), then publish again.")
             }
         }

@@ -11,9 +11,9 @@ public struct PublishReportJSON: Encodable {
     /// Encodes the report's own fields, plus `ok` and `error` for a rejection.
     public func encode(to encoder: any Encoder) throws {
         try report.encode(to: encoder)
-        guard let refusal = report.outcome.refusal else { return }
+        guard let rejectionReason = report.outcome.rejectionReason else { return }
         var container = encoder.container(keyedBy: Key.self)
         try container.encode(false, forKey: .ok)
-        try container.encode(refusal, forKey: .error)
+        try container.encode(rejectionReason, forKey: .error)
     }
 }

@@ -1,7 +1,7 @@
 /// The status of an app and its instances, as one node sees them.
 public struct AppStatus: Codable, Hashable, Sendable {
     /// The app's instance on one node, or a backup server outside the cluster.
-    public struct Instance: Codable, Hashable, Sendable {
+    public struct Upstream: Codable, Hashable, Sendable {
         /// Whether an instance receives requests.
         public enum State: String, Codable, Sendable {
             /// Healthy and receiving requests.
@@ -29,17 +29,17 @@ public struct AppStatus: Codable, Hashable, Sendable {
         /// The number of those requests that failed.
         public var failures: UInt64 = 0
         /// The number of requests in flight at the instance, from all nodes.
-        public var underWay = 0
+        public var requestsInFlight = 0
         /// The ID prefix of the running program's release; nil if the program wasn't published.
         public var release: String?
         /// The ID prefix of a release that failed its health check on this instance; nil for none.
-        public var refusedRelease: String?
+        public var failedRelease: String?
         /// The statistics of the last hour, summed over all nodes; nil from an older version.
-        public var hour: AppTrafficStats?
+        public var lastHour: AppTrafficStats?
         /// The statistics of the last ten seconds.
-        public var now: AppTrafficStats?
+        public var recent: AppTrafficStats?
         /// True if the instance's node is off or unreachable; otherwise nil.
-        public var absent: Bool?
+        public var isNodeUnreachable: Bool?
 
         /// Creates an instance without statistics.
         public init(node: String, name: String, state: State, sinceSeconds: UInt64, problem: String? = nil) {
@@ -48,39 +48,52 @@ public struct AppStatus: Codable, Hashable, Sendable {
         }
 
         enum CodingKeys: String, CodingKey {
-            case node, name, state, problem, requests, failures, release, hour, now, absent
+            case node, name, state, problem, requests, failures, release
+            case lastHour = "hour"
+            case recent = "now"
+            case isNodeUnreachable = "absent"
             case sinceSeconds = "since_seconds"
-            case underWay = "under_way"
-            case refusedRelease = "refused_release"
+            case requestsInFlight = "under_way"
+            case failedRelease = "refused_release"
         }
     }
 
     /// The app's name in the configuration.
     public var name: String
     /// The paths and hosts routed to the app.
-    public var places: [String]
+    public var routes: [String]
     /// The port that the app listens on, on each node.
     public var port: UInt16
     /// The instances sorted by node name, followed by the backup servers.
-    public var copies: [Instance]
+    public var upstreams: [Upstream]
     /// The ID prefix of the release that all nodes should run; nil if no program was published.
     public var release: String?
     /// The program's releases, the current one first; nil if there are none.
     public var releases: [ReleaseStatus]?
     /// The nodes whose configuration lacks the app; nil if there are none.
-    public var missing: [String]?
+    public var unconfiguredNodes: [String]?
     /// The number of requests queued on all nodes for an instance with free capacity.
-    public var waiting: Int?
+    public var queueLength: Int?
     /// The maximum number of concurrent requests from each node to one instance; nil for no limit.
     public var limit: Int?
     /// The statistics of the last hour for all instances and backups; nil from an older version.
-    public var hour: AppTrafficStats?
+    public var lastHour: AppTrafficStats?
     /// The statistics of the last ten seconds.
-    public var now: AppTrafficStats?
+    public var recent: AppTrafficStats?
 
     /// Creates a status without releases and statistics.
-    public init(name: String, places: [String], port: UInt16, copies: [Instance], waiting: Int? = nil) {
-        (self.name, self.places, self.port) = (name, places, port)
-        (self.copies, self.waiting) = (copies, waiting)
+    public init(name: String, routes: [String], port: UInt16, upstreams: [Upstream], queueLength: Int? = nil) {
+        (self.name, self.routes, self.port) = (name, routes, port)
+        (self.upstreams, self.queueLength) = (upstreams, queueLength)
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case name, port, release, releases, limit
+        case routes = "places"
+        case upstreams = "copies"
+        case unconfiguredNodes = "missing"
+        case queueLength = "waiting"
+        case lastHour = "hour"
+        case recent = "now"
     }
 }

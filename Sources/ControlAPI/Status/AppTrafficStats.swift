@@ -5,7 +5,7 @@ public struct AppTrafficStats: Codable, Hashable, Sendable {
     /// Requests that got no response or an incomplete one.
     public var failures: UInt64 = 0
     /// Failed requests that were retried on another upstream.
-    public var repeated: UInt64 = 0
+    public var retries: UInt64 = 0
     /// Requests whose client disconnected before the response ended.
     public var abandoned: UInt64 = 0
     /// Responses with status 101, such as WebSocket upgrades.
@@ -17,7 +17,7 @@ public struct AppTrafficStats: Codable, Hashable, Sendable {
     /// Responses with a 4xx status.
     public var clientErrors: UInt64 = 0
     /// Responses with a status of 500 or more.
-    public var errors: UInt64 = 0
+    public var serverErrors: UInt64 = 0
     /// Request body bytes.
     public var receivedBytes: UInt64 = 0
     /// Response body bytes.
@@ -29,9 +29,9 @@ public struct AppTrafficStats: Codable, Hashable, Sendable {
     /// Requests that had to wait in the queue. Counted per app, not per upstream.
     public var queued: UInt64 = 0
     /// Requests rejected because no upstream could take them. Counted per app, not per upstream.
-    public var turnedAway: UInt64 = 0
+    public var rejected: UInt64 = 0
     /// Requests denied for lack of a password. Counted per app, not per upstream.
-    public var denied: UInt64 = 0
+    public var unauthorized: UInt64 = 0
     /// Health checks run.
     public var checks: UInt64 = 0
     /// Failed health checks.
@@ -57,26 +57,28 @@ public struct AppTrafficStats: Codable, Hashable, Sendable {
     /// Requests per second; only in the ten-second window.
     public var perSecond: Double?
     /// The peak of `perSecond`; only in the one-hour window.
-    public var mostPerSecond: Double?
+    public var peakPerSecond: Double?
     /// The peak number of in-flight requests; only in the one-hour window.
-    public var mostUnderWay: Int?
+    public var peakInFlight: Int?
     /// The peak queue length; only in a whole app's one-hour window.
-    public var mostWaiting: Int?
+    public var peakQueueLength: Int?
 
     /// Creates empty statistics.
     public init() {}
 
     /// The errors that clients saw: failures that weren't retried, 5xx responses and rejected requests.
-    public var clientVisibleErrors: UInt64 { (failures - min(failures, repeated)) &+ errors &+ turnedAway }
+    public var clientVisibleErrors: UInt64 { (failures - min(failures, retries)) &+ serverErrors &+ rejected }
 
     enum CodingKeys: String, CodingKey {
-        case requests, failures, repeated, abandoned, upgrades, successes, redirects, errors, connections, queued,
-            denied, checks, outages
+        case requests, failures, abandoned, upgrades, successes, redirects, connections, queued, checks, outages
+        case retries = "repeated"
+        case serverErrors = "errors"
+        case unauthorized = "denied"
         case clientErrors = "client_errors"
         case receivedBytes = "received_bytes"
         case sentBytes = "sent_bytes"
         case failedConnections = "failed_connections"
-        case turnedAway = "turned_away"
+        case rejected = "turned_away"
         case failedChecks = "failed_checks"
         case downSeconds = "down_seconds"
         case medianMilliseconds = "median_ms"
@@ -87,8 +89,8 @@ public struct AppTrafficStats: Codable, Hashable, Sendable {
         case totalMilliseconds = "total_ms"
         case checkMilliseconds = "check_ms"
         case perSecond = "per_second"
-        case mostPerSecond = "most_per_second"
-        case mostUnderWay = "most_under_way"
-        case mostWaiting = "most_waiting"
+        case peakPerSecond = "most_per_second"
+        case peakInFlight = "most_under_way"
+        case peakQueueLength = "most_waiting"
     }
 }

@@ -43,13 +43,13 @@ public struct MemberStatus: Codable, Hashable, Sendable {
     /// Whether the member is drained.
     public var isDraining: Bool
     /// True if the member is drained but still serving clients; nil otherwise, or from an older version.
-    public var isFinishing: Bool?
+    public var isFinishingRequests: Bool?
     /// The ID prefix of the release that the member serves; nil if it has none.
     public var release: String?
     /// That release's number; nil if nothing was published, or from an older version.
     public var releaseNumber: UInt64?
     /// Whether the member takes part in release replication; nil from an older version.
-    public var sharesSite: Bool?
+    public var replicatesSite: Bool?
     /// Whether the member is the reporting node.
     public var isSelf: Bool
 
@@ -81,9 +81,9 @@ public struct MemberStatus: Codable, Hashable, Sendable {
         case sinceSeconds = "since_seconds"
         case isServing = "serving"
         case isDraining = "draining"
-        case isFinishing = "finishing"
+        case isFinishingRequests = "finishing"
         case isSelf = "self"
         case releaseNumber = "release_number"
-        case sharesSite = "shares_site"
+        case replicatesSite = "shares_site"
     }
 }

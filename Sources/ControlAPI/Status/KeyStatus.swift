@@ -18,12 +18,17 @@ public struct KeyStatus: Codable, Hashable, Sendable {
         /// The fingerprint that users compare: sixteen hexadecimal digits.
         public var fingerprint: String
         /// The cleartext tag in each datagram sealed with the key: eight hexadecimal digits.
-        public var mark: String
+        public var tag: String
 
         /// Creates an identifier from a fingerprint and a tag.
-        public init(fingerprint: String, mark: String) {
+        public init(fingerprint: String, tag: String) {
             self.fingerprint = fingerprint
-            self.mark = mark
+            self.tag = tag
+        }
+
+        enum CodingKeys: String, CodingKey {
+            case fingerprint
+            case tag = "mark"
         }
     }
 
@@ -36,14 +41,14 @@ public struct KeyStatus: Codable, Hashable, Sendable {
         /// The member's liveness state.
         public var state: MemberStatus.State
         /// Whether the member's version supports receiving keys.
-        public var canTakeKeys: Bool
+        public var canReceiveKeys: Bool
 
         /// Creates an entry for a member.
-        public init(id: String, name: String, state: MemberStatus.State, canTakeKeys: Bool) {
+        public init(id: String, name: String, state: MemberStatus.State, canReceiveKeys: Bool) {
             self.id = id
             self.name = name
             self.state = state
-            self.canTakeKeys = canTakeKeys
+            self.canReceiveKeys = canReceiveKeys
         }
 
         /// Whether the member is alive or suspect.
@@ -51,7 +56,7 @@ public struct KeyStatus: Codable, Hashable, Sendable {
 
         enum CodingKeys: String, CodingKey {
             case id, name, state
-            case canTakeKeys = "can_take_keys"
+            case canReceiveKeys = "can_take_keys"
         }
     }
 
@@ -66,34 +71,36 @@ public struct KeyStatus: Codable, Hashable, Sendable {
     /// The dropped keys, most recently dropped last.
     public var dropped: [KeyIdentifier]
     /// The members, live or not, that lack the newest key or aren't known to have it.
-    public var lacking: [OutdatedMember]
+    public var membersLackingNewest: [OutdatedMember]
     /// The live members that still accept keys that this node has dropped.
-    public var notDropped: [OutdatedMember]
+    public var membersAcceptingDropped: [OutdatedMember]
     /// Whether newer keys are still being written to this node's disk.
     public var isStoring: Bool
     /// The state of the configuration file's keys: `current`, `behind`, or `dropped` if none is accepted any more.
-    public var file: String
+    public var configuredKeyState: String
 
     /// Creates a key status.
     public init(
         phase: Phase, generation: UInt32, newest: KeyIdentifier, older: [KeyIdentifier], dropped: [KeyIdentifier],
-        lacking: [OutdatedMember],
-        notDropped: [OutdatedMember], isStoring: Bool, file: String
+        membersLackingNewest: [OutdatedMember],
+        membersAcceptingDropped: [OutdatedMember], isStoring: Bool, configuredKeyState: String
     ) {
         self.phase = phase
         self.generation = generation
         self.newest = newest
         self.older = older
         self.dropped = dropped
-        self.lacking = lacking
-        self.notDropped = notDropped
+        self.membersLackingNewest = membersLackingNewest
+        self.membersAcceptingDropped = membersAcceptingDropped
         self.isStoring = isStoring
-        self.file = file
+        self.configuredKeyState = configuredKeyState
     }
 
     enum CodingKeys: String, CodingKey {
-        case phase, generation, newest, older, dropped, lacking, file
-        case notDropped = "not_dropped"
+        case phase, generation, newest, older, dropped
+        case membersLackingNewest = "lacking"
+        case configuredKeyState = "file"
+        case membersAcceptingDropped = "not_dropped"
         case isStoring = "storing"
     }
 
@@ -105,8 +112,8 @@ public struct KeyStatus: Codable, Hashable, Sendable {
         case .spreading: parts.append("new, on its way to the nodes")
         case .sealing: parts.append("in use on all running nodes")
         }
-        let pending = lacking.filter(\.isUp).map { TerminalText.escape($0.name) }
-        let offline = lacking.filter { !$0.isUp }.map { TerminalText.escape($0.name) }
+        let pending = membersLackingNewest.filter(\.isUp).map { TerminalText.escape($0.name) }
+        let offline = membersLackingNewest.filter { !$0.isUp }.map { TerminalText.escape($0.name) }
         if !pending.isEmpty { parts.append("waiting for \(HumanFormat.list(pending))") }
         if !older.isEmpty {
             let hint = generation == 0 || !pending.isEmpty || !offline.isEmpty ? "" : " (`bramble key drop` ends that)"
@@ -124,7 +131,7 @@ public struct KeyStatus: Codable, Hashable, Sendable {
                         + "drop the old one first"
             )
         }
-        if file == "behind" {
+        if configuredKeyState == "behind" {
             parts.append("bramble.toml has an older key: replace it with the line from `sudo bramble key show`")
         }
         return parts.joined(separator: "; ")

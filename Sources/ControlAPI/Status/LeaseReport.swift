@@ -25,7 +25,7 @@ public struct LeaseReport: Codable, Hashable, Sendable {
     /// The time until the holder renews the lease, in seconds.
     public var renewalInSeconds: UInt64?
     /// The name of the node that is requesting a lease.
-    public var askedBy: String?
+    public var requesterName: String?
     /// The number of that node's requests that got no response.
     public var unanswered: Int?
     /// The problem that prevents a lease, in full sentences.
@@ -47,7 +47,7 @@ public struct LeaseReport: Codable, Hashable, Sendable {
         case leaseSeconds = "lease_seconds"
         case remainingSeconds = "remaining_seconds"
         case renewalInSeconds = "renewal_in_seconds"
-        case askedBy = "asked_by"
+        case requesterName = "asked_by"
         case hardwareAddress = "hardware_address"
         case clientIdentifier = "client_identifier"
     }
@@ -60,7 +60,7 @@ public struct LeaseReport: Codable, Hashable, Sendable {
             return "\(address ?? "?") from the DHCP server \(server ?? "?"), \(time)"
         case .searching:
             let previous = address.map { " (the last one was \($0))" } ?? ""
-            return "none yet\(previous); \(askedBy ?? "a node") is asking the network's DHCP server"
+            return "none yet\(previous); \(requesterName ?? "a node") is asking the network's DHCP server"
         case .waiting: return "none yet\(address.map { " (the last one was \($0))" } ?? "")"
         }
     }

@@ -26,24 +26,24 @@ public struct LifelineStatus: Codable, Hashable, Sendable {
     /// Whether this node accepts lifelines.
     public var isListening: Bool
     /// The inbound lifelines, by address.
-    public var heldByOthers: [Peer]
+    public var inbound: [Peer]
     /// The outbound lifelines, including those not yet connected.
-    public var toOthers: [Peer]
+    public var outbound: [Peer]
     /// The number of connections rejected because no slot was free or because they sent data.
-    public var turnedAway: UInt64
+    public var rejectedCount: UInt64
 
     /// Creates a lifeline status.
-    public init(isListening: Bool, heldByOthers: [Peer], toOthers: [Peer], turnedAway: UInt64) {
+    public init(isListening: Bool, inbound: [Peer], outbound: [Peer], rejectedCount: UInt64) {
         self.isListening = isListening
-        self.heldByOthers = heldByOthers
-        self.toOthers = toOthers
-        self.turnedAway = turnedAway
+        self.inbound = inbound
+        self.outbound = outbound
+        self.rejectedCount = rejectedCount
     }
 
     enum CodingKeys: String, CodingKey {
         case isListening = "listening"
-        case heldByOthers = "held_by_others"
-        case toOthers = "to_others"
-        case turnedAway = "turned_away"
+        case inbound = "held_by_others"
+        case outbound = "to_others"
+        case rejectedCount = "turned_away"
     }
 }

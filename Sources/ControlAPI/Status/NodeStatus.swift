@@ -109,7 +109,7 @@ public struct LightStatus: Codable, Hashable, Sendable {
     /// The reason why the lights don't work; nil if they do.
     public var problem: String?
     /// The end of the current quiet hours, such as `07:00`; nil outside quiet hours.
-    public var darkUntil: String?
+    public var quietUntil: String?
     /// The quiet hours, such as `22:00-07:00`; nil if there are none.
     public var quiet: String?
     /// The node's local time that quiet hours follow, such as `23:14 CET`; nil without quiet hours, or if the clock
@@ -126,7 +126,7 @@ public struct LightStatus: Codable, Hashable, Sendable {
 
     enum CodingKeys: String, CodingKey {
         case output, problem, quiet, clock
-        case darkUntil = "dark_until"
+        case quietUntil = "dark_until"
         case isWaitingForClock = "is_waiting_for_clock"
     }
 }
@@ -151,9 +151,9 @@ public struct SiteStatus: Codable, Hashable, Sendable {
     public var hosts: [HostSiteStatus]?
     /// The warnings and health reasons that concern only release replication: nodes serve different releases, or one
     /// lacks the newest or can't get the next. Nil if there are none.
-    public var differences: [String]?
+    public var replicationProblems: [String]?
     /// The files left out of the site; nil if there are none, or from an older version.
-    public var leftOut: SkippedFilesStatus?
+    public var skippedFiles: SkippedFilesStatus?
 
     /// Creates a status with no skipped files.
     public init(
@@ -167,8 +167,9 @@ public struct SiteStatus: Codable, Hashable, Sendable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case release, number, files, bytes, problem, releases, hosts, differences
-        case leftOut = "left_out"
+        case release, number, files, bytes, problem, releases, hosts
+        case replicationProblems = "differences"
+        case skippedFiles = "left_out"
         case activatedSecondsAgo = "activated_seconds_ago"
     }
 }

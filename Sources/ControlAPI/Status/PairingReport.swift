@@ -16,37 +16,40 @@ public struct PairingReport: Codable, Hashable, Sendable {
     }
 
     /// The pairing state: `open` during the pairing window, `alone` if no other node was found, or `closed`.
-    public var standing: String
+    public var state: String
     /// The number of nodes found, including this one.
-    public var found: Int
+    public var groupSize: Int
     /// The time until the pairing window closes, in seconds; nil if it isn't open.
     public var closesInSeconds: UInt64?
     /// The fingerprint that this node presents when it requests to join a cluster.
     public var fingerprint: String
     /// The nodes that are requesting to join this cluster.
-    public var asking: [JoinRequest]
+    public var joinRequests: [JoinRequest]
 
     enum CodingKeys: String, CodingKey {
-        case standing, found, fingerprint, asking
+        case fingerprint
+        case state = "standing"
+        case groupSize = "found"
+        case joinRequests = "asking"
         case closesInSeconds = "closes_in_seconds"
     }
 
     /// Creates a report from the node's pairing status at `now`.
     public init(_ status: PairingStatus, at now: Instant) {
-        standing = status.state.rawValue
-        found = status.groupSize
+        state = status.state.rawValue
+        groupSize = status.groupSize
         closesInSeconds = status.closesAt.map { now.elapsedSeconds(to: $0) }
         fingerprint = status.fingerprint
-        asking = status.awaitingAdmission.map {
+        joinRequests = status.awaitingAdmission.map {
             JoinRequest(name: $0.name, address: "\($0.address.ip)", fingerprint: $0.key.fingerprint)
         }
     }
 
     /// A one-line summary for display; nil if there is nothing to report.
     public var text: String? {
-        switch standing {
+        switch state {
         case "open":
-            let others = found > 1 ? "\(found) nodes found" : "no other node found yet"
+            let others = groupSize > 1 ? "\(groupSize) nodes found" : "no other node found yet"
             return
                 "\(others); nodes without a key can join for another "
                 + "\(HumanFormat.duration(seconds: closesInSeconds ?? 0)) (`bramble pair close` ends this); "
@@ -61,7 +64,7 @@ public struct PairingReport: Codable, Hashable, Sendable {
 
     /// One warning per join request, telling the user how to admit the node.
     public var warnings: [String] {
-        asking.map {
+        joinRequests.map {
             "\(TerminalText.escape($0.name)) at \($0.address) wants to join this cluster, but doesn't have its key. If it's "
                 + "your node and `bramble status` there shows the same fingerprint, run `sudo bramble admit "
                 + "\($0.fingerprint)`."

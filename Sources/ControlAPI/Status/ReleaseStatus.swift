@@ -19,12 +19,12 @@ public struct ReleaseStatus: Codable, Hashable, Sendable {
     /// The names of the nodes that have the release.
     public var nodes: [String]
     /// The names of the nodes that lack the disk space for the release; nil if there are none.
-    public var full: [String]?
+    public var nodesWithoutSpace: [String]?
 
     /// Creates a release entry.
     public init(
         number: UInt64? = nil, release: String, isDraft: Bool? = nil, isCurrent: Bool, time: UInt64? = nil,
-        origin: String, files: UInt32, bytes: UInt64, nodes: [String], full: [String]? = nil
+        origin: String, files: UInt32, bytes: UInt64, nodes: [String], nodesWithoutSpace: [String]? = nil
     ) {
         self.number = number
         self.release = release
@@ -35,11 +35,12 @@ public struct ReleaseStatus: Codable, Hashable, Sendable {
         self.files = files
         self.bytes = bytes
         self.nodes = nodes
-        self.full = full
+        self.nodesWithoutSpace = nodesWithoutSpace
     }
 
     enum CodingKeys: String, CodingKey {
-        case number, release, time, origin, files, bytes, nodes, full
+        case number, release, time, origin, files, bytes, nodes
+        case nodesWithoutSpace = "full"
         case isCurrent = "current"
         case isDraft = "draft"
     }

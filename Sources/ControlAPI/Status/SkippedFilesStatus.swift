@@ -31,32 +31,39 @@ public struct SkippedFilesStatus: Codable, Hashable, Sendable {
     /// The total number of skipped files.
     public var count: Int
     /// The files skipped for a problem that the user should fix, such as being unreadable.
-    public var faults: List
+    public var problems: List
     /// The files that are never served, such as hidden files and links that lead out of the site.
-    public var others: List
+    public var ignored: List
     /// The number of common hidden files such as `.git`, which appear in neither list.
-    public var hidden: Int
+    public var hiddenCount: Int
+
+    enum CodingKeys: String, CodingKey {
+        case count
+        case problems = "faults"
+        case ignored = "others"
+        case hiddenCount = "hidden"
+    }
 
     /// Creates the status from an import's summary of skipped files.
-    public init(_ leftOut: SkipSummary) {
+    public init(_ summary: SkipSummary) {
         func list(_ list: SkipSummary.CappedList) -> List {
             List(count: list.count, files: list.files.map { File(path: $0.path, reason: $0.reason.explanation) })
         }
-        count = leftOut.count
-        (faults, others, hidden) = (list(leftOut.problems), list(leftOut.ignored), leftOut.clutterCount)
+        count = summary.count
+        (problems, ignored, hiddenCount) = (list(summary.problems), list(summary.ignored), summary.clutterCount)
     }
 
-    /// A warning about `faults`, with a suggested fix; nil if there are none.
+    /// A warning about `problems`, with a suggested fix; nil if there are none.
     public var warning: String? {
-        guard faults.count > 0 else { return nil }
-        return "Left out of the site: \(faults.text). All other files are served. If a file can't be read, make it "
+        guard problems.count > 0 else { return nil }
+        return "Left out of the site: \(problems.text). All other files are served. If a file can't be read, make it "
             + "readable (chmod -R a+rX), then run `sudo systemctl reload bramble`."
     }
 
     /// A summary of the files that were skipped by design; nil if there are none.
     public var text: String? {
-        let hiddenSummary = hidden == 0 ? [] : [HumanFormat.count(hidden, "hidden file") + " such as .git"]
-        let parts = (others.count > 0 ? [others.text] : []) + hiddenSummary
+        let hiddenSummary = hiddenCount == 0 ? [] : [HumanFormat.count(hiddenCount, "hidden file") + " such as .git"]
+        let parts = (ignored.count > 0 ? [ignored.text] : []) + hiddenSummary
         return parts.isEmpty ? nil : parts.joined(separator: "; ")
     }
 }

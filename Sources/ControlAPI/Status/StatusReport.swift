@@ -20,7 +20,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
     /// The state of the cluster's mDNS name; nil if none is published.
     public var mdns: MDNSReport?
     /// The problems between this node and others, most severe first; nil from an older version.
-    public var troubles: [ClusterProblemStatus]?
+    public var problems: [ClusterProblemStatus]?
     /// The pairing state; nil if pairing is disabled.
     public var pairing: PairingReport?
     /// The site that the node serves.
@@ -69,10 +69,9 @@ public struct StatusReport: Codable, Hashable, Sendable {
     }
 
     enum CodingKeys: String, CodingKey {
-        case version, node, cluster, floating, sharing, lease, mdns, troubles, pairing, site, apps, services, health,
-            drops, http, lights,
-            hooks
-        case lifelines, warnings
+        case version, node, cluster, floating, sharing, lease, mdns, pairing, site, apps, services, health
+        case drops, http, lights, hooks, lifelines, warnings
+        case problems = "troubles"
         case realTime = "real_time"
     }
 
@@ -80,10 +79,10 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var isHealthy: Bool { health.serving && warnings.isEmpty && site.problem == nil }
 
     /// The exit code of `bramble status`: 0 if healthy, 3 if all problems concern release replication (see
-    /// `SiteStatus.differences`), otherwise 1.
+    /// `SiteStatus.replicationProblems`), otherwise 1.
     public var exitStatus: Int32 {
         if isHealthy { return 0 }
-        let releaseProblems = Set(site.differences ?? [])
+        let releaseProblems = Set(site.replicationProblems ?? [])
         let hasOnlyReleaseProblems =
             releaseProblems.isSuperset(of: warnings) && releaseProblems.isSuperset(of: health.reasons)
             && site.problem == nil

@@ -14,36 +14,40 @@ public struct VisitCounts: Codable, Hashable, Sendable {
     /// The length of the counting period in seconds, at most a day.
     public var seconds: UInt64
     /// The number of page views.
-    public var opened: Int
+    public var pageViews: Int
     /// The number of requests for something that doesn't exist.
-    public var missed: Int
+    public var notFoundCount: Int
     /// The estimated number of unique visitors.
     public var visitors: Int
     /// The HyperLogLog sketch of the visitors, one letter per register, for merging with other nodes. Nil from an older
     /// version.
     public var sketch: String?
     /// Whether some visitors went uncounted behind a proxy that doesn't forward their addresses.
-    public var hidesVisitors: Bool
+    public var hasUnidentifiedVisitors: Bool
     /// The most viewed pages.
     public var pages: [Entry]
     /// The most requested paths that don't exist.
-    public var missing: [Entry]
+    public var notFoundPaths: [Entry]
     /// The most frequent referrers from other websites.
     public var referrers: [Entry]
 
     /// Creates one node's statistics.
     public init(
-        seconds: UInt64, opened: Int, missed: Int, visitors: Int, hidesVisitors: Bool = false, pages: [Entry],
-        missing: [Entry], referrers: [Entry]
+        seconds: UInt64, pageViews: Int, notFoundCount: Int, visitors: Int, hasUnidentifiedVisitors: Bool = false,
+        pages: [Entry],
+        notFoundPaths: [Entry], referrers: [Entry]
     ) {
-        (self.seconds, self.opened, self.missed) = (seconds, opened, missed)
-        (self.visitors, self.hidesVisitors) = (visitors, hidesVisitors)
-        (self.pages, self.missing, self.referrers) = (pages, missing, referrers)
+        (self.seconds, self.pageViews, self.notFoundCount) = (seconds, pageViews, notFoundCount)
+        (self.visitors, self.hasUnidentifiedVisitors) = (visitors, hasUnidentifiedVisitors)
+        (self.pages, self.notFoundPaths, self.referrers) = (pages, notFoundPaths, referrers)
     }
 
     enum CodingKeys: String, CodingKey {
-        case seconds, opened, missed, visitors, sketch, pages, missing, referrers
-        case hidesVisitors = "hides_visitors"
+        case seconds, visitors, sketch, pages, referrers
+        case pageViews = "opened"
+        case notFoundCount = "missed"
+        case notFoundPaths = "missing"
+        case hasUnidentifiedVisitors = "hides_visitors"
     }
 }
 
@@ -58,7 +62,12 @@ public struct VisitReport: Codable, Hashable, Sendable {
         /// The length of the node's counting period in seconds, at most a day; nil if the node was unreachable.
         public var seconds: UInt64?
         /// The number of page views that the node served.
-        public var opened: Int?
+        public var pageViews: Int?
+
+        enum CodingKeys: String, CodingKey {
+            case name, seconds
+            case pageViews = "opened"
+        }
     }
 
     /// The schema version of this report.
@@ -66,36 +75,39 @@ public struct VisitReport: Codable, Hashable, Sendable {
     /// The live nodes, the reporting node first.
     public var nodes: [Node]
     /// The number of page views.
-    public var opened: Int
+    public var pageViews: Int
     /// The number of requests for something that doesn't exist.
-    public var missed: Int
+    public var notFoundCount: Int
     /// The estimated lower bound of unique visitors: the merged estimate, or else the highest count of any node.
     public var visitorsAtLeast: Int
     /// The estimated upper bound of unique visitors: the merged estimate, or else the sum over all nodes.
     public var visitorsAtMost: Int
     /// Whether some visitors went uncounted behind a proxy that doesn't forward their addresses.
-    public var hidesVisitors: Bool
+    public var hasUnidentifiedVisitors: Bool
     /// The most viewed pages.
     public var pages: [VisitCounts.Entry]
     /// The most requested paths that don't exist.
-    public var missing: [VisitCounts.Entry]
+    public var notFoundPaths: [VisitCounts.Entry]
     /// The most frequent referrers from other websites.
     public var referrers: [VisitCounts.Entry]
 
     enum CodingKeys: String, CodingKey {
-        case version, nodes, opened, missed, pages, missing, referrers
+        case version, nodes, pages, referrers
+        case pageViews = "opened"
+        case notFoundCount = "missed"
+        case notFoundPaths = "missing"
         case visitorsAtLeast = "visitors_at_least"
         case visitorsAtMost = "visitors_at_most"
-        case hidesVisitors = "hides_visitors"
+        case hasUnidentifiedVisitors = "hides_visitors"
     }
 
     /// Sums the statistics of `nodes`, whose counts are nil if unreachable. `visitors` is the merged estimate of unique
     /// visitors, if known.
     public init(_ nodes: [(name: String, counts: VisitCounts?)], visitors: Int? = nil) {
-        self.nodes = nodes.map { Node(name: $0.name, seconds: $0.counts?.seconds, opened: $0.counts?.opened) }
+        self.nodes = nodes.map { Node(name: $0.name, seconds: $0.counts?.seconds, pageViews: $0.counts?.pageViews) }
         let counts = nodes.compactMap(\.counts)
-        opened = Self.sum(counts.map(\.opened))
-        missed = Self.sum(counts.map(\.missed))
+        pageViews = Self.sum(counts.map(\.pageViews))
+        notFoundCount = Self.sum(counts.map(\.notFoundCount))
         visitorsAtLeast = counts.map(\.visitors).max() ?? 0
         visitorsAtMost = Self.sum(counts.map(\.visitors))
         if let visitors {
@@ -103,9 +115,9 @@ public struct VisitReport: Codable, Hashable, Sendable {
             visitorsAtLeast = min(max(visitors, visitorsAtLeast), visitorsAtMost)
             visitorsAtMost = visitorsAtLeast
         }
-        hidesVisitors = counts.contains(where: \.hidesVisitors)
+        hasUnidentifiedVisitors = counts.contains(where: \.hasUnidentifiedVisitors)
         pages = Self.sum(counts.map(\.pages))
-        missing = Self.sum(counts.map(\.missing))
+        notFoundPaths = Self.sum(counts.map(\.notFoundPaths))
         referrers = Self.sum(counts.map(\.referrers))
     }
 

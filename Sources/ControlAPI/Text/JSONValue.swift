@@ -1,14 +1,14 @@
 /// An arbitrary JSON value, which preserves fields that this version doesn't know.
 public enum JSONValue: Codable, Hashable, Sendable {
     case null
-    case flag(Bool)
+    case bool(Bool)
     /// An integer that fits in `Int64`.
-    case whole(Int64)
+    case integer(Int64)
     /// An integer above `Int64.max`.
-    case large(UInt64)
+    case unsignedInteger(UInt64)
     case number(Double)
-    case text(String)
-    case list([JSONValue])
+    case string(String)
+    case array([JSONValue])
     case object([String: JSONValue])
 
     /// Decodes any JSON value.
@@ -16,18 +16,18 @@ public enum JSONValue: Codable, Hashable, Sendable {
         let container = try decoder.singleValueContainer()
         if container.decodeNil() {
             self = .null
-        } else if let flag = try? container.decode(Bool.self) {
-            self = .flag(flag)
+        } else if let bool = try? container.decode(Bool.self) {
+            self = .bool(bool)
         } else if let number = try? container.decode(Int64.self) {
-            self = .whole(number)
+            self = .integer(number)
         } else if let number = try? container.decode(UInt64.self) {
-            self = .large(number)
+            self = .unsignedInteger(number)
         } else if let number = try? container.decode(Double.self) {
             self = .number(number)
-        } else if let text = try? container.decode(String.self) {
-            self = .text(text)
-        } else if let list = try? container.decode([JSONValue].self) {
-            self = .list(list)
+        } else if let string = try? container.decode(String.self) {
+            self = .string(string)
+        } else if let array = try? container.decode([JSONValue].self) {
+            self = .array(array)
         } else {
             self = .object(try container.decode([String: JSONValue].self))
         }
@@ -38,12 +38,12 @@ public enum JSONValue: Codable, Hashable, Sendable {
         var container = encoder.singleValueContainer()
         switch self {
         case .null: try container.encodeNil()
-        case .flag(let flag): try container.encode(flag)
-        case .whole(let number): try container.encode(number)
-        case .large(let number): try container.encode(number)
+        case .bool(let bool): try container.encode(bool)
+        case .integer(let number): try container.encode(number)
+        case .unsignedInteger(let number): try container.encode(number)
         case .number(let number): try container.encode(number)
-        case .text(let text): try container.encode(text)
-        case .list(let list): try container.encode(list)
+        case .string(let string): try container.encode(string)
+        case .array(let array): try container.encode(array)
         case .object(let object): try container.encode(object)
         }
     }
