@@ -31,9 +31,9 @@ struct CheckoutTests {
     /// Brings `folder` up to date with a release of these files.
     private func checkOut(
         _ files: [(path: String, base: String?, new: String?)], isForced: Bool = false,
-        packaged: FolderCheckout.Placeholder = none
+        placeholder: FolderCheckout.Placeholder = none
     ) throws -> FolderCheckout.Outcome {
-        var checkout = try FolderCheckout(directory.path + "/folder", isForced: isForced, packaged: packaged)
+        var checkout = try FolderCheckout(directory.path + "/folder", isForced: isForced, placeholder: placeholder)
         for file in files {
             try write(file.new ?? "", to: "content")
             let content = open(directory.path + "/content", O_RDONLY)
@@ -90,19 +90,19 @@ struct CheckoutTests {
         let content = open(directory.path + "/content", O_RDONLY)
         defer { close(content) }
         #expect(throws: CheckoutError.self) {
-            var checkout = try FolderCheckout(directory.path + "/folder", isForced: false, packaged: Self.none)
+            var checkout = try FolderCheckout(directory.path + "/folder", isForced: false, placeholder: Self.none)
             try checkout.updateFile("page", base: nil, new: object("whole"), file: content)
         }
         #expect(read("folder/page") == nil && read("folder/.bramble-checkout") == nil)
     }
 
     @Test("what came with the package makes room")
-    func packaged() throws {
+    func placeholder() throws {
         mkdir(directory.path + "/folder", 0o755)
         for name in ["index.html", "live.js", "mine.html"] { try write("welcome", to: "folder/" + name) }
         let first = try #require(object("welcome"))
-        let packaged = FolderCheckout.Placeholder(indexPageHashes: [first], files: ["index.html", "live.js"])
-        let outcome = try checkOut([("index.html", nil, "1")], packaged: packaged)
+        let placeholder = FolderCheckout.Placeholder(indexPageHashes: [first], files: ["index.html", "live.js"])
+        let outcome = try checkOut([("index.html", nil, "1")], placeholder: placeholder)
         #expect(
             read("folder/index.html") == "1" && read("folder/live.js") == nil && read("folder/mine.html") == "welcome")
         #expect(outcome == FolderCheckout.Outcome(written: 1, removed: 1))
@@ -119,7 +119,7 @@ struct CheckoutTests {
         defer { chmod(folder, 0o755) }
         #expect(throws: CheckoutError("page", EACCES)) {
             try System.unprivileged {
-                var checkout = try FolderCheckout(folder, isForced: false, packaged: Self.none)
+                var checkout = try FolderCheckout(folder, isForced: false, placeholder: Self.none)
                 try checkout.updateFile("page", base: object("a"), new: nil, file: nil)
             }
         }

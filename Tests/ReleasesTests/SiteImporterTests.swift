@@ -36,7 +36,7 @@ struct SiteImporterTests {
             for number in 0..<count { directory.write("site/\(number).html", "page \(number)") }
             recorder.reset()
             #expect(try SiteImporter.importSite(at: directory["site"], into: store).filesRead == count)
-            #expect(count < 5 ? recorder.count(of: .syncSource) == count : recorder.count(of: .writeOut) == 1)
+            #expect(count < 5 ? recorder.count(of: .syncSource) == count : recorder.count(of: .syncFileSystem) == 1)
         }
     }
 
@@ -234,7 +234,9 @@ struct SiteImporterTests {
         let site = try SiteImporter.importSite(at: directory["site"], into: store)
         #expect(paths(site) == ["sub/a.txt", "sub/b.txt"])
         #expect(try store.read(site.manifest.files[1].object) == Array("sub/b.txt".utf8))
-        #expect(site.skippedFiles.ignored.files == ["tub", "zub"].map { SkippedFile(path: $0, reason: .leadsOutside) })
+        #expect(
+            site.skippedFiles.ignored.files
+                == ["tub", "zub"].map { SkippedFile(path: $0, reason: .symlinkOutsideSite) })
     }
 
     @Test("a file that never stops growing is left out and reported; all that was stored is what its name says")

@@ -14,7 +14,7 @@ struct SiteScanTests {
         symlink("/", directory["site/out"])
         let survey = try SiteScan(of: directory["site"], servedFrom: directory["store"])
         #expect(survey.fileCount == 2 && survey.hasIndexPage)
-        #expect(survey.skippedFiles.ignored.files == [SkippedFile(path: "out", reason: .leadsOutside)])
+        #expect(survey.skippedFiles.ignored.files == [SkippedFile(path: "out", reason: .symlinkOutsideSite)])
         #expect(!directory.exists("store"))
         #expect(throws: ImportError.missing(directory: directory["none"])) { try SiteScan(of: directory["none"]) }
     }

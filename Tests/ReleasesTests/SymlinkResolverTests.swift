@@ -58,7 +58,7 @@ struct SymlinkResolverTests {
         symlink(directory["site-2/secret.txt"], directory["site/b.txt"])
         let (files, leftOut) = try imported()
         #expect(files.count == 1)
-        #expect(leftOut.ignored.files == ["a", "b.txt"].map { SkippedFile(path: $0, reason: .leadsOutside) })
+        #expect(leftOut.ignored.files == ["a", "b.txt"].map { SkippedFile(path: $0, reason: .symlinkOutsideSite) })
     }
 
     @Test("hidden files stay hidden behind a link")
@@ -80,7 +80,7 @@ struct SymlinkResolverTests {
         symlink(".well-known/security.txt", directory["site/security.txt"])
         let (files, leftOut) = try imported()
         #expect(files.keys.sorted() == [".well-known/security.txt", "index.html", "security.txt"])
-        let hidden = leftOut.ignored.files.filter { $0.reason == .leadsToHidden }.map(\.path)
+        let hidden = leftOut.ignored.files.filter { $0.reason == .symlinkToHidden }.map(\.path)
         #expect(hidden == ["config.txt", "old"])
     }
 
@@ -108,6 +108,6 @@ struct SymlinkResolverTests {
         let (files, leftOut) = try imported()
         #expect(files.keys.sorted() == (0..<40).map { "\($0)/page.txt" }.sorted())
         #expect(leftOut.ignored.count == 80)
-        #expect(leftOut.ignored.files.allSatisfy { $0.reason == .leadsToTooMany })
+        #expect(leftOut.ignored.files.allSatisfy { $0.reason == .symlinkExceedsLimits })
     }
 }

@@ -40,7 +40,7 @@ public struct FolderCheckout: ~Copyable {
     private let owner: (user: uid_t, group: gid_t)
     private let isForced: Bool
     /// The placeholder files that the release has not replaced so far. `finish()` deletes them.
-    private var packaged: Set<String>
+    private var placeholderFiles: Set<String>
     /// Paths that go through a symbolic link. They are compared at the end, because the checkout may still change their
     /// targets.
     private var deferredSymlinks: [(path: String, object: ObjectID?)] = []
@@ -51,11 +51,11 @@ public struct FolderCheckout: ~Copyable {
     private static let temporaryName = ".bramble-checkout"
 
     /// Opens the folder, creating it if needed. With `isForced`, local changes are overwritten too.
-    public init(_ folder: String, isForced: Bool, packaged: Placeholder) throws(CheckoutError) {
+    public init(_ folder: String, isForced: Bool, placeholder: Placeholder) throws(CheckoutError) {
         guard mkdir(folder, 0o755) == 0 || errno == EEXIST else { throw CheckoutError(folder, errno) }
         self.init(folder, try Self.open(folder), isForced: isForced)
-        let first = indexPageHash()
-        if let first, packaged.indexPageHashes.contains(first) { self.packaged = packaged.files }
+        let indexPage = indexPageHash()
+        if let indexPage, placeholder.indexPageHashes.contains(indexPage) { self.placeholderFiles = placeholder.files }
     }
 
     private init(_ folder: String, _ root: consuming OwnedFile, isForced: Bool) {
@@ -64,12 +64,12 @@ public struct FolderCheckout: ~Copyable {
         owner = (status.st_uid, status.st_gid)
         (self.folder, self.isForced) = (folder, isForced)
         self.root = root
-        self.packaged = []
+        self.placeholderFiles = []
     }
 
     private mutating func indexPageHash() -> ObjectID? {
-        guard case .file(let first) = OpenedEntry("index.html", in: root) else { return nil }
-        return try? hash(first, "index.html")
+        guard case .file(let indexPage) = OpenedEntry("index.html", in: root) else { return nil }
+        return try? hash(indexPage, "index.html")
     }
 
     /// Writes, deletes or keeps one file. `file` is a descriptor with the content of `new`; the caller keeps ownership
@@ -79,7 +79,7 @@ public struct FolderCheckout: ~Copyable {
     ) throws(CheckoutError) {
         let components = path.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
         guard components.allSatisfy({ !["", ".", ".."].contains($0) }) else { throw CheckoutError(path, EINVAL) }
-        let isPackaged = packaged.remove(path) != nil
+        let isPlaceholder = placeholderFiles.remove(path) != nil
         let local: ObjectID?
         switch openEntry(components) {
         case .file(let file): local = try hash(file, path)
@@ -90,7 +90,7 @@ public struct FolderCheckout: ~Copyable {
         case .skipped: return outcome.recordConflict(path)
         case .failed(let code): throw CheckoutError(path, code.rawValue)
         }
-        switch CheckoutAction(base: base, local: local, new: new, isForced: isForced || isPackaged) {
+        switch CheckoutAction(base: base, local: local, new: new, isForced: isForced || isPlaceholder) {
         case .skip: return
         case .conflict: outcome.recordConflict(path)
         case .remove: try remove(components)
@@ -103,7 +103,7 @@ public struct FolderCheckout: ~Copyable {
 
     /// Completes the checkout after the last file and syncs the file system.
     public consuming func finish() throws(CheckoutError) -> Outcome {
-        for name in packaged {
+        for name in placeholderFiles {
             guard case .file = OpenedEntry(name, in: root) else { continue }
             try remove([name])
         }

@@ -50,8 +50,10 @@ public struct CompressedVariants: Hashable, Sendable {
         lengths = stride(from: 4, to: Self.headerBytes, by: 4).map { start in
             bytes[start..<start + 4].reduce(0) { $0 << 8 | UInt32($1) }
         }
-        let packed = lengths.filter { $0 != Self.sidecarMarker }.reduce(UInt64(Self.headerBytes)) { $0 + UInt64($1) }
-        guard packed == size else { return nil }
+        let expectedSize = lengths.filter { $0 != Self.sidecarMarker }.reduce(UInt64(Self.headerBytes)) {
+            $0 + UInt64($1)
+        }
+        guard expectedSize == size else { return nil }
     }
 
     /// The encoded header.
@@ -64,8 +66,8 @@ public struct CompressedVariants: Hashable, Sendable {
         let length = lengths[coding.rawValue]
         if length == Self.sidecarMarker { return .sidecar }
         guard length > 0 else { return nil }
-        let before = lengths.prefix(coding.rawValue).filter { $0 != Self.sidecarMarker }
-        let start = before.reduce(UInt64(Self.headerBytes)) { $0 + UInt64($1) }
+        let precedingLengths = lengths.prefix(coding.rawValue).filter { $0 != Self.sidecarMarker }
+        let start = precedingLengths.reduce(UInt64(Self.headerBytes)) { $0 + UInt64($1) }
         return .packed(start..<start + UInt64(length))
     }
 
@@ -76,8 +78,10 @@ public struct CompressedVariants: Hashable, Sendable {
     static func entryRange(in entries: Manifest.Entries) -> Range<Int> {
         let folder = Array(folder.utf8)[...]
         let start = partitionPoint(of: entries.count) { EscapedPath.precedes(entries.line(at: $0).path, folder) }
-        let rest = partitionPoint(of: entries.count - start) { entries.line(at: start + $0).path.starts(with: folder) }
-        return start..<start + rest
+        let variantCount = partitionPoint(of: entries.count - start) {
+            entries.line(at: start + $0).path.starts(with: folder)
+        }
+        return start..<start + variantCount
     }
 }
 

@@ -29,10 +29,10 @@ enum Compression {
         case .brotli:
             var count = output.count
             let input = bytes.assumingMemoryBound(to: UInt8.self).baseAddress
-            let isDone = BrotliEncoderCompress(
+            let result = BrotliEncoderCompress(
                 effort == .thorough ? 9 : 5, BROTLI_DEFAULT_WINDOW, BROTLI_MODE_GENERIC, bytes.count, input, &count,
                 output.baseAddress)
-            return isDone == BROTLI_TRUE ? count : nil
+            return result == BROTLI_TRUE ? count : nil
         case .zstd:
             let count = ZSTD_compress(
                 output.baseAddress, output.count, bytes.baseAddress, bytes.count, effort == .thorough ? 12 : 3)
@@ -92,8 +92,8 @@ enum Compression {
                 stream.avail_in = UInt32(input.count)
                 stream.next_out = output.baseAddress
                 stream.avail_out = UInt32(output.count)
-                let isWhole = inflate(&stream, Z_FINISH) == Z_STREAM_END && stream.avail_in == 0
-                return isWhole ? output.count - Int(stream.avail_out) : nil
+                let isComplete = inflate(&stream, Z_FINISH) == Z_STREAM_END && stream.avail_in == 0
+                return isComplete ? output.count - Int(stream.avail_out) : nil
             }
         }
     }

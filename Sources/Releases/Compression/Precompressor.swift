@@ -70,13 +70,13 @@ struct Precompressor {
             let line = site.files.line(at: position)
             return (Self.minFileSize...Self.maxFileSize).contains(line.size) && !Self.isCompressed(line.path)
         }
-        var (count, bytes) = (
+        var (remainingEntries, remainingBytes) = (
             Manifest.maximumEntries - site.files.count, Manifest.maximumEncodedBytes - site.encoded.count - 64
         )
         let fitting = all.sorted { site.files.line(at: $0).size > site.files.line(at: $1).size }.prefix { position in
-            count -= 1
-            bytes -= site.files.line(at: position).text.count + Self.variantLineOverhead
-            return count >= 0 && bytes >= 0
+            remainingEntries -= 1
+            remainingBytes -= site.files.line(at: position).text.count + Self.variantLineOverhead
+            return remainingEntries >= 0 && remainingBytes >= 0
         }
         return fitting.sorted()
     }
@@ -117,12 +117,12 @@ struct Precompressor {
     private mutating func makeVariants(_ file: Manifest.Entry, in site: Manifest) throws(StoreError) -> StoredFile? {
         let sidecars = CompressedVariants.Coding.allCases.map { site.files[file.path + $0.sidecarExtension] }
         let hasNoSidecars = sidecars.allSatisfy { $0 == nil }
-        if hasNoSidecars, let made = variantsByContent[file.object] { return made }
+        if hasNoSidecars, let cached = variantsByContent[file.object] { return cached }
         // Test a sample first, to avoid reading a large incompressible file.
-        let isWorthwhile = Self.isCompressible(try store.readPrefix(of: file.object, count: Self.sampleSize))
+        let shouldCompress = Self.isCompressible(try store.readPrefix(of: file.object, count: Self.sampleSize))
         let packed =
-            !isWorthwhile && hasNoSidecars
-            ? nil : try compressAndStore(try store.read(file.object), sidecars, isWorthwhile)
+            !shouldCompress && hasNoSidecars
+            ? nil : try compressAndStore(try store.read(file.object), sidecars, shouldCompress)
         if hasNoSidecars { variantsByContent[file.object] = .some(packed) }
         return packed
     }
@@ -134,7 +134,7 @@ struct Precompressor {
     }
 
     private mutating func compressAndStore(
-        _ content: [UInt8], _ sidecars: [Manifest.Entry?], _ isWorthwhile: Bool
+        _ content: [UInt8], _ sidecars: [Manifest.Entry?], _ shouldCompress: Bool
     ) throws(StoreError) -> StoredFile? {
         // A variant must save at least 10%.
         let limit = content.count - content.count / 10
@@ -148,7 +148,7 @@ struct Precompressor {
                 }
             }
             let variant =
-                !isWorthwhile
+                !shouldCompress
                 ? nil
                 : content.withUnsafeBytes {
                     Compression.compress($0, coding, effort, limit: limit)
@@ -159,8 +159,8 @@ struct Precompressor {
         guard lengths.contains(where: { $0 > 0 }) else { return nil }
         let object = CompressedVariants(lengths: lengths).header + packed
         let id = ObjectID(hashing: object)
-        let isKnown = try batch.pinAndCheckExists(id, size: UInt64(object.count))
-        if !isKnown {
+        let isStored = try batch.pinAndCheckExists(id, size: UInt64(object.count))
+        if !isStored {
             try object.withUnsafeBufferPointer { bytes throws(StoreError) in
                 try batch.add(UnsafeRawBufferPointer(bytes), as: id)
             }

@@ -66,8 +66,8 @@ struct FileImporter: SiteWalkerDelegate {
     mutating func processFile(_ file: borrowing OwnedFile, at path: String) throws(ImportError) {
         guard shouldContinue() else { throw .cancelled }
         let stamp = FileStamp(try status(of: file, at: path))
-        if let known = cache.lookUpObject(for: stamp), try isStored(known, size: stamp.size) {
-            return try addEntry(path, known, stamp.size)
+        if let cachedID = cache.lookUpObject(for: stamp), try isStored(cachedID, size: stamp.size) {
+            return try addEntry(path, cachedID, stamp.size)
         }
         filesRead += 1
         for _ in 0..<Self.maxReadAttempts {
@@ -84,8 +84,8 @@ struct FileImporter: SiteWalkerDelegate {
         do { id = try batch.hash(file.fd, limit: before.size + 1) } catch { throw unreadableError(path, error) }
         // Hash first, and copy only content that is new and stable: reads don't wear out the SD card.
         guard FileStamp(try status(of: file, at: path)) == before else { return false }
-        let isKnown = try isStored(id, size: before.size)
-        if !isKnown { id = try copy(file, limit: before.size + 1, at: path) }
+        let wasStored = try isStored(id, size: before.size)
+        if !wasStored { id = try copy(file, limit: before.size + 1, at: path) }
         guard FileStamp(try status(of: file, at: path)) == before, try isStored(id, size: before.size) else {
             return false
         }

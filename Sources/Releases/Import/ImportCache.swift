@@ -61,7 +61,7 @@ struct ImportCache: Sendable {
     /// The records saved by the last import, sorted by key.
     private var savedRecords: [Record]
     /// For each saved record, whether this import has used it.
-    private var isSeen: [Bool]
+    private var isUsed: [Bool]
     /// The records added by this import. The first `sortedCount` are sorted.
     private var newRecords: [Record] = []
     private var sortedCount = 0
@@ -80,17 +80,17 @@ struct ImportCache: Sendable {
             filled = count
         }
         if zip(savedRecords, savedRecords.dropFirst()).contains(where: { $0.key >= $1.key }) { savedRecords = [] }
-        isSeen = [Bool](repeating: false, count: savedRecords.count)
+        isUsed = [Bool](repeating: false, count: savedRecords.count)
     }
 
     /// Whether the cache differs from the file that it was loaded from.
-    var isDirty: Bool { !newRecords.isEmpty || isSeen.contains(false) }
+    var isDirty: Bool { !newRecords.isEmpty || isUsed.contains(false) }
 
     /// Returns the cached content hash for a stamp, and keeps the record for the next import.
     mutating func lookUpObject(for stamp: FileStamp) -> ObjectID? {
         let key = stamp.key
         if let index = Self.index(of: key, in: savedRecords, count: savedRecords.count) {
-            isSeen[index] = true
+            isUsed[index] = true
             return ObjectID(savedRecords[index].object)
         }
         if let index = Self.index(of: key, in: newRecords, count: sortedCount) {
@@ -122,7 +122,7 @@ struct ImportCache: Sendable {
         text.reserveCapacity(text.count + (newRecords.count + savedRecords.count) * size)
         var rest = newRecords[...]
         func append(_ record: Record) { withUnsafeBytes(of: record) { text.append(contentsOf: $0) } }
-        for (record, isSeen) in zip(savedRecords, isSeen) where isSeen {
+        for (record, isUsed) in zip(savedRecords, isUsed) where isUsed {
             while let first = rest.first, first.key < record.key { append(rest.removeFirst()) }
             if rest.first?.key != record.key { append(record) }
         }

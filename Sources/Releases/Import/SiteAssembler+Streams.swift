@@ -16,15 +16,15 @@ extension SiteAssembler {
     /// this method returns nil too. Archives can expand to any size, so some disk space is always left free for the
     /// rest of the node.
     public mutating func store(_ read: (UnsafeMutableRawBufferPointer) -> Int?) throws(ImportError) -> StoredFile? {
-        var fault: ImportError?
+        var spaceError: ImportError?
         let stored = try importer.store { buffer in
-            if let found = diskSpaceGuard.checkSpace(forWriting: buffer.count) {
-                fault = found
+            if let failure = diskSpaceGuard.checkSpace(forWriting: buffer.count) {
+                spaceError = failure
                 return nil
             }
             return read(buffer)
         }
-        if let fault { throw fault }
+        if let spaceError { throw spaceError }
         return stored
     }
 

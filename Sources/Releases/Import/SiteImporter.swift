@@ -79,7 +79,7 @@ public enum SiteImporter {
         return switch problem.reason {
         case .unreadable(let code): .unreadable(file: file, code: code)
         case .pathTooLong: .pathTooLong(file: problem.path)
-        case .outside: .pathOutsideSite(file: problem.path)
+        case .pathOutsideSite: .pathOutsideSite(file: problem.path)
         default: .fileKeptChanging(file: file)
         }
     }

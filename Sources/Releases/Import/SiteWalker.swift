@@ -83,7 +83,7 @@ struct SiteWalker<Delegate: SiteWalkerDelegate> {
     ) throws(ImportError) {
         let path = prefix + name
         if SkippedFile.Reason.isHiddenName(name) { return skip(path, .hidden) }
-        if path == "lost+found" { return skip(path, .fileSystem) }
+        if path == "lost+found" { return skip(path, .lostAndFound) }
         guard path.utf8.count <= Manifest.maximumPathBytes else { throw .pathTooLong(file: path) }
         switch OpenedEntry(name, in: directory) {
         case .missing: return
@@ -99,16 +99,16 @@ struct SiteWalker<Delegate: SiteWalkerDelegate> {
     private mutating func follow(
         _ name: String, in directory: borrowing OwnedFile, at path: String
     ) throws(ImportError) {
-        guard followsLinks else { return skip(path, .leadsToTooMany) }
+        guard followsLinks else { return skip(path, .symlinkExceedsLimits) }
         switch symlinks.follow(name, in: directory) {
         case .missing: return
         // The target was just replaced by another link.
-        case .symlink: skip(path, .leadsNowhere(ELOOP))
+        case .symlink: skip(path, .brokenSymlink(ELOOP))
         case .skipped(let reason): skip(path, reason)
         case .failed(let code): throw unreadableError(path, code)
         case .file(let file): try delegate.processFile(file, at: path)
         case .directory(let opened):
-            if ancestors.contains(FileIdentity(try status(of: opened, at: path))) { return skip(path, .leadsInCircles) }
+            if ancestors.contains(FileIdentity(try status(of: opened, at: path))) { return skip(path, .symlinkCycle) }
             guard symlinks.directoryLinkCount <= SymlinkResolver.maxDirectoryLinks else {
                 throw .tooManyFiles(directory: siteName)
             }

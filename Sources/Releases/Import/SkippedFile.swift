@@ -5,21 +5,21 @@ public struct SkippedFile: Sendable, Hashable, Codable, CustomStringConvertible 
         /// The name starts with a dot and is not `.well-known`: `.git`, `.env`, `.DS_Store`.
         case hidden
         /// A symbolic link to a target outside the site's directory.
-        case leadsOutside
+        case symlinkOutsideSite
         /// A symbolic link to a hidden file or folder.
-        case leadsToHidden
+        case symlinkToHidden
         /// A broken symbolic link, with the `errno` value.
-        case leadsNowhere(Int32)
+        case brokenSymlink(Int32)
         /// A symbolic link to one of its own ancestor directories.
-        case leadsInCircles
+        case symlinkCycle
         /// A symbolic link that was not followed because links would make the site too large.
-        case leadsToTooMany
+        case symlinkExceedsLimits
         /// A socket, pipe or device.
         case special
         /// The name is not UTF-8, so no URL can refer to it.
         case nameNotUTF8
         /// The file system's `lost+found` directory.
-        case fileSystem
+        case lostAndFound
         /// An unreadable file, with the `errno` value.
         case unreadable(Int32)
         /// The file kept changing while it was read.
@@ -27,7 +27,18 @@ public struct SkippedFile: Sendable, Hashable, Codable, CustomStringConvertible 
         /// The path is longer than ``Manifest/maximumPathBytes``.
         case pathTooLong
         /// An archive entry whose path is absolute or contains `..`.
-        case outside
+        case pathOutsideSite
+
+        enum CodingKeys: String, CodingKey {
+            case hidden, special, nameNotUTF8, unreadable, changing, pathTooLong
+            case symlinkOutsideSite = "leadsOutside"
+            case symlinkToHidden = "leadsToHidden"
+            case brokenSymlink = "leadsNowhere"
+            case symlinkCycle = "leadsInCircles"
+            case symlinkExceedsLimits = "leadsToTooMany"
+            case lostAndFound = "fileSystem"
+            case pathOutsideSite = "outside"
+        }
 
         /// Whether a name is hidden: it starts with a dot and is not `.well-known` (RFC 8615).
         static func isHiddenName(_ name: some StringProtocol) -> Bool {
@@ -37,7 +48,7 @@ public struct SkippedFile: Sendable, Hashable, Codable, CustomStringConvertible 
         /// Whether the file was probably meant to be served, so that the user should fix it.
         public var isProblem: Bool {
             switch self {
-            case .unreadable, .changing, .pathTooLong, .outside: true
+            case .unreadable, .changing, .pathTooLong, .pathOutsideSite: true
             default: false
             }
         }
@@ -46,18 +57,18 @@ public struct SkippedFile: Sendable, Hashable, Codable, CustomStringConvertible 
         public var explanation: String {
             switch self {
             case .hidden: "hidden"
-            case .leadsOutside: "a link that leads out of the site"
-            case .leadsToHidden: "a link to a hidden file or folder"
-            case .leadsNowhere(let code): "a broken link: \(errnoDescription(code))"
-            case .leadsInCircles: "a link to a folder that contains it"
-            case .leadsToTooMany: "a link to so many files that the site would be too large"
+            case .symlinkOutsideSite: "a link that leads out of the site"
+            case .symlinkToHidden: "a link to a hidden file or folder"
+            case .brokenSymlink(let code): "a broken link: \(errnoDescription(code))"
+            case .symlinkCycle: "a link to a folder that contains it"
+            case .symlinkExceedsLimits: "a link to so many files that the site would be too large"
             case .special: "not a regular file"
             case .nameNotUTF8: "its name isn't UTF-8"
-            case .fileSystem: "it belongs to the file system"
+            case .lostAndFound: "it belongs to the file system"
             case .unreadable(let code): "can't be read: \(errnoDescription(code))"
             case .changing: "it kept changing while it was being read"
             case .pathTooLong: "its path is longer than \(Manifest.maximumPathBytes) bytes"
-            case .outside: "its path leads out of the site"
+            case .pathOutsideSite: "its path leads out of the site"
             }
         }
     }

@@ -28,19 +28,19 @@ struct SymlinkResolver {
         let root: String
         switch rootPath {
         case .success(let path): root = path
-        case .failure(let code): return .skipped(.leadsNowhere(code.rawValue))
+        case .failure(let code): return .skipped(.brokenSymlink(code.rawValue))
         }
         switch Self.realPath("/proc/self/fd/\(directory.fd)/\(name)") {
-        case .failure(let code): return .skipped(.leadsNowhere(code.rawValue))
+        case .failure(let code): return .skipped(.brokenSymlink(code.rawValue))
         case .success(let target):
             let components = target.split(separator: "/")
             let base = root.split(separator: "/")
             guard components.starts(with: base, by: { $0.utf8.elementsEqual($1.utf8) }) else {
-                return .skipped(.leadsOutside)
+                return .skipped(.symlinkOutsideSite)
             }
             let relativePath = components.dropFirst(base.count)
             guard !relativePath.contains(where: SkippedFile.Reason.isHiddenName) else {
-                return .skipped(.leadsToHidden)
+                return .skipped(.symlinkToHidden)
             }
             hasFollowedLinks = true
             return open(relativePath)

@@ -45,12 +45,12 @@ enum EscapedPath {
     /// compared, because the escape may stand for a character whose first bytes both paths share. A difference inside
     /// an escape needs no special case: hex digits sort like their values.
     static func precedes(_ left: ArraySlice<UInt8>, _ right: ArraySlice<UInt8>) -> Bool {
-        let (start, other) = (left.startIndex, right.startIndex)
-        for offset in 0..<min(left.count, right.count) where left[start + offset] != right[other + offset] {
-            let (byte, otherByte) = (left[start + offset], right[other + offset])
+        let (leftStart, rightStart) = (left.startIndex, right.startIndex)
+        for offset in 0..<min(left.count, right.count) where left[leftStart + offset] != right[rightStart + offset] {
+            let (byte, otherByte) = (left[leftStart + offset], right[rightStart + offset])
             guard byte == UInt8(ascii: "\\") || otherByte == UInt8(ascii: "\\") else { return byte < otherByte }
-            let (one, two) = (left[(start + offset)...], right[(other + offset)...])
-            return (bytes(of: one) ?? []).lexicographicallyPrecedes(bytes(of: two) ?? [])
+            let (leftRest, rightRest) = (left[(leftStart + offset)...], right[(rightStart + offset)...])
+            return (bytes(of: leftRest) ?? []).lexicographicallyPrecedes(bytes(of: rightRest) ?? [])
         }
         return left.count < right.count
     }

@@ -79,14 +79,14 @@ extension ObjectStore {
 
     /// Collects garbage, keeping `releases`, the active release, pinned releases and inbound transfers.
     ///
-    /// Releases with a corrupt manifest are removed too. The `unwanted` releases lose their protection as the last
+    /// Releases with a corrupt manifest are removed too. The `evicted` releases lose their protection as the last
     /// completed transfer. Returns nil if an import is running, instead of waiting what could be minutes.
     @discardableResult
     public func removeUnreferencedIfIdle(
-        keeping releases: [ReleaseID], evicting unwanted: [ReleaseID] = []
+        keeping releases: [ReleaseID], evicting evicted: [ReleaseID] = []
     ) throws(StoreError) -> GarbageCollectionStats? {
         directory.transfers.withLock { transfers in
-            if let latest = transfers.lastCompleted, unwanted.contains(latest) { transfers.lastCompleted = nil }
+            if let latest = transfers.lastCompleted, evicted.contains(latest) { transfers.lastCompleted = nil }
         }
         return try directory.releasesLock.withLockIfAvailable { _ throws(StoreError) in
             try removeUnreferencedLocked(keeping: releases.filter(isIntact))

@@ -12,7 +12,7 @@ extension ObjectStore {
     }
 
     /// Returns all problems in a site's rules, and separately the first one that disables a Basic-Auth rule.
-    func ruleProblems(in site: Manifest) -> (all: [RuleProblem], lostPassword: RuleProblem?) {
+    func ruleProblems(in site: Manifest) -> (all: [RuleProblem], brokenPasswordRule: RuleProblem?) {
         let redirects = RedirectRules((try? readRulesFile("_redirects", of: site)) ?? [])
         let headers = HeaderRules((try? readRulesFile("_headers", of: site)) ?? [])
         let index = SiteIndex(site)
@@ -26,7 +26,7 @@ extension ObjectStore {
         }
         let exists = { (path: String) in if case .notFound = index.resolve(path) { false } else { true } }
         let broken = redirects.brokenTargets(exists) + redirects.redirectLoops(exists)
-        let misnamed = misnamedRules(in: site)
+        let misnamed = misnamedRulesFiles(in: site)
         let brokenPasswordRule = headers.brokenPasswordRule ?? misnamed.first { $0.hasPassword }?.problem
         let all = misnamed.map(\.problem) + redirects.problems + shadowed + broken + headers.problems
         // With rewrites, a password may protect a URL that matches no file.
@@ -35,7 +35,7 @@ extension ObjectStore {
     }
 
     /// Finds rules files saved with a `.txt` extension, which editors add and file managers hide.
-    private func misnamedRules(in site: Manifest) -> [(problem: RuleProblem, hasPassword: Bool)] {
+    private func misnamedRulesFiles(in site: Manifest) -> [(problem: RuleProblem, hasPassword: Bool)] {
         ["_redirects", "_headers"].compactMap { name in
             guard site.files[name] == nil, let text = try? readRulesFile(name + ".txt", of: site), !text.isEmpty else {
                 return nil

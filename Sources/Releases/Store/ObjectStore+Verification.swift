@@ -27,13 +27,13 @@ extension ObjectStore {
     /// Verifies an object by reading it from disk, bypassing the page cache. `shouldContinue` receives the size of each
     /// chunk; it may block to throttle the read, and returns false to cancel.
     public func verify(_ id: ObjectID, while shouldContinue: (Int) -> Bool) throws(StoreError) -> VerificationResult {
-        var last = VerificationResult.corrupt
+        var result = VerificationResult.corrupt
         // Try twice: a bad read doesn't prove that the data on disk is bad.
-        for _ in 0..<2 where last == .corrupt || last == .unreadable {
-            last = try verifyOnce(id, while: shouldContinue)
+        for _ in 0..<2 where result == .corrupt || result == .unreadable {
+            result = try verifyOnce(id, while: shouldContinue)
         }
-        if last == .corrupt { try discard(id) }
-        return last
+        if result == .corrupt { try discard(id) }
+        return result
     }
 
     /// Removes an unreadable object, so that the next transfer or import restores it.

@@ -5,7 +5,7 @@ internal import SystemPackage
 
 /// A file system operation of the store. Tests can make any of them fail.
 enum StoreOperation: Equatable, Sendable {
-    case create, write, sync, rename, syncDirectory, remove, makeDirectory, read, syncSource, writeOut
+    case create, write, sync, rename, syncDirectory, remove, makeDirectory, read, syncSource, syncFileSystem
 }
 
 /// A test hook that returns the `errno` with which an operation on a path should fail, or nil to let it run.
@@ -185,7 +185,7 @@ extension StoreDirectory {
     /// Other file systems are left alone, because they may have gigabytes pending. Each file still needs its own
     /// `fsync` to report errors, but that call then has nothing left to write.
     func syncFileSystems(with source: Int32?) {
-        _ = faultInjector?(.writeOut, ".")
+        _ = faultInjector?(.syncFileSystem, ".")
         _ = bramble_sync_file_system(root)
         var (own, other) = (stat(), stat())
         if let source, fstat(root, &own) == 0, fstat(source, &other) == 0, own.st_dev != other.st_dev {

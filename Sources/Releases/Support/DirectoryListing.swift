@@ -76,10 +76,10 @@ struct DirectoryListing {
         let bytes = bytes
         items.sort { left, right in
             bytes.withUnsafeBytes { all in
-                let (first, second) = (Int(left.count), Int(right.count))
+                let (leftCount, rightCount) = (Int(left.count), Int(right.count))
                 let start = all.baseAddress.map { ($0 + Int(left.start), $0 + Int(right.start)) }
-                let order = start.map { memcmp($0.0, $0.1, min(first, second)) } ?? 0
-                return order == 0 ? first < second : order < 0
+                let order = start.map { memcmp($0.0, $0.1, min(leftCount, rightCount)) } ?? 0
+                return order == 0 ? leftCount < rightCount : order < 0
             }
         }
     }

@@ -97,16 +97,16 @@ public final class ReleaseTransfer: Sendable {
 
     /// Returns the partial object at this index of `missing`, creating it if needed; nil if the object is complete.
     private func partialObject(at index: Int) throws(StoreError) -> PartialObject? {
-        let known = state.withLock { ($0.partial[index], isWhole: $0.stored[index] || $0.staged[index] != nil) }
-        if known.0 != nil || known.isWhole { return known.0 }
-        let fresh = PartialObject(try directory.createTemporary())
+        let (existing, isComplete) = state.withLock { ($0.partial[index], $0.stored[index] || $0.staged[index] != nil) }
+        if existing != nil || isComplete { return existing }
+        let created = PartialObject(try directory.createTemporary())
         let object: PartialObject? = state.withLock { state in
             if state.partial[index] == nil, !state.stored[index], state.staged[index] == nil {
-                state.partial[index] = fresh
+                state.partial[index] = created
             }
             return state.partial[index]
         }
-        if object !== fresh { try directory.remove(fresh.file.name) }
+        if object !== created { try directory.remove(created.file.name) }
         return object
     }
 
@@ -161,18 +161,18 @@ public final class ReleaseTransfer: Sendable {
     public func commit() throws(StoreError) {
         let staged = state.withLock { state in
             defer { (state.uncommitted, state.uncommittedBytes) = ([], 0) }
-            return state.uncommitted.compactMap { place in state.staged[place].map { (place: place, file: $0) } }
+            return state.uncommitted.compactMap { index in state.staged[index].map { (index: index, file: $0) } }
         }
         var batch = ObjectBatch(directory)
-        for object in staged { batch.add(object.file, as: missing[object.place].id) }
+        for object in staged { batch.add(object.file, as: missing[object.index].id) }
         do throws(StoreError) { try batch.commit() } catch {
             batch.discard()
             throw error
         }
         state.withLock { state in
             for object in staged {
-                state.stored[object.place] = true
-                state.staged[object.place] = nil
+                state.stored[object.index] = true
+                state.staged[object.index] = nil
             }
         }
     }

@@ -60,18 +60,22 @@ public struct SiteGenerator: Hashable, Sendable {
 
     /// Returns the generator whose unbuilt sources `site` clearly contains, or nil. `store` must hold the site's files.
     public static func detect(_ site: Manifest, in store: ObjectStore) -> SiteGenerator? {
-        let has = { ServedPaths.contains($0, in: site.files) }
-        if let found = all.first(where: { $0.configFiles.contains(where: has) && $0.markers.contains(where: has) }) {
+        let hasPath = { ServedPaths.contains($0, in: site.files) }
+        if let found = all.first(where: {
+            $0.configFiles.contains(where: hasPath) && $0.markers.contains(where: hasPath)
+        }) {
             return found
         }
         if let found = detectBundler(site, in: store) { return found }
         // Built sites have these names too, also next to `content/` and `themes/`, so they need more evidence.
-        if ["config.yaml", "config.yml", "config.json"].contains(where: has), has("content/"), hasHugoSources(site) {
+        if ["config.yaml", "config.yml", "config.json"].contains(where: hasPath), hasPath("content/"),
+            hasHugoSources(site)
+        {
             return hugo
         }
         // Jekyll needs neither a configuration file nor its own layouts. Front matter in the index page then identifies
         // it.
-        guard (jekyll.configFiles + jekyll.markers).contains(where: has), let page = site.files["index.html"],
+        guard (jekyll.configFiles + jekyll.markers).contains(where: hasPath), let page = site.files["index.html"],
             let prefix = try? store.readPrefix(of: page.object, count: 6)
         else { return nil }
         return prefix.drop { $0 >= 0x80 }.starts(with: "---".utf8) ? jekyll : nil
@@ -81,15 +85,15 @@ public struct SiteGenerator: Hashable, Sendable {
     ///
     /// Any other script may be a built bundle, or a compiler that runs in the browser, so it rules out a match.
     private static func detectBundler(_ site: Manifest, in store: ObjectStore) -> SiteGenerator? {
-        func has(_ path: String) -> Bool { ServedPaths.contains(path, in: site.files) }
+        func hasPath(_ path: String) -> Bool { ServedPaths.contains(path, in: site.files) }
         func text(of path: String) -> String {
             guard let file = site.files[path], file.size <= 256 << 10, let bytes = try? store.read(file.object) else {
                 return ""
             }
             return String(decoding: bytes, as: UTF8.self)
         }
-        let isRust = has("Trunk.toml") || has("Cargo.toml")
-        guard isRust || has("package.json") else { return nil }
+        let isRust = hasPath("Trunk.toml") || hasPath("Cargo.toml")
+        guard isRust || hasPath("package.json") else { return nil }
         let tags = HTMLTag.all(in: text(of: "index.html"))
         let scripts = tags.filter { (tag: HTMLTag) -> Bool in
             let type = tag.attributes["type"] ?? ""
@@ -99,11 +103,11 @@ public struct SiteGenerator: Hashable, Sendable {
             return SiteGenerator("Trunk", "trunk build --release", "dist", configFiles: [], markers: [])
         }
         // A rule can give a source file a JavaScript type, or serve another file in its place.
-        guard has("package.json"), !has("_headers"), !has("_redirects"), !scripts.isEmpty,
+        guard hasPath("package.json"), !hasPath("_headers"), !hasPath("_redirects"), !scripts.isEmpty,
             scripts.allSatisfy({ loadsUncompiledSource($0, of: site) })
         else { return nil }
-        let manifest = text(of: "package.json").lowercased()
-        let name = ["Vite", "Parcel"].first(where: { manifest.contains("\"\($0.lowercased())\"") })
+        let packageJSON = text(of: "package.json").lowercased()
+        let name = ["Vite", "Parcel"].first(where: { packageJSON.contains("\"\($0.lowercased())\"") })
         return SiteGenerator(name ?? "a bundler", "npm run build", "dist", configFiles: [], markers: [])
     }
 

@@ -1,6 +1,6 @@
 /// The placeholder site that ships with Bramble in every new node's site folder. Any user-made site takes precedence
 /// over it.
-public enum PackagedSite {
+public enum PlaceholderSite {
     /// The hashes of the placeholder's `index.html` in every version that was shipped in an image.
     public static let indexPageHashes = Set(
         [

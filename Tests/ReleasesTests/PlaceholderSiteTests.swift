@@ -4,7 +4,7 @@ import Testing
 @testable import Releases
 
 @Suite("The page that every card comes with is known")
-struct PackagedSiteTests {
+struct PlaceholderSiteTests {
     private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent()
         .appendingPathComponent("overlays/rootfs/usr/share/bramble/site")
@@ -23,14 +23,14 @@ struct PackagedSiteTests {
     }
 
     @Test("today's page is on the list: whoever changes it adds its hash, and removes none")
-    func current() throws { #expect(PackagedSite.isEntireContent(of: try manifest(try files()))) }
+    func current() throws { #expect(PlaceholderSite.isEntireContent(of: try manifest(try files()))) }
 
     @Test("a site is a person's as soon as anything in it is")
     func persons() throws {
         let packaged = try files()
-        #expect(!PackagedSite.isEntireContent(of: try manifest(packaged + [("mine.html", [1])])))
+        #expect(!PlaceholderSite.isEntireContent(of: try manifest(packaged + [("mine.html", [1])])))
         let changed = packaged.map { $0.path == "index.html" ? ($0.path, $0.content + [10]) : ($0.path, $0.content) }
-        #expect(!PackagedSite.isEntireContent(of: try manifest(changed)))
-        #expect(!PackagedSite.isEntireContent(of: try manifest(packaged.filter { $0.path != "index.html" })))
+        #expect(!PlaceholderSite.isEntireContent(of: try manifest(changed)))
+        #expect(!PlaceholderSite.isEntireContent(of: try manifest(packaged.filter { $0.path != "index.html" })))
     }
 }
