@@ -30,11 +30,11 @@ extension Configuration {
     }
 
     private func validateKeys(_ reader: inout SettingReader) {
-        if reader.has("cluster", "key"), reader.has("cluster", "keys") {
+        if reader.hasKey("cluster", "key"), reader.hasKey("cluster", "keys") {
             let problem = SettingProblem(
                 "can't be used together with keys", advice: "Only use keys, with the newest key first.")
             reader.report("cluster.key", nil, problem)
-        } else if reader.has("cluster", "keys"), cluster.sealingKeys == nil, !reader.hasErrors(in: "cluster.keys") {
+        } else if reader.hasKey("cluster", "keys"), cluster.sealingKeys == nil, !reader.hasErrors(in: "cluster.keys") {
             let problem = SettingProblem("is an empty list", advice: "`bramble key new` makes a key.")
             reader.report("cluster.keys", nil, problem)
         } else if cluster.sealingKeys == nil, !cluster.allowsPairing,
@@ -52,7 +52,7 @@ extension Configuration {
     public static let clusterKeySetting = "cluster.key"
 
     private func validateFloatingAddresses(_ reader: inout SettingReader) {
-        if reader.has("floating", "address"), reader.has("floating", "addresses") {
+        if reader.hasKey("floating", "address"), reader.hasKey("floating", "addresses") {
             let problem = SettingProblem(
                 "can't be used together with addresses", advice: "Only use addresses, and list all of them there.")
             reader.report("floating.address", nil, problem)

@@ -28,15 +28,15 @@ public struct ConfigurationFile: Hashable, Sendable {
     /// Reads and validates the file.
     public func read(hostName: String = ConfigurationFile.hostName) -> Configuration.LoadResult {
         do throws(ConfigurationProblem) {
-            let (path, saved) = try contents()
-            return Configuration.parse(saved.text, file: path, hostName: hostName)
+            let (path, content) = try readDecoded()
+            return Configuration.parse(content.text, file: path, hostName: hostName)
         } catch {
             return Configuration.LoadResult(configuration: nil, partial: nil, problems: [error], text: nil)
         }
     }
 
     /// Reads the file and returns its path and decoded text.
-    func contents() throws(ConfigurationProblem) -> (path: String, saved: EncodedText) {
+    func readDecoded() throws(ConfigurationProblem) -> (path: String, content: EncodedText) {
         guard let path else {
             throw ConfigurationProblem(
                 file: "bramble.toml", message: "there is no settings file at \(searchPaths.joined(separator: " or "))",
@@ -45,13 +45,13 @@ public struct ConfigurationFile: Hashable, Sendable {
             )
         }
         let bytes = try Self.readBytes(of: path)
-        guard let saved = EncodedText(bytes) else {
+        guard let content = EncodedText(bytes) else {
             let lines = bytes.prefix { byte in byte < 0x80 }.count { $0 == UInt8(ascii: "\n") }
             throw ConfigurationProblem(
                 file: path, line: lines + 1, message: "this isn't UTF-8 text",
                 advice: "Save it with UTF-8 encoding.")
         }
-        return (path, saved)
+        return (path, content)
     }
 
     /// This machine's host name.

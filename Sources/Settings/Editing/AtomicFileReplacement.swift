@@ -56,12 +56,12 @@ public struct AtomicFileReplacement {
         guard fsync(file.rawValue) == 0 else { throw errnoError("write \(path)") }
     }
 
-    /// `call` is evaluated after `errno` is read, because it could overwrite it.
+    /// `operation` is evaluated after `errno` is read, because it could overwrite it.
     private static func errnoError(
-        _ call: @autoclosure () -> String, _ code: Errno = Errno(rawValue: errno)
+        _ operation: @autoclosure () -> String, _ code: Errno = Errno(rawValue: errno)
     ) -> FileEditError {
         let isDenied = [.permissionDenied, .notPermitted, .readOnlyFileSystem].contains(code)
         let advice = isDenied ? " Use sudo, or check that the disk isn't mounted read-only." : ""
-        return FileEditError("can't \(call()): \(code).\(advice)")
+        return FileEditError("can't \(operation()): \(code).\(advice)")
     }
 }

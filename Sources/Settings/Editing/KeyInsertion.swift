@@ -21,17 +21,17 @@ public enum KeyInsertion {
 
     /// Atomically inserts the key into the file at `path`, creating the file if needed.
     static func insert(_ key: ClusterKey, intoFileAt path: String) throws(Failure) {
-        var saved = EncodedText("")
+        var content = EncodedText("")
         if access(path, F_OK) == 0 || errno != ENOENT {
             do throws(ConfigurationProblem) {
-                saved = try ConfigurationFile(path).contents().saved
+                content = try ConfigurationFile(path).readDecoded().content
             } catch {
                 throw Failure("\(error)")
             }
         }
-        saved.text = try insert(key, into: saved.text, file: path)
+        content.text = try insert(key, into: content.text, file: path)
         do throws(Failure) {
-            try AtomicFileReplacement(of: path, with: saved.bytes).commit()
+            try AtomicFileReplacement(of: path, with: content.bytes).commit()
         } catch {
             throw error.appending("Nothing was changed.")
         }

@@ -44,11 +44,11 @@ public struct NodeFiles: Sendable {
     /// would trigger that once the ID has changed.
     public func renewIdentity() throws(NodeFilesError) -> RenewedIdentity {
         var random = SystemRandomNumberGenerator()
-        let fresh = PairingFile(using: &random)
+        let generated = PairingFile(using: &random)
         if let stored = try? loadPairing() {
-            try save(PairingFile(secret: fresh.secret, record: stored.record))
+            try save(PairingFile(secret: generated.secret, record: stored.record))
         }
-        return RenewedIdentity(session: try saveIdentity(randomNodeID(), boot: 1), pairingSecret: fresh.secret)
+        return RenewedIdentity(session: try saveIdentity(randomNodeID(), boot: 1), pairingSecret: generated.secret)
     }
 
     /// Loads the known peers. Malformed lines are skipped, because peers can be rediscovered.

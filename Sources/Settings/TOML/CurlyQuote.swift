@@ -6,7 +6,7 @@ struct CurlyQuote {
 
     /// The recognized characters in Unicode order: English, German, French and East Asian quotes, plus look-alike
     /// accents and primes.
-    private static let knownQuotes: [(sign: Character, bytes: [UInt8])] =
+    private static let knownQuotes: [(character: Character, bytes: [UInt8])] =
         "`«´»‘’‚‛“”„‟′″‹›「」『』〝〞〟＂＇｀".map { ($0, Array(String($0).utf8)) }
 
     /// Matches a quote at the start of `bytes`.
@@ -14,7 +14,7 @@ struct CurlyQuote {
         guard let first = bytes.first, first >= 0x80 || first == UInt8(ascii: "`"),
             let match = Self.knownQuotes.first(where: { bytes.starts(with: $0.bytes) })
         else { return nil }
-        character = match.sign
+        character = match.character
     }
 
     /// Finds the first quote in `bytes`.
@@ -34,7 +34,9 @@ struct CurlyQuote {
         self.character = character
     }
 
-    private static func isKnownQuote(_ character: Character) -> Bool { knownQuotes.contains { $0.sign == character } }
+    private static func isKnownQuote(_ character: Character) -> Bool {
+        knownQuotes.contains { $0.character == character }
+    }
 
     /// The error message, without a full stop.
     var message: String {

@@ -27,7 +27,7 @@ public struct EncodedText: Hashable, Sendable {
         } else {
             encoding = Self.detectEncoding(bytes)
         }
-        guard let text = Self.decode(of: bytes, in: encoding) else { return nil }
+        guard let text = Self.decode(bytes, in: encoding) else { return nil }
         self.encoding = encoding
         hasByteOrderMark = text.unicodeScalars.first == Self.byteOrderMark
         self.text = hasByteOrderMark ? String(text.unicodeScalars.dropFirst()) : text
@@ -51,13 +51,13 @@ public struct EncodedText: Hashable, Sendable {
     private static func detectEncoding(_ bytes: [UInt8]) -> Encoding {
         guard bytes.contains(0) else { return .utf8 }
         let matches = [true, false].map(Encoding.utf16).filter { encoding in
-            guard let text = decode(of: bytes, in: encoding) else { return false }
+            guard let text = decode(bytes, in: encoding) else { return false }
             return !text.utf16.contains(0) && text.utf16.contains { [0x0A, 0x3D].contains($0) }
         }
         return matches.count == 1 ? matches[0] : .utf8
     }
 
-    private static func decode(of bytes: [UInt8], in encoding: Encoding) -> String? {
+    private static func decode(_ bytes: [UInt8], in encoding: Encoding) -> String? {
         guard case .utf16(let isLittleEndian) = encoding else { return String(validating: bytes, as: UTF8.self) }
         guard bytes.count.isMultiple(of: 2) else { return nil }
         let units = stride(from: 0, to: bytes.count, by: 2).map { index in

@@ -11,10 +11,10 @@ struct KeyLocator {
     private var arrayTableCounts: [String: Int] = [:]
 
     /// The byte offset of the name in each `[section]` header that repeats an earlier one.
-    private(set) var reopenedHeaders: [Int] = []
+    private(set) var reopenedHeaderOffsets: [Int] = []
     private var seenHeaders: Set<[String]> = []
     /// The last line that sets each key.
-    private(set) var lastLines: [String: Int] = [:]
+    private(set) var lastLineByKey: [String: Int] = [:]
 
     init(_ text: String) {
         bytes = Array(text.utf8)
@@ -43,10 +43,12 @@ struct KeyLocator {
             if byte == UInt8(ascii: "[") {
                 let startPosition = position
                 while current == UInt8(ascii: "[") { advance() }
-                let (start, isRepeated) = (line, position > startPosition + 1)
+                let (start, isArrayTable) = (line, position > startPosition + 1)
                 let (nameOffset, name) = (position, readKey())
-                table = indexedPath(name, isRepeated, at: start)
-                if !isRepeated, table == name, !seenHeaders.insert(name).inserted { reopenedHeaders.append(nameOffset) }
+                table = indexedPath(name, isArrayTable, at: start)
+                if !isArrayTable, table == name, !seenHeaders.insert(name).inserted {
+                    reopenedHeaderOffsets.append(nameOffset)
+                }
                 record(table, at: start)
                 skipLine()
             } else {
@@ -57,9 +59,9 @@ struct KeyLocator {
     }
 
     /// Adds the array index to a table's path: the second `[[protect]]` and its subtables are under `protect[1]`.
-    private mutating func indexedPath(_ table: [String], _ isRepeated: Bool, at start: Int) -> [String] {
+    private mutating func indexedPath(_ table: [String], _ isArrayTable: Bool, at start: Int) -> [String] {
         guard let name = table.first else { return table }
-        if isRepeated, table.count == 1 {
+        if isArrayTable, table.count == 1 {
             record(name, at: start)
             arrayTableCounts[name, default: 0] += 1
         }
@@ -73,7 +75,7 @@ struct KeyLocator {
         let startPosition = position
         let path = table + readKey()
         for count in table.count..<path.count { record(Array(path[...count]), at: start) }
-        lastLines[path.joined(separator: ".")] = start
+        lastLineByKey[path.joined(separator: ".")] = start
         skipWhitespaceAndComments(acrossLines: false)
         if current == UInt8(ascii: "=") { advance() }
         skipWhitespaceAndComments(acrossLines: false)

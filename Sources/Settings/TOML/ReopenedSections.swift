@@ -12,7 +12,7 @@ struct ReopenedSections {
     init(_ original: String, _ locator: KeyLocator) {
         var (bytes, start): ([UInt8], Int) = ([], 0)
         let source = Array(original.utf8)
-        for (index, offset) in locator.reopenedHeaders.enumerated() {
+        for (index, offset) in locator.reopenedHeaderOffsets.enumerated() {
             bytes += source[start..<offset] + "\"\(Self.placeholderKey(index))\".".utf8
             start = offset
         }
@@ -22,7 +22,7 @@ struct ReopenedSections {
     /// Returns the parse result of ``text`` with the repeated sections merged. Throws if a key is set twice.
     func merged(_ parsed: [String: TOMLNode]) throws(TOMLDocument.SyntaxError) -> [String: TOMLNode] {
         var root = parsed
-        for index in locator.reopenedHeaders.indices {
+        for index in locator.reopenedHeaderOffsets.indices {
             guard case .table(let later) = root.removeValue(forKey: Self.placeholderKey(index)) else { continue }
             root = try merge(later, into: root, at: [])
         }
@@ -39,7 +39,7 @@ struct ReopenedSections {
             case (.table(let old), .table(let new)): table[key] = .table(try merge(new, into: old, at: path + [key]))
             default:
                 throw TOMLDocument.SyntaxError(
-                    line: locator.lastLines[(path + [key]).joined(separator: ".")],
+                    line: locator.lastLineByKey[(path + [key]).joined(separator: ".")],
                     reason: "\(TerminalText.escape(key)) is set twice", advice: "Delete one of the two lines.")
             }
         }

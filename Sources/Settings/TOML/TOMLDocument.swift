@@ -82,16 +82,16 @@ struct TOMLDocument {
             table = try TOMLTable(string: sections.text)
         } catch let error as TOMLParseError {
             let line = error.source.begin.line
-            let (reason, advice) = Self.explain(error.description, at: line, in: text)
+            let (reason, advice) = Self.explainParserError(error.description, at: line, in: text)
             throw SyntaxError(line: line, reason: reason, advice: advice)
         } catch {
             throw SyntaxError(line: nil, reason: "\(error)")
         }
-        root = try sections.merged(Self.table(table))
+        root = try sections.merged(Self.convertTable(table))
     }
 
     /// Rewrites a parser message as one line of plain language, with a suggested fix for common mistakes.
-    private static func explain(
+    private static func explainParserError(
         _ reason: String, at line: Int, in text: String
     ) -> (reason: String, advice: String?) {
         let reason = reason.split { $0.isNewline }.joined(separator: " ")
@@ -124,7 +124,7 @@ struct TOMLDocument {
         )
     }
 
-    private static func table(_ table: TOMLTable) -> [String: TOMLNode] {
+    private static func convertTable(_ table: TOMLTable) -> [String: TOMLNode] {
         var nodes: [String: TOMLNode] = [:]
         for key in table.keys {
             if let value = table[key] { nodes[key] = convertValue(value) }
@@ -138,7 +138,7 @@ struct TOMLDocument {
         case .int: value.int.map { .integer(Int64($0)) } ?? .dateTime
         case .double: value.double.map(TOMLNode.float) ?? .dateTime
         case .bool: value.bool.map(TOMLNode.boolean) ?? .dateTime
-        case .table: value.table.map { .table(table($0)) } ?? .dateTime
+        case .table: value.table.map { .table(convertTable($0)) } ?? .dateTime
         case .array: value.array.map { array in .array(array.map { convertValue($0) }) } ?? .dateTime
         case .date, .time, .dateTime: .dateTime
         }

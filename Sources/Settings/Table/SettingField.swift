@@ -53,7 +53,7 @@ extension SettingReader {
     mutating func read<Element>(_ bindings: [SectionField<Element>], in section: String, defaults: Element) -> Element {
         var element = defaults
         for binding in bindings { binding.read(&element, &self, section) }
-        for field in bindings.map(\.field) where field.isRequired && !has(section, field.key) {
+        for field in bindings.map(\.field) where field.isRequired && !hasKey(section, field.key) {
             let advice = field.example.map { "Add it, such as \(field.key) = \($0)." }
             report("\(section).\(field.key)", nil, SettingProblem("is missing", advice: advice))
         }

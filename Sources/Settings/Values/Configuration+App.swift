@@ -68,13 +68,13 @@ extension Configuration {
     }
 
     private func reportMissingOrInvalidSettings(in app: App, _ section: String, _ reader: inout SettingReader) {
-        if !reader.has(section, "path"), !reader.has(section, "names"), !reader.has(section, "routes") {
+        if !reader.hasKey(section, "path"), !reader.hasKey(section, "names"), !reader.hasKey(section, "routes") {
             let problem = SettingProblem(
                 "is missing, and so is names: visitors couldn't open the app",
                 advice: "Add path = \"/guestbook\", or names = [\"book.example.org\"].")
             reader.report("\(section).path", nil, problem)
         }
-        if [http.port, https.port, cluster.port, cluster.port &+ 1].contains(app.port), reader.has(section, "port") {
+        if [http.port, https.port, cluster.port, cluster.port &+ 1].contains(app.port), reader.hasKey(section, "port") {
             let problem = SettingProblem(
                 "is Bramble's own port, so each request would go round in circles",
                 advice: "Use the port at which your program listens.")

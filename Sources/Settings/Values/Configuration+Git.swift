@@ -1,7 +1,7 @@
 extension Configuration.Git {
     /// Reports a build command without a folder.
     func validateBuild(_ reader: inout SettingReader) {
-        guard !buildCommand.isEmpty, !reader.has("git", "folder") else { return }
+        guard !buildCommand.isEmpty, !reader.hasKey("git", "folder") else { return }
         let problem = SettingProblem(
             "needs to know which folder the command makes",
             advice: "Add it, such as folder = \"public\" for Hugo or folder = \"_site\" for Jekyll.")

@@ -127,7 +127,7 @@ struct SettingReader {
     }
 
     /// Whether the file has this key.
-    func has(_ table: String, _ key: String) -> Bool { values(of: table)?[key] != nil }
+    func hasKey(_ table: String, _ key: String) -> Bool { values(of: table)?[key] != nil }
 
     /// Returns the settings of a section, given as a plain, named or indexed table path.
     private func values(of section: String) -> [String: TOMLNode]? {
