@@ -20,7 +20,7 @@ public struct ControlReply: Codable, Hashable, Sendable {
     public var tokens: [TokenStatus]?
     /// The certificate report, if requested.
     public var certificate: CertificateReport?
-    /// Set while the request is on its way to another node: poll `identifyResult` with this number.
+    /// The number of an `identify` request that another node hasn't confirmed yet. Poll `identifyResult` with it.
     public var pending: UInt32?
 
     /// Makes a success reply.

@@ -61,6 +61,7 @@ public enum NodeLookup {
         return match.id
     }
 
+    /// Sorts by name, then by ID.
     private static func sorted(_ members: [Candidate]) -> [Candidate] {
         members.sorted { $0.name == $1.name ? $0.id < $1.id : NameOrder.isBefore($0.name, $1.name) }
     }

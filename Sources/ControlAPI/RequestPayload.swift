@@ -11,8 +11,10 @@ struct RequestPayload: Codable {
     var address: String?
     var force: Bool?
     var fingerprint: String?
+    /// `open`, `close` or `join`.
     var pairingAction: String?
     var seconds: UInt16?
+    /// The number of the `identify` request to poll.
     var number: UInt32?
     var release: String?
     var site: String?

@@ -12,7 +12,7 @@ public struct ComparisonRequest: Codable, Hashable, Sendable {
     public var folder: String?
     /// The host whose site to use; nil for the main site.
     public var site: String?
-    /// Distinguishes this message from a `PublishRequest` on the same socket.
+    /// A marker, true if present, that distinguishes this message from a `PublishRequest` on the same socket.
     private var compares: Bool?
     /// Replaces `compares` for a host's site, so that older single-site daemons reject the request.
     private var comparesHost: Bool?

@@ -19,6 +19,7 @@ enum LineEscaping {
         return String(decoding: escaped, as: UTF8.self)
     }
 
+    /// Reverses `escape(_:)`.
     static func unescape(_ text: Substring) -> String {
         guard text.utf8.contains(backslash) else { return String(text) }
         var bytes: [UInt8] = []

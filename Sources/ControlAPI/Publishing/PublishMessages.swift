@@ -6,7 +6,7 @@ public import Wire
 public struct PublishOptions: Codable, Hashable, Sendable {
     /// Whether to publish even if a safety check would reject the site.
     public var isForced: Bool
-    /// Whether no folder was named, so the source is the node's own site folder, which may be older than the live site.
+    /// Whether the source is the node's `[site] directory`, the default, which may be older than the live site.
     public var isSiteFolder: Bool
     /// The absolute path of the source folder, if the source is a folder.
     public var path: String?
@@ -100,7 +100,7 @@ public struct PublishOutcome: Codable, Hashable, Sendable {
     public var rejectionReason: String?
     /// The host that the site belongs to; nil for the main site.
     public var site: String?
-    /// The node's fault, if the rejection wasn't caused by the site.
+    /// The node's storage problem that caused the rejection; nil if there is none.
     public var fault: Fault?
 
     enum CodingKeys: String, CodingKey {
@@ -191,8 +191,9 @@ public struct PublishRequest: Codable, Hashable, Sendable {
         case folder
         /// An archive, which the daemon reads itself.
         case archive
-        /// The variants for a host's site, so that older single-site daemons reject the request.
+        /// `folder` for a virtual host. It is a separate value so that older single-site daemons reject the request.
         case hostFolder = "host_folder"
+        /// `archive` for a virtual host.
         case hostArchive = "host_archive"
 
         fileprivate var hostVariant: Source { self == .folder ? .hostFolder : .hostArchive }

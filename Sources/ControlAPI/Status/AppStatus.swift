@@ -1,8 +1,8 @@
-/// The status of an app and its instances, as one node sees them.
+/// The status of an app and its upstreams, as one node sees them.
 public struct AppStatus: Codable, Hashable, Sendable {
-    /// The app's instance on one node, or a backup server outside the cluster.
+    /// The running instance of the app on one node, or a backup server outside the cluster.
     public struct Upstream: Codable, Hashable, Sendable {
-        /// Whether an instance receives requests.
+        /// Whether an upstream receives requests.
         public enum State: String, Codable, Sendable {
             /// Healthy and receiving requests.
             case up
@@ -10,7 +10,7 @@ public struct AppStatus: Codable, Hashable, Sendable {
             case down
             /// Drained, either on its own or with its node.
             case draining
-            /// Receives requests only if no instance in the cluster can serve them.
+            /// Receives requests only if no upstream in the cluster can serve them.
             case backup
         }
 
@@ -22,26 +22,26 @@ public struct AppStatus: Codable, Hashable, Sendable {
         public var state: State
         /// The time in the current state, in seconds.
         public var sinceSeconds: UInt64
-        /// The instance's problem; nil if there is none.
+        /// The upstream's problem; nil if there is none.
         public var problem: String?
-        /// The number of requests that this node has forwarded to the instance.
+        /// The number of requests that this node has forwarded to the upstream.
         public var requests: UInt64 = 0
         /// The number of those requests that failed.
         public var failures: UInt64 = 0
-        /// The number of requests in flight at the instance, from all nodes.
+        /// The number of requests in flight at the upstream, from all nodes.
         public var requestsInFlight = 0
         /// The ID prefix of the running program's release; nil if the program wasn't published.
         public var release: String?
-        /// The ID prefix of a release that failed its health check on this instance; nil for none.
+        /// The ID prefix of a release that failed its health check on this upstream; nil for none.
         public var failedRelease: String?
         /// The statistics of the last hour, summed over all nodes; nil from an older version.
         public var lastHour: AppTrafficStats?
         /// The statistics of the last ten seconds.
         public var recent: AppTrafficStats?
-        /// True if the instance's node is off or unreachable; otherwise nil.
+        /// True if the upstream's node is off or unreachable; otherwise nil.
         public var isNodeUnreachable: Bool?
 
-        /// Creates an instance without statistics.
+        /// Creates an upstream without statistics.
         public init(node: String, name: String, state: State, sinceSeconds: UInt64, problem: String? = nil) {
             (self.node, self.name, self.state) = (node, name, state)
             (self.sinceSeconds, self.problem) = (sinceSeconds, problem)
@@ -64,7 +64,7 @@ public struct AppStatus: Codable, Hashable, Sendable {
     public var routes: [String]
     /// The port that the app listens on, on each node.
     public var port: UInt16
-    /// The instances sorted by node name, followed by the backup servers.
+    /// The upstreams sorted by node name, followed by the backup servers.
     public var upstreams: [Upstream]
     /// The ID prefix of the release that all nodes should run; nil if no program was published.
     public var release: String?
@@ -72,11 +72,11 @@ public struct AppStatus: Codable, Hashable, Sendable {
     public var releases: [ReleaseStatus]?
     /// The nodes whose configuration lacks the app; nil if there are none.
     public var unconfiguredNodes: [String]?
-    /// The number of requests queued on all nodes for an instance with free capacity.
+    /// The number of requests queued on all nodes for an upstream with free capacity.
     public var queueLength: Int?
-    /// The maximum number of concurrent requests from each node to one instance; nil for no limit.
+    /// The maximum number of concurrent requests from each node to one upstream; nil for no limit.
     public var limit: Int?
-    /// The statistics of the last hour for all instances and backups; nil from an older version.
+    /// The statistics of the last hour for all upstreams and backups; nil from an older version.
     public var lastHour: AppTrafficStats?
     /// The statistics of the last ten seconds.
     public var recent: AppTrafficStats?

@@ -1,6 +1,6 @@
 /// The cluster as one node sees it.
 public struct ClusterStatus: Codable, Hashable, Sendable {
-    /// The fingerprint of the key that seals messages to all nodes; nil without a key.
+    /// The fingerprint of the key that seals (encrypts) messages to all nodes; nil without a key.
     public var keyFingerprint: String?
     /// The cluster keys and which members have them; nil without a key.
     public var keys: KeyStatus?

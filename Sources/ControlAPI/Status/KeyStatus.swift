@@ -9,7 +9,7 @@ public struct KeyStatus: Codable, Hashable, Sendable {
         case settled
         /// A new key is being distributed; messages to all nodes are still sealed with an older one.
         case spreading
-        /// Every live node seals with the newest key; older keys are accepted until they are dropped.
+        /// Every live node seals (encrypts) with the newest key; older keys are accepted until they are dropped.
         case sealing
     }
 
@@ -76,7 +76,7 @@ public struct KeyStatus: Codable, Hashable, Sendable {
     public var membersAcceptingDropped: [OutdatedMember]
     /// Whether newer keys are still being written to this node's disk.
     public var isStoring: Bool
-    /// The state of the configuration file's keys: `current`, `behind`, or `dropped` if none is accepted any more.
+    /// The state of the keys in `bramble.toml`: `current`, `behind` (older but accepted) or `dropped` (not accepted).
     public var configuredKeyState: String
 
     /// Creates a key status.

@@ -26,7 +26,7 @@ public struct LeaseReport: Codable, Hashable, Sendable {
     public var renewalInSeconds: UInt64?
     /// The name of the node that is requesting a lease.
     public var requesterName: String?
-    /// The number of that node's requests that got no response.
+    /// The number of that node's DHCP requests that got no response.
     public var unanswered: Int?
     /// The problem that prevents a lease, in full sentences.
     public var problem: String?

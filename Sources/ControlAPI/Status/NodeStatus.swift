@@ -10,7 +10,7 @@ public struct NodeStatus: Codable, Hashable, Sendable {
     public var version: String
     /// The uptime, in seconds.
     public var uptimeSeconds: UInt64
-    /// The signal that the lights show, such as `leader` or `cannot_serve`.
+    /// The node state that the status lights show, such as `leader` or `cannot_serve`.
     public var signal: String
     /// Whether the node is drained.
     public var isDraining: Bool
@@ -102,7 +102,7 @@ public struct WebServerStatus: Codable, Hashable, Sendable {
     }
 }
 
-/// The status of a node's lights.
+/// The status of a node's indicator LEDs.
 public struct LightStatus: Codable, Hashable, Sendable {
     /// The output device: `gpio`, `act`, `terminal` or `off`.
     public var output: String
@@ -110,7 +110,7 @@ public struct LightStatus: Codable, Hashable, Sendable {
     public var problem: String?
     /// The end of the current quiet hours, such as `07:00`; nil outside quiet hours.
     public var quietUntil: String?
-    /// The quiet hours, such as `22:00-07:00`; nil if there are none.
+    /// The hours in which the lights stay off, such as `22:00-07:00`; nil if there are none.
     public var quiet: String?
     /// The node's local time that quiet hours follow, such as `23:14 CET`; nil without quiet hours, or if the clock
     /// isn't set.

@@ -2,7 +2,7 @@ public import NodeCore
 internal import Settings
 public import Wire
 
-/// The state of pairing with nodes that share no key with the reporting node.
+/// The state of pairing, the process by which nodes without a cluster key agree on one or get it from a cluster.
 public struct PairingReport: Codable, Hashable, Sendable {
     /// A node's request to join. Its name and address are unauthenticated; `bramble admit` gives the key only to the
     /// owner of the fingerprint.

@@ -41,7 +41,7 @@ public struct StatusReport: Codable, Hashable, Sendable {
     public var hooks: [HookStatus]?
     /// Whether the node thread runs at real-time priority with its memory locked.
     public var realTime: Bool
-    /// The node's lifelines; nil from a daemon without lifeline support.
+    /// The idle connections that detect a peer's crash; nil from an older version.
     public var lifelines: LifelineStatus?
     /// Warnings for the user in full sentences, most important first.
     public var warnings: [String]

@@ -129,6 +129,7 @@ public struct VisitReport: Codable, Hashable, Sendable {
         }
     }
 
+    /// Adds up the counts by name, and returns the 100 highest.
     private static func sum(_ lists: [[VisitCounts.Entry]]) -> [VisitCounts.Entry] {
         var sums: [String: Int] = [:]
         for entry in lists.joined() { sums[entry.name] = sum([sums[entry.name] ?? 0, entry.count]) }
