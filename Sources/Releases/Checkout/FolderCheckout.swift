@@ -4,7 +4,8 @@ internal import SystemPackage
 
 /// Updates a folder to match a release, file by file, without overwriting local changes.
 ///
-/// Files that are in neither the release nor the base are left alone. Nothing is written through a symbolic link.
+/// The *base* is the folder's state at its last publish or checkout. Files that are in neither the release nor the base
+/// are left alone. Nothing is written through a symbolic link.
 public struct FolderCheckout: ~Copyable {
     /// Identifies the placeholder site in a new node's folder, whose files a checkout may replace or delete.
     public struct Placeholder: Sendable {
@@ -67,6 +68,7 @@ public struct FolderCheckout: ~Copyable {
         self.placeholderFiles = []
     }
 
+    /// Returns the hash of the folder's `index.html`; nil if it is missing or unreadable.
     private mutating func indexPageHash() -> ObjectID? {
         guard case .file(let indexPage) = OpenedEntry("index.html", in: root) else { return nil }
         return try? hash(indexPage, "index.html")
@@ -163,6 +165,7 @@ public struct FolderCheckout: ~Copyable {
         }
     }
 
+    /// Atomically replaces a file with the content of `source`. Throws unless that content hashes to `object`.
     private mutating func write(
         _ components: [String], _ path: String, from source: Int32, expecting object: ObjectID
     ) throws(CheckoutError) {

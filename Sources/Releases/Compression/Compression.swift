@@ -21,6 +21,7 @@ enum Compression {
         return compressed.isEmpty ? nil : compressed
     }
 
+    /// Returns the compressed size; nil if compression fails or `output` is too small.
     private static func compress(
         _ bytes: UnsafeRawBufferPointer, _ coding: CompressedVariants.Coding, _ effort: Effort,
         into output: UnsafeMutableBufferPointer<UInt8>
@@ -70,6 +71,7 @@ enum Compression {
         return decompressed.count == bytes.count && decompressed.elementsEqual(bytes)
     }
 
+    /// Returns the decompressed size; nil if the data is invalid or `output` is too small.
     private static func decompress(
         _ compressed: [UInt8], _ coding: CompressedVariants.Coding, into output: UnsafeMutableBufferPointer<UInt8>
     ) -> Int? {

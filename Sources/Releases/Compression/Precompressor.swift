@@ -40,6 +40,7 @@ struct Precompressor {
         }
     }
 
+    /// Returns a manifest entry for each file that gets variants, whether reused or newly compressed.
     private mutating func makeVariantEntries(for site: Manifest) throws(ImportError) -> [Manifest.Entry] {
         let earlier = Self.earlierReleases(in: store)
         let candidates = candidates(in: site)
@@ -94,10 +95,10 @@ struct Precompressor {
         return (history + others).compactMap { try? store.manifest($0) }
     }
 
-    /// The limit is low because each manifest may have 100,000 files.
+    /// How many releases outside the history are searched for variants. Low, because each may have 100,000 files.
     private static let maxOtherReleases = 4
 
-    /// Returns an earlier release's variants for the same path, content and sidecar files.
+    /// Returns an earlier release's variants for the same path, content and sidecars (such as `app.js.br`), or nil.
     private mutating func findReusableVariants(
         _ file: Manifest.Entry, in earlier: [Manifest], site: Manifest
     ) throws(StoreError) -> StoredFile? {
@@ -114,6 +115,7 @@ struct Precompressor {
         return nil
     }
 
+    /// Compresses a file and returns its variants object; nil if the file has no useful variant.
     private mutating func makeVariants(_ file: Manifest.Entry, in site: Manifest) throws(StoreError) -> StoredFile? {
         let sidecars = CompressedVariants.Coding.allCases.map { site.files[file.path + $0.sidecarExtension] }
         let hasNoSidecars = sidecars.allSatisfy { $0 == nil }
@@ -127,12 +129,15 @@ struct Precompressor {
         return packed
     }
 
+    /// Whether a quick zstd pass shrinks the sample by at least 10%.
     private static func isCompressible(_ sample: [UInt8]) -> Bool {
         sample.withUnsafeBytes {
             Compression.compress($0, .zstd, .quick, limit: sample.count - sample.count / 10) != nil
         }
     }
 
+    /// Stages the variants object; nil if it would be empty. `sidecars` has the site's own precompressed file for each
+    /// coding, which is used if it decompresses to `content`.
     private mutating func compressAndStore(
         _ content: [UInt8], _ sidecars: [Manifest.Entry?], _ shouldCompress: Bool
     ) throws(StoreError) -> StoredFile? {

@@ -8,6 +8,7 @@ struct FileImporter: SiteWalkerDelegate {
     let shouldContinue: @Sendable () -> Bool
 
     private var manifestBuilder = ManifestBuilder()
+    /// The number of files that were read rather than found in the cache.
     private(set) var filesRead = 0
     /// The content hashes that let the next import skip unchanged files.
     var cache: ImportCache
@@ -95,6 +96,7 @@ struct FileImporter: SiteWalkerDelegate {
         return true
     }
 
+    /// Adds a stored object to the manifest at `path`.
     mutating func addEntry(_ path: String, _ object: ObjectID, _ size: UInt64) throws(ImportError) {
         do throws(ManifestError) {
             try manifestBuilder.append(Manifest.Entry(path: path, object: object, size: size))
@@ -117,6 +119,7 @@ struct FileImporter: SiteWalkerDelegate {
         }
     }
 
+    /// Pins the object against garbage collection, and returns whether the store or the batch has it.
     private func isStored(_ id: ObjectID, size: UInt64) throws(ImportError) -> Bool {
         do throws(StoreError) { return try batch.pinAndCheckExists(id, size: size) } catch { throw .store(error) }
     }

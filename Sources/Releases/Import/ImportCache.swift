@@ -105,6 +105,7 @@ struct ImportCache: Sendable {
         if newRecords.count - sortedCount > Self.maxUnsortedRecords { sort() }
     }
 
+    /// Writes the cache file, without the records that this import did not use.
     mutating func save(to store: ObjectStore, _ name: Name = .siteFolder) throws(StoreError) {
         sort()
         try store.directory.writeAtomically(name.rawValue, in: ".", with: encoded)

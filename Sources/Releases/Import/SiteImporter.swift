@@ -84,6 +84,7 @@ public enum SiteImporter {
         }
     }
 
+    /// Opens a site's root directory, which may be a symbolic link.
     static func openDirectory(_ directory: String) throws(ImportError) -> OwnedFile {
         let root = Glibc.open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         if root >= 0 { return OwnedFile(root) }

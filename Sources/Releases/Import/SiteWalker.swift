@@ -78,6 +78,7 @@ struct SiteWalker<Delegate: SiteWalkerDelegate> {
         }
     }
 
+    /// Visits one entry of `directory`: skips it, passes it to the delegate, or descends into it.
     private mutating func visit(
         _ name: String, in directory: borrowing OwnedFile, at prefix: String
     ) throws(ImportError) {

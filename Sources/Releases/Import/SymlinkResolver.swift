@@ -8,6 +8,7 @@ internal import SystemPackage
 /// but never one outside it. (`openat2` is no alternative, because it rejects all absolute links.)
 struct SymlinkResolver {
     private let root: Int32
+    /// The root's canonical path, or the error from resolving it.
     private let rootPath: Result<String, Errno>
     /// Whether any link was followed.
     private(set) var hasFollowedLinks = false
@@ -47,6 +48,7 @@ struct SymlinkResolver {
         }
     }
 
+    /// Opens a path relative to the root without following links, and counts it if it is a directory.
     private mutating func open(_ components: ArraySlice<Substring>) -> OpenedEntry {
         var current = Self.openDirectory(".", in: root)
         for component in components.dropLast() {

@@ -91,6 +91,7 @@ public struct SiteIndex: Sendable {
 
 // Implements the "Request paths" table in Releases.md. Paths have no leading slash here.
 extension SiteIndex {
+    /// Applies the table with `lookup` as the path comparison; nil if no row finds a file or redirect.
     private func resolution(for path: String, _ lookup: PathLookup) -> Resolution? {
         if path.isEmpty || path.utf8.last == UInt8(ascii: "/") { return resolution(forDirectory: path, lookup) }
         if let position = lookup(path) ?? lookup(path + ".html") { return .file(file(at: position)) }
@@ -99,6 +100,7 @@ extension SiteIndex {
         return lookup(path + ".htm").map { .file(file(at: $0)) }
     }
 
+    /// Resolves a path that ends with a slash: to its index page, or else to a redirect from `/x/` to `/x`.
     private func resolution(forDirectory path: String, _ lookup: PathLookup) -> Resolution? {
         if let position = findPage("index", in: path, lookup) { return .file(file(at: position)) }
         let name = String(path.unicodeScalars.dropLast())
@@ -113,6 +115,7 @@ extension SiteIndex {
 
     private func file(at position: Int) -> SiteFile { SiteFile(files[position], at: position) }
 
+    /// Returns the 404 page in the closest ancestor directory of `path` that has one.
     private func nearestNotFoundPage(to path: String) -> SiteFile? {
         guard let maxLength = maxNotFoundDirectoryLength else { return nil }
         // Another normalization form of a directory name can be up to three times as long.

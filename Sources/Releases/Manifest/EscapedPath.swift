@@ -21,6 +21,7 @@ enum EscapedPath {
         return escaped
     }
 
+    /// Decodes an escaped path. Fails unless it is valid UTF-8 in the canonical form.
     static func unescape(_ text: ArraySlice<UInt8>) -> Result<String, UnescapeError> {
         guard text.count <= 3 * Manifest.maximumPathBytes else { return .failure(UnescapeError(reason: .pathTooLong)) }
         if text.allSatisfy(isPlain) { return .success(String(decoding: text, as: UTF8.self)) }

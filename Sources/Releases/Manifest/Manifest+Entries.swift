@@ -53,6 +53,7 @@ extension Manifest {
             return sum
         }
 
+        /// Returns a view of the entry at `index`, which avoids decoding its path.
         func line(at index: Int) -> ManifestLine {
             let position = index < excluded.lowerBound ? index : index + excluded.count
             let end = position + 1 < lineOffsets.count ? Int(lineOffsets[position + 1]) : text.count

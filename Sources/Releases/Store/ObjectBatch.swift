@@ -9,9 +9,12 @@ struct ObjectBatch {
     private let source: Int32?
     private let pin: ObjectPin?
     private let buffer = ChunkBuffer()
+    /// The objects that are written to `tmp/` but not yet committed.
     private var staged: [(temporary: String, id: ObjectID)] = []
     private var stagedSizes: [ObjectID: UInt64] = [:]
+    /// The number of source files that the next commit must make durable.
     private var sourceFileCount = 0
+    /// Whether the last commit failed.
     private var hasFailed = false
 
     /// Up to this many files are synced individually. For more, it is faster to sync the whole file system first.

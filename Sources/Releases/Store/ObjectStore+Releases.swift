@@ -121,6 +121,7 @@ extension ObjectStore {
         try directory.activationLock.withLock { _ throws(StoreError) in try removeAll(except: wanted) }
     }
 
+    /// Performs the garbage collection. The caller holds `releasesLock` and `activationLock`.
     private func removeAll(except wanted: [ReleaseID]) throws(StoreError) -> GarbageCollectionStats {
         let present = try releases
         var kept = Set(wanted)

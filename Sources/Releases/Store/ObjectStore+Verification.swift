@@ -36,7 +36,7 @@ extension ObjectStore {
         return result
     }
 
-    /// Removes an unreadable object, so that the next transfer or import restores it.
+    /// Removes a corrupt or unreadable object, so that the next transfer or import restores it.
     public func discard(_ id: ObjectID) throws(StoreError) { try directory.remove(Self.relativePath(of: id)) }
 
     private func verifyOnce(_ id: ObjectID, while shouldContinue: (Int) -> Bool) throws(StoreError)

@@ -42,6 +42,7 @@ public struct ObjectStore: Sendable {
     /// The path of the store's directory.
     public var path: String { directory.path }
 
+    /// Throws if the `format` file exists and doesn't name this version's layout.
     private func checkFormat() throws(StoreError) {
         guard let found = try directory.read("format", limit: 1024), found != Self.formatMarker else { return }
         guard found.starts(with: "bramble-store ".utf8) else { throw .fileCorrupt(path: path + "/format") }
@@ -135,6 +136,7 @@ extension ObjectStore {
         throw .objectCorrupt(id)
     }
 
+    /// The directory of an object, named after the first two hex digits of its hash.
     static func shardPath(of id: ObjectID) -> String { "objects/" + id.description.prefix(2) }
 
     static func relativePath(of id: ObjectID) -> String {

@@ -75,6 +75,7 @@ final class StoreDirectory: Sendable {
         return isSoleUser
     }
 
+    /// Makes the error for `operation` failing on the file `name` with the `errno` value `code`.
     func error(_ operation: String, _ name: String, _ code: Int32) -> StoreError {
         StoreError(operation, path + "/" + name, code: code)
     }

@@ -38,6 +38,7 @@ extension ObjectStore {
         }
     }
 
+    /// Returns the manifest's objects that are absent or have the wrong size, deduplicated and sorted by ID.
     func missingObjects(of manifest: Manifest) throws(StoreError) -> [ReleaseTransfer.MissingObject] {
         var missing: [ReleaseTransfer.MissingObject] = []
         // Reuse one path buffer and copy the hex digits into it: there may be 100,000 files, and most are already
@@ -120,6 +121,7 @@ extension ObjectStore {
         return try read(file, at: offset, into: buffer) ? .success : .missing
     }
 
+    /// Fills `buffer` from `offset`. Returns false if the file ends first.
     private func read(
         _ file: borrowing OwnedFile, at offset: UInt64, into buffer: UnsafeMutableRawBufferPointer
     ) throws(StoreError) -> Bool {

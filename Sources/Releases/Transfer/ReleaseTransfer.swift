@@ -2,7 +2,7 @@ internal import Synchronization
 
 /// An inbound transfer of a release: tracks which objects the store is missing and which have arrived from peers.
 ///
-/// While the transfer is open, garbage collection spares all objects of its release. Received data is readable at once
+/// While the transfer is open, garbage collection keeps all objects of its release. Received data is readable at once
 /// through ``ObjectStore/read(_:size:at:into:)``, even before it is durable, so peers don't wait for this node's disk.
 /// Large objects arrive in parts, in any order. Calls block on disk I/O and are thread-safe.
 public final class ReleaseTransfer: Sendable {
@@ -47,6 +47,7 @@ public final class ReleaseTransfer: Sendable {
         /// The indices of the staged objects that no commit has picked up yet.
         var uncommitted: [Int] = []
         var uncommittedBytes: UInt64 = 0
+        /// The objects that are being received in parts, by index in `missing`.
         var partial: [Int: PartialObject] = [:]
     }
 
@@ -145,6 +146,7 @@ public final class ReleaseTransfer: Sendable {
         return .valid
     }
 
+    /// Queues a verified temporary file for the next commit, or deletes it if the object has already arrived.
     private func stage(_ name: String, at index: Int) throws(StoreError) {
         let isFirst = state.withLock { state in
             guard !state.stored[index], state.staged[index] == nil else { return false }
@@ -227,6 +229,7 @@ public final class ReleaseTransfer: Sendable {
         }
     }
 
+    /// Returns the index of an object in `missing`; nil if it is not part of this transfer.
     private func index(of id: ObjectID) -> Int? {
         let index = partitionPoint(of: missing.count) { missing[$0].id < id }
         return index < missing.count && missing[index].id == id ? index : nil

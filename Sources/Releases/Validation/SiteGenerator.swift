@@ -111,6 +111,7 @@ public struct SiteGenerator: Hashable, Sendable {
         return SiteGenerator(name ?? "a bundler", "npm run build", "dist", configFiles: [], markers: [])
     }
 
+    /// Whether the tag is an input of Trunk, the Rust bundler, which replaces such tags when it builds.
     private static func isTrunkAsset(_ tag: HTMLTag) -> Bool { tag.attributes["data-trunk"] != nil }
 
     /// Whether a script tag asks the browser to run one of the site's TypeScript or JSX files.
