@@ -73,6 +73,7 @@ extension Configuration {
 
 /// Readers for the rows of the settings table that don't map one key to one property.
 extension Configuration {
+    /// Reads whether the lights show faults during quiet hours, and warns if no such hours are set.
     mutating func readQuietShowsFaults(_ reader: inout SettingReader) {
         let showsFaults = reader.read("lights", "quiet_shows_trouble", SettingParser.boolean) ?? false
         lights.quietHours?.showsFaults = showsFaults
@@ -89,6 +90,7 @@ extension Configuration {
         cluster.sealingKeys = try? SealingKeys(newestFirst: key.map { [$0] } ?? keys)
     }
 
+    /// Reads `peers`, whose default port is `cluster.port`.
     mutating func readPeers(_ reader: inout SettingReader) {
         let peers = reader.readList("cluster", "peers") { node throws(SettingProblem) in
             try AddressParser.peer(node, defaultPort: cluster.port)

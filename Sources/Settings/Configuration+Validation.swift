@@ -79,6 +79,7 @@ extension Configuration {
         }
     }
 
+    /// Reports a `router_id` that leaves too few VRIDs for the addresses.
     private func validateRouterIDs(_ reader: inout SettingReader) {
         let count = floating.addresses.count + (floating.usesDHCP ? 1 : 0)
         let lastRouterID = Int(floating.routerID) + count - 1

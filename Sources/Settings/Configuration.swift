@@ -7,7 +7,7 @@ public struct Configuration: Hashable, Sendable {
     public struct Cluster: Hashable, Sendable {
         /// The cluster keys; nil if the file has none, in which case the node gets one by pairing.
         public var sealingKeys: SealingKeys?
-        /// Whether nodes without a key may join: automatically during the pairing window, later with `bramble admit`.
+        /// Whether nodes without a key may join: automatically in the first minutes, later with `bramble admit`.
         public var allowsPairing = true
         /// The UDP port for gossip and election.
         public var port: UInt16 = 7373
@@ -29,11 +29,11 @@ public struct Configuration: Hashable, Sendable {
         public var controlSocket = "/run/bramble/control.sock"
     }
 
-    /// The `[floating]` section: the floating addresses, their election and load sharing.
+    /// The `[floating]` section: the floating (virtual) IP addresses, their VRRP election and load sharing.
     public struct Floating: Hashable, Sendable {
         /// The transport for VRRP advertisements.
         public enum Mode: String, CaseIterable, Sendable {
-            /// In sealed datagrams like gossip, so that advertisements can't be forged without the cluster key.
+            /// In datagrams encrypted with the cluster key, like gossip, so that advertisements can't be forged.
             case sealed
             /// As IP protocol 112 (RFC 9568), so that keepalived or a router can be in the same group.
             case standard
@@ -84,7 +84,7 @@ public struct Configuration: Hashable, Sendable {
         public var shareBy = ShareBy.visitor
         /// This node's relative share of new connections under load sharing, 1 to 100.
         public var weight: UInt8 = 1
-        /// Whether the holder answers for the address with the virtual router's MAC address (RFC 9568 §7.3).
+        /// Whether the Active node answers for the address with the virtual router's MAC address (RFC 9568 §7.3).
         public var usesVirtualMAC = false
         /// Additional interfaces whose link state affects the election (see `trackWeight`).
         public var trackInterfaces: [String] = []
@@ -214,7 +214,7 @@ public struct Configuration: Hashable, Sendable {
 
     /// The `[lights]` section: the status lights.
     public struct Lights: Hashable, Sendable {
-        /// The device that shows the node's signal.
+        /// The device that shows the node's state.
         public enum Output: String, CaseIterable, Sendable {
             /// Whatever is available: GPIO LEDs if their lines are named, and the ACT LED.
             case auto
@@ -228,7 +228,7 @@ public struct Configuration: Hashable, Sendable {
             case off
         }
 
-        /// The device that shows the node's signal.
+        /// The device that shows the node's state.
         public var output = Output.auto
         /// The hours in which the lights stay off, and whether faults still show; nil for none.
         public var quietHours: QuietHours?
@@ -255,9 +255,9 @@ public struct Configuration: Hashable, Sendable {
     public var hooks = Hooks()
     /// `[site]`
     public var site = Site()
-    /// Each `[[protect]]`
+    /// Each `[[protect]]`: the paths that need a password.
     public var protect: [ProtectedArea] = []
-    /// `[sites."blog.example.org"]`
+    /// Each `[sites."blog.example.org"]`: the virtual hosts.
     public var hosts: [VirtualHost] = []
     /// Each `[[app]]`
     public var apps: [App] = []

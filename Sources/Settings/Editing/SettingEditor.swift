@@ -86,6 +86,7 @@ public struct SettingEditor {
                 + "Write [\(table)] and each of its settings on its own line.")
     }
 
+    /// Returns a setting's location for messages, such as `:12`; empty if it is unknown.
     private static func lineSuffix(_ table: String, _ key: String, in document: TOMLDocument) -> String {
         document.locator.line(of: "\(table).\(key)").map { ":\($0)" } ?? ""
     }
@@ -102,6 +103,7 @@ extension SettingEditor {
     /// The maximum number of lines after a setting's first line that are tried as part of its multi-line value.
     private static let maxValueLines = 64
 
+    /// Returns `text` with a new table at its end that has `setting`.
     private static func appending(_ table: String, _ setting: String, to text: String) -> String {
         // Match the file's existing line endings.
         let lineEnding = text.contains("\r\n") ? "\r\n" : "\n"

@@ -110,8 +110,8 @@ public struct NodeFiles: Sendable {
         return try loadPairing().map { KeyRing(SealingKeys($0.record.key)) }
     }
 
-    /// Saves the key ring, owner-only. Passing nil marks the saved keys as another cluster's: the file is renamed to an
-    /// unused `.set-aside` name.
+    /// Saves the key ring, owner-only. Nil retires the saved keys, which belong to another cluster: their file is
+    /// renamed to an unused `.set-aside` name.
     public func save(_ ring: KeyRing?) throws(NodeFilesError) {
         if let ring { return try write(ring.text, to: keysPath, mode: 0o600) }
         var backupPath = keysPath + ".set-aside"

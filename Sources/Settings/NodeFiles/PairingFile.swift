@@ -1,7 +1,8 @@
 public import NodeCore
 public import Wire
 
-/// A node's saved pairing state: its X25519 key, its pairing group and that group's cluster key.
+/// A node's saved state of pairing, in which nodes without a cluster key agree on one: the node's X25519 key, the group
+/// of nodes that it has paired with, and that group's cluster key.
 public struct PairingFile: Hashable, Sendable {
     /// The node's X25519 private key (32 bytes).
     public let secret: [UInt8]

@@ -189,12 +189,14 @@ struct KeyLocator {
         position += 1
     }
 
+    /// Remembers the line of a path, unless it appeared earlier.
     private mutating func record(_ path: [String], at line: Int) { record(path.joined(separator: "."), at: line) }
 
     private mutating func record(_ path: String, at line: Int) {
         if lineByPath[path] == nil { lineByPath[path] = line }
     }
 
+    /// Whether the byte can be part of an unquoted key. Non-ASCII bytes are accepted too.
     static func isBareKey(_ byte: UInt8) -> Bool {
         byte >= 0x80 || byte == UInt8(ascii: "-") || byte == UInt8(ascii: "_")
             || Character(UnicodeScalar(byte)).isLetter || Character(UnicodeScalar(byte)).isNumber

@@ -91,6 +91,7 @@ struct SyntaxPrecheck {
         }
     }
 
+    /// Whether a value is expected after `byte`. `wasNext` is the answer for the previous byte.
     private static func isValueNext(after byte: UInt8, _ wasNext: Bool, isInList: Bool) -> Bool {
         switch byte {
         case UInt8(ascii: "="): true

@@ -27,7 +27,9 @@ struct SettingCodec<Value>: Sendable {
     typealias Parser<Result> = @Sendable (TOMLNode) throws(SettingProblem) -> Result
 
     let type: SettingType
+    /// Reads a key; nil if it is missing or invalid.
     let read: @Sendable (inout SettingReader, _ section: String, _ key: String, _ isSecret: Bool) -> Value?
+    /// Returns the value in TOML syntax; nil to omit it from listings.
     let format: @Sendable (Value) -> String?
 
     /// A value that is parsed as a whole. `format` returns TOML syntax.

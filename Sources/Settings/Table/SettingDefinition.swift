@@ -1,6 +1,6 @@
 /// One row of the settings table: what a setting is, how it is read and listed, and how it is documented.
 public struct SettingDefinition: Sendable {
-    /// What a setting describes.
+    /// Whether a setting applies to one node or to the whole cluster.
     public enum Scope: Hashable, Sendable {
         /// One machine, or what that machine needs to find the others.
         case node
@@ -8,7 +8,7 @@ public struct SettingDefinition: Sendable {
         case cluster
     }
 
-    /// A deviation from the usual setting, which belongs to the cluster, isn't secret and needs a restart.
+    /// A flag of a setting. Without flags, a setting has cluster scope, isn't secret and needs a restart.
     enum Trait { case node, secret, reloadable }
 
     /// The section and key, such as `floating.interval`; only the name for repeated sections, such as `app`.

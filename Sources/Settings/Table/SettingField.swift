@@ -21,6 +21,7 @@ public struct SettingField: Hashable, Sendable {
 /// Binds a `SettingField` to a property of `Element`, the type that stores one section.
 struct SectionField<Element>: Sendable {
     let field: SettingField
+    /// Reads the key from `section` into the element, which keeps its default if the key is missing or invalid.
     let read: @Sendable (inout Element, inout SettingReader, _ section: String) -> Void
     let format: @Sendable (Element) -> String?
 

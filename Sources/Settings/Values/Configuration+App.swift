@@ -90,6 +90,7 @@ extension Configuration {
         }
     }
 
+    /// Reports a name, path or host that an earlier app or a virtual host already has.
     private func reportConflicts(of app: App, among others: [App], _ section: String, _ reader: inout SettingReader) {
         if !app.name.isEmpty, others.contains(where: { $0.name == app.name }) {
             let problem = SettingProblem("is the name of another app, too", advice: "Give each app a name of its own.")
@@ -186,6 +187,7 @@ extension Configuration.App {
         return check
     }
 
+    /// Parses a backup server's URL, which must not be one of the `floating` addresses.
     static func parseBackup(_ node: TOMLNode, _ floating: [IPAddress]) throws(SettingProblem) -> WebOrigin {
         guard let origin = WebOrigin(try SettingParser.string(node)) else {
             throw SettingProblem("must be the address of a web server, such as \"https://guestbook.example.org\"")

@@ -22,6 +22,7 @@ extension Configuration.HTTP {
 
 /// Parses and formats sizes such as `512KB`, `64MB` and `4GB`, where 1 KB is 1024 bytes.
 enum SizeFormat {
+    /// Each unit's name and its power of two.
     private static let units = [("GB", 30), ("MB", 20), ("KB", 10)]
 
     static func parse(_ node: TOMLNode, in range: ClosedRange<Int>) throws(SettingProblem) -> Int {

@@ -42,6 +42,7 @@ public enum DurationFormat {
         return milliseconds % 1000 == 0 ? "\(milliseconds / 1000)s" : "\(milliseconds)ms"
     }
 
+    /// Pads the digits after the decimal point to six, so that they are millionths.
     private static func padded(_ fraction: Substring) -> String {
         fraction + String(repeating: "0", count: 6 - fraction.count)
     }

@@ -1,7 +1,8 @@
 public import NodeCore
 
-/// Parses and formats quiet hours: `22:00-07:00`, or `never`.
+/// Parses and formats quiet hours, in which the status lights stay off: `22:00-07:00`, or `never`.
 public enum QuietHoursFormat {
+    /// Parses the setting; nil for `never`.
     static func parse(_ node: TOMLNode) throws(SettingProblem) -> QuietHours? {
         let requirement = "must be two times, such as \"22:00-07:00\", or \"never\""
         guard case .string(let text) = node else {
@@ -30,6 +31,7 @@ public enum QuietHoursFormat {
 
     private static func twoDigits(_ number: Int) -> String { (number < 10 ? "0" : "") + "\(number)" }
 
+    /// Parses `HH:MM` into minutes since midnight; nil if it is malformed.
     private static func parseTime(_ text: String) -> Int? {
         let bytes = Array(text.utf8)
         let digits = [0, 1, 3, 4].compactMap { bytes.count == 5 ? Int(bytes[$0]) - 0x30 : nil }

@@ -150,7 +150,7 @@ struct SettingReader {
         problems.contains { $0.severity == .error && $0.path?.hasPrefix(prefix) == true }
     }
 
-    /// Reports a problem with a setting.
+    /// Reports a problem with the setting at `path`. `node` is the value to show; pass nil for a secret or for none.
     mutating func report(
         _ path: String, _ node: TOMLNode?, _ problem: SettingProblem, severity: ConfigurationProblem.Severity = .error
     ) {
@@ -224,6 +224,7 @@ struct SettingReader {
         return knownSections.first { $0.name == nearest }?.header
     }
 
+    /// Reports an error at the line of `path`, naming it `displayPath` in the message.
     private mutating func report(_ displayPath: String, at path: String, _ problem: SettingProblem) {
         problems.append(
             ConfigurationProblem(
