@@ -58,8 +58,7 @@ public enum SiteImporter {
         _ name: String, _ manifest: Manifest, in store: ObjectStore, skippedFiles: SkipSummary, filesRead: Int
     ) throws(ImportError) -> ImportedSite {
         guard !manifest.files.isEmpty else { throw emptySiteError(in: name, skipping: skippedFiles) }
-        let hasIndexPage = indexPageNames.contains { manifest.files[$0] != nil }
-        var warnings: [ImportWarning] = hasIndexPage ? [] : [.noIndexPage(directory: name)]
+        var warnings: [ImportWarning] = manifest.hasIndexPage ? [] : [.noIndexPage(directory: name)]
         let (problems, brokenPasswordRule) = store.ruleProblems(in: manifest)
         if let brokenPasswordRule { throw .brokenPasswordRule(brokenPasswordRule) }
         warnings += problems.prefix(maxReportedProblems).map { .ruleProblem($0) }

@@ -73,6 +73,9 @@ public struct Manifest: Sendable, Equatable {
     /// The canonical encoding, which is stored, sent and hashed.
     public var encoded: [UInt8] { entries.text }
 
+    /// Whether the site has a top-level index page.
+    public var hasIndexPage: Bool { SiteImporter.indexPageNames.contains { files[$0] != nil } }
+
     /// Whether both have the same files.
     public static func == (left: Manifest, right: Manifest) -> Bool { left.encoded == right.encoded }
 }

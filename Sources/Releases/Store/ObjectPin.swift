@@ -20,7 +20,7 @@ final class PinnedObjects: Sendable {
     private let prefixesByPin = Mutex<[ObjectIdentifier: Set<UInt64>]>([:])
 
     fileprivate func add(_ id: ObjectID, for pin: ObjectIdentifier) {
-        prefixesByPin.withLock { _ = $0[pin, default: []].insert(id.digest.words.0) }
+        prefixesByPin.withLock { _ = $0[pin, default: []].insert(id.prefix) }
     }
 
     fileprivate func release(_ pin: ObjectIdentifier) { prefixesByPin.withLock { $0[pin] = nil } }
@@ -29,7 +29,7 @@ final class PinnedObjects: Sendable {
     /// pinned meanwhile.
     func removeUnlessPinned(_ id: ObjectID, _ remove: () throws(StoreError) -> Void) throws(StoreError) -> Bool {
         try prefixesByPin.withLock { prefixesByPin throws(StoreError) in
-            if prefixesByPin.values.contains(where: { $0.contains(id.digest.words.0) }) { return false }
+            if prefixesByPin.values.contains(where: { $0.contains(id.prefix) }) { return false }
             try remove()
             return true
         }

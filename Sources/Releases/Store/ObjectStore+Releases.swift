@@ -166,7 +166,7 @@ struct ReferencedObjects {
     private var prefixes: [UInt64] = []
 
     mutating func add(_ manifest: Manifest) {
-        prefixes += manifest.entries.lazy.map(\.object.digest.words.0)
+        prefixes += manifest.entries.lazy.map(\.object.prefix)
         prefixes.sort()
         var count = 0
         for word in prefixes where count == 0 || prefixes[count - 1] != word {
@@ -179,7 +179,7 @@ struct ReferencedObjects {
     /// Whether any added release references the object. A false positive is extremely unlikely and only keeps an unused
     /// object.
     func contains(_ id: ObjectID) -> Bool {
-        let wanted = id.digest.words.0
+        let wanted = id.prefix
         let index = partitionPoint(of: prefixes.count) { prefixes[$0] < wanted }
         return index < prefixes.count && prefixes[index] == wanted
     }

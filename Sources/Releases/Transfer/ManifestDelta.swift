@@ -11,8 +11,6 @@ public struct ManifestDelta: Sendable, Equatable {
     /// The encoded steps.
     public let bytes: [UInt8]
 
-    private static let stepBytes = 12
-
     /// Wraps an encoded delta, such as one received from a peer.
     public init(bytes: [UInt8]) { self.bytes = bytes }
 

@@ -15,19 +15,14 @@ public enum IncompleteSiteReason: Hashable, Sendable, CustomStringConvertible {
     /// Returns the reason why `new` looks incomplete after `previous`, or nil if it looks fine.
     public static func detect(in new: Manifest, after previous: Manifest?) -> IncompleteSiteReason? {
         guard let previous else { return nil }
-        if hasIndexPage(previous), !hasIndexPage(new) { return .indexPageRemoved }
+        if previous.hasIndexPage, !new.hasIndexPage { return .indexPageRemoved }
         let (now, before) = (new.files.count, previous.files.count)
         return before >= minFilesForShrinkCheck && now < (before + 1) / 2 ? .fewerFiles(now: now, before: before) : nil
     }
 
     /// Returns the reason why the very first site looks incomplete, or nil if it looks fine.
     public static func detect(inFirst new: Manifest) -> IncompleteSiteReason? {
-        hasIndexPage(new) ? nil : .indexPageMissing
-    }
-
-    /// Whether the site has a top-level index page.
-    public static func hasIndexPage(_ site: Manifest) -> Bool {
-        SiteImporter.indexPageNames.contains { site.files[$0] != nil }
+        new.hasIndexPage ? nil : .indexPageMissing
     }
 
     /// A user-facing message with the finding and how to publish anyway.

@@ -127,7 +127,7 @@ public struct SiteGenerator: Hashable, Sendable {
 
     /// Whether the site has a theme with Hugo's layout, or Markdown content and no index page that could render it.
     private static func hasHugoSources(_ site: Manifest) -> Bool {
-        let hasIndexPage = site.files["index.html"] != nil || site.files["index.htm"] != nil
+        let hasIndexPage = site.hasIndexPage
         return site.files.contains { file in
             let parts = file.path.split(separator: "/")
             if parts.first == "content" { return !hasIndexPage && file.path.hasSuffix(".md") }
