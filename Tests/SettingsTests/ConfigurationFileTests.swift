@@ -86,7 +86,7 @@ struct KeyInsertionTests {
         let path = try #require(directory).file("bramble.toml")
         try TestFiles.write(text, to: path)
         let key = try #require(key)
-        #expect(throws: KeyInsertion.Failure.self) { try KeyInsertion.insert(key, intoFileAt: path) }
+        #expect(throws: FileEditError.self) { try KeyInsertion.insert(key, intoFileAt: path) }
         #expect(try TestFiles.read(path) == text)
         #expect(TestFiles.list(try #require(directory).path) == ["bramble.toml"])
     }

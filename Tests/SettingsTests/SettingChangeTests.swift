@@ -57,3 +57,21 @@ extension String {
             .joined(separator: "\n")
     }
 }
+
+extension Configuration {
+    /// The effective configuration as TOML, including all defaults. Cluster keys are replaced by their fingerprints,
+    /// and private pages are omitted.
+    fileprivate var effectiveText: String {
+        var text = ""
+        var table: Substring?
+        for setting in settings where setting.path.contains(".") {
+            let parts = setting.path.split(separator: ".", maxSplits: 1)
+            if parts.first != table {
+                table = parts.first
+                text += (text.isEmpty ? "" : "\n") + "[\(parts.first ?? "")]\n"
+            }
+            text += "\(parts.last ?? "") = \(setting.value)\n"
+        }
+        return text
+    }
+}

@@ -22,7 +22,7 @@ public enum KeyCommandSupport {
         public var tomlSnippet: String { "[cluster]\nkey = \"\(key.text)\"\n" }
 
         /// Inserts the key into the file at `path` (see `KeyInsertion`).
-        public func write(toFileAt path: String) throws(KeyInsertion.Failure) {
+        public func write(toFileAt path: String) throws(FileEditError) {
             try KeyInsertion.insert(key, intoFileAt: path)
         }
     }

@@ -145,13 +145,13 @@ struct KeyLocator {
     private mutating func skipString() {
         guard let quote = current else { return }
         let allowsEscapes = quote == UInt8(ascii: "\"")
-        let isMultiline = position + 2 < bytes.count && bytes[position + 1] == quote && bytes[position + 2] == quote
+        let isMultiline = isTripleQuote(quote)
         for _ in 0..<(isMultiline ? 3 : 1) { advance() }
         while let byte = current {
             if byte == UInt8(ascii: "\\"), allowsEscapes {
                 advance()
                 advance()
-            } else if byte == quote, !isMultiline || isEndOfMultilineString(quote) {
+            } else if byte == quote, !isMultiline || isTripleQuote(quote) {
                 for _ in 0..<(isMultiline ? 3 : 1) { advance() }
                 // A multi-line string may end with up to two literal quotes.
                 while isMultiline, current == quote { advance() }
@@ -162,7 +162,7 @@ struct KeyLocator {
         }
     }
 
-    private func isEndOfMultilineString(_ quote: UInt8) -> Bool {
+    private func isTripleQuote(_ quote: UInt8) -> Bool {
         position + 2 < bytes.count && bytes[position + 1] == quote && bytes[position + 2] == quote
     }
 
