@@ -20,7 +20,7 @@ struct Bramble: AsyncParsableCommand {
             Run.self, Status.self, Check.self, Publish.self, Releases.self, Rollback.self, Diff.self, Checkout.self,
             Sites.self, App.self, Certificate.self, Token.self, Password.self, Serve.self,
             Identify.self, Drain.self, Resume.self, Resign.self, Forget.self, Key.self, Pair.self, Admit.self,
-            Image.self, Tidy.self, GitSettings.self,
+            Image.self, Tidy.self, PrintGitSettings.self,
         ])
 
     static func main() async { await runCommand() }
@@ -31,7 +31,7 @@ struct Bramble: AsyncParsableCommand {
             var command = try parseAsRoot()
             if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }
         } catch {
-            JSONFailure.print(error)
+            JSONFailure.printIfRequested(error)
             exit(withError: error)
         }
     }

@@ -53,14 +53,14 @@ struct DaemonOptions: ParsableArguments {
     /// The control socket's path: from `--socket`, else from the configuration (even an invalid one), else the default.
     var controlPath: String {
         if let socket { return socket }
-        let reading = configuration.file.read()
-        if reading.isControlSocketUnknown, configuration.file.path != nil {
-            for problem in reading.problems { Output.writeDiagnostic("bramble: \(problem)") }
+        let loadResult = configuration.file.read()
+        if loadResult.isControlSocketUnknown, configuration.file.path != nil {
+            for problem in loadResult.problems { Output.writeDiagnostic("bramble: \(problem)") }
             Output.writeDiagnostic(
-                "bramble: trying the daemon at the usual place, \(reading.controlSocket). Use --socket for another one."
+                "bramble: trying the daemon at the usual place, \(loadResult.controlSocket). Use --socket for another one."
             )
         }
-        return reading.controlSocket
+        return loadResult.controlSocket
     }
 
     /// Sends a request and prints the reply, or `defaultMessage` if the reply has no message.
@@ -92,9 +92,9 @@ struct DaemonOptions: ParsableArguments {
 
     /// Loads the configuration. If it is invalid, prints its problems and throws an error that ends with `advice`.
     func loadConfiguration(advice: String = "") throws -> Configuration {
-        let reading = configuration.file.read()
-        guard let configuration = reading.configuration else {
-            for problem in reading.problems { Output.writeDiagnostic("bramble: \(problem)") }
+        let loadResult = configuration.file.read()
+        guard let configuration = loadResult.configuration else {
+            for problem in loadResult.problems { Output.writeDiagnostic("bramble: \(problem)") }
             throw ValidationError("The settings can't be read.\(advice)")
         }
         return configuration

@@ -28,10 +28,10 @@ enum Command {
         posix_spawn_file_actions_addopen(&actions, 1, output, O_WRONLY | O_CREAT, 0o600)
         posix_spawn_file_actions_addopen(&actions, 2, errors, O_WRONLY | O_CREAT, 0o600)
         let command = user.map { ["setpriv", "--reuid", $0, "--clear-groups"] } ?? []
-        var words = (command + [program] + arguments).map { strdup($0) } + [nil]
-        defer { words.forEach { free($0) } }
+        var argv = (command + [program] + arguments).map { strdup($0) } + [nil]
+        defer { argv.forEach { free($0) } }
         var process: pid_t = 0
-        guard posix_spawnp(&process, command.first ?? program, &actions, nil, &words, environ) == 0 else {
+        guard posix_spawnp(&process, command.first ?? program, &actions, nil, &argv, environ) == 0 else {
             throw TestFiles.Failure(call: "run \(path)")
         }
         var status: Int32 = 0

@@ -46,20 +46,20 @@ enum SampleReports {
     }
 
     /// Some of the site's files are not served.
-    static var incomplete: StatusReport {
-        var leftOut = SkipSummary()
-        for number in 1...7 { leftOut.add(SkippedFile(path: "private/\(number).html", reason: .unreadable(13))) }
-        leftOut.add(SkippedFile(path: "shared", reason: .leadsOutside))
-        for name in [".env", ".git", "docs/.DS_Store"] { leftOut.add(SkippedFile(path: name, reason: .hidden)) }
+    static var withSkippedFiles: StatusReport {
+        var skipped = SkipSummary()
+        for number in 1...7 { skipped.add(SkippedFile(path: "private/\(number).html", reason: .unreadable(13))) }
+        skipped.add(SkippedFile(path: "shared", reason: .leadsOutside))
+        for name in [".env", ".git", "docs/.DS_Store"] { skipped.add(SkippedFile(path: name, reason: .hidden)) }
         var report = healthy
-        let status = SkippedFilesStatus(leftOut)
+        let status = SkippedFilesStatus(skipped)
         report.site.leftOut = status
         report.warnings = [status.warning ?? ""]
         return report
     }
 
     /// By night.
-    static var dark: StatusReport {
+    static var duringQuietHours: StatusReport {
         var report = healthy
         (report.lights.quiet, report.lights.clock) = ("22:00-07:00", "23:14 CET")
         report.lights.darkUntil = "07:00"
@@ -67,14 +67,14 @@ enum SampleReports {
     }
 
     /// Before the night.
-    static var evening: StatusReport {
+    static var beforeQuietHours: StatusReport {
         var report = healthy
         (report.lights.quiet, report.lights.clock) = ("22:00-07:00", "21:14 UTC")
         return report
     }
 
     /// By night, but nobody knows.
-    static var clockless: StatusReport {
+    static var withoutClock: StatusReport {
         var report = healthy
         report.lights.quiet = "22:00-07:00"
         report.lights.isWaitingForClock = true
@@ -82,7 +82,7 @@ enum SampleReports {
     }
 
     /// A stranger has the cluster's name.
-    static var nameless: StatusReport {
+    static var withMDNSConflict: StatusReport {
         var report = healthy
         let name = MDNSReport(
             name: "bramble.local", state: .taken, addresses: ["192.168.1.99"],
@@ -95,7 +95,7 @@ enum SampleReports {
     }
 
     /// Four nodes, of which two were given the name that every Pi has.
-    static var twins: StatusReport {
+    static var withDuplicateNames: StatusReport {
         var report = healthy
         report.cluster.members[0].name = "raspberrypi"
         report.cluster.members[1].name = "raspberrypi"
@@ -106,7 +106,7 @@ enum SampleReports {
     }
 
     /// In standard mode, behind a machine that is none of the cluster's.
-    static var outsider: StatusReport {
+    static var withForeignHolder: StatusReport {
         var report = healthy
         report.floating[0].holderID = nil
         report.floating[0].holderName = nil
@@ -133,7 +133,7 @@ enum SampleReports {
     }
 
     /// Two addresses with two holders, IPv6, a draining node and one that left.
-    static var spread: StatusReport {
+    static var withTwoHolders: StatusReport {
         var report = healthy
         report.cluster.members[1].address = "[2001:db8::22]:7373"
         report.cluster.members[1].isDraining = true
@@ -148,7 +148,7 @@ enum SampleReports {
     }
 
     /// A daemon that can't start.
-    static var waiting: StatusReport {
+    static var startupBlocked: StatusReport {
         let problem = "bramble.toml:5: [floating] interval = \"5ms\": must be 10 ms to 40.95 s"
         return StatusReport(
             node: NodeStatus(
@@ -161,7 +161,7 @@ enum SampleReports {
     }
 
     /// A node alone, without key, address and site, and with a name that means mischief.
-    static var bare: StatusReport {
+    static var unconfigured: StatusReport {
         var report = healthy
         report.cluster = ClusterStatus(
             keyFingerprint: nil, members: [member(elm, "pi\u{1B}[2Jelm", "192.168.1.22:7373", isSelf: true)])

@@ -46,8 +46,8 @@ final class TemporaryDirectory {
 
     init() throws {
         var template = Array("/tmp/bramble-test-XXXXXX".utf8CString)
-        guard let made = mkdtemp(&template) else { throw TestFiles.Failure(call: "make a directory") }
-        path = String(cString: made)
+        guard let createdPath = mkdtemp(&template) else { throw TestFiles.Failure(call: "make a directory") }
+        path = String(cString: createdPath)
     }
 
     deinit { Self.remove(path) }
@@ -56,8 +56,8 @@ final class TemporaryDirectory {
 
     private static func remove(_ path: String) {
         for name in TestFiles.list(path) {
-            let inner = "\(path)/\(name)"
-            if unlink(inner) != 0 { remove(inner) }
+            let child = "\(path)/\(name)"
+            if unlink(child) != 0 { remove(child) }
         }
         rmdir(path)
     }

@@ -4,7 +4,7 @@ internal import Settings
 /// Renders the statistics of one app for `bramble app status`: a column for the totals and one for each upstream.
 public struct AppDetailsTable: Sendable {
     /// A row's label and the function that formats its cell, which returns nil if there is no value.
-    private typealias Row = (name: String, value: @Sendable (AppTrafficStats) -> String?)
+    private typealias Row = (label: String, format: @Sendable (AppTrafficStats) -> String?)
 
     private let app: AppStatus
     private let terminal: TerminalInfo
@@ -44,9 +44,9 @@ public struct AppDetailsTable: Sendable {
 
     /// The rendered output. Every line ends with a newline.
     public var text: String {
-        let limit = app.limit.map { ", at most \($0) at once from each node to a copy" } ?? ""
+        let limitText = app.limit.map { ", at most \($0) at once from each node to a copy" } ?? ""
         let title = TerminalText.escape(
-            "\(app.name) at \(app.places.joined(separator: ", ")), port \(app.port)\(limit)")
+            "\(app.name) at \(app.places.joined(separator: ", ")), port \(app.port)\(limitText)")
         let tables = [stateTable, statisticsTable].flatMap {
             [""] + $0.lines(width: terminal.width, useColour: terminal.hasColour)
         }
@@ -56,9 +56,9 @@ public struct AppDetailsTable: Sendable {
     private var stateTable: TextTable {
         var table = TextTable(header: ["copy", "for", "state"])
         for upstream in app.copies {
-            let since = upstream.node.isEmpty ? "-" : HumanFormat.duration(seconds: upstream.sinceSeconds)
+            let stateDuration = upstream.node.isEmpty ? "-" : HumanFormat.duration(seconds: upstream.sinceSeconds)
             table.add(
-                [TerminalText.escape(upstream.name), since, AppStatusTable.stateText(upstream, of: app)].map {
+                [TerminalText.escape(upstream.name), stateDuration, AppStatusTable.stateText(upstream, of: app)].map {
                     StyledText($0)
                 })
         }
@@ -66,31 +66,31 @@ public struct AppDetailsTable: Sendable {
     }
 
     private var statisticsTable: TextTable {
-        let names = ["all"] + app.copies.map { $0.node.isEmpty ? "backup" : TerminalText.escape($0.name) }
-        var table = TextTable(header: ["now (last 10 seconds)"] + names)
+        let columnTitles = ["all"] + app.copies.map { $0.node.isEmpty ? "backup" : TerminalText.escape($0.name) }
+        var table = TextTable(header: ["now (last 10 seconds)"] + columnTitles)
         func add(_ cells: [String], _ style: StyledText.Style = .plain) {
             table.add(cells.map { StyledText($0, style) })
         }
         func add(_ rows: [Row], of columns: [AppTrafficStats?]) {
-            for row in rows { add([row.name] + columns.map { $0.flatMap(row.value) ?? "-" }) }
+            for row in rows { add([row.label] + columns.map { $0.flatMap(row.format) ?? "-" }) }
         }
-        let running = app.copies.map(\.underWay)
-        add(["requests running", "\(running.reduce(0, +))"] + running.map(\.description))
+        let inFlight = app.copies.map(\.underWay)
+        add(["requests running", "\(inFlight.reduce(0, +))"] + inFlight.map(\.description))
         add(["requests in the queue", "\(app.waiting ?? 0)"])
         let rate: Row = ("requests a second", { $0.perSecond?.description })
         add([rate] + Self.summaryRows, of: [app.now] + app.copies.map(\.now))
         add([])
-        add(["last hour"] + names, .faint)
+        add(["last hour"] + columnTitles, .faint)
         add(Self.requestRows + Self.summaryRows + Self.healthRows, of: [app.hour] + app.copies.map(\.hour))
         add(Self.admissionRows, of: [app.hour])
         return table
     }
 
-    private static func countRow(_ name: String, _ value: @escaping @Sendable (AppTrafficStats) -> UInt64) -> Row {
-        (name, { "\(value($0))" })
+    private static func countRow(_ label: String, _ value: @escaping @Sendable (AppTrafficStats) -> UInt64) -> Row {
+        (label, { "\(value($0))" })
     }
 
-    private static func durationRow(_ name: String, _ value: @escaping @Sendable (AppTrafficStats) -> Double?) -> Row {
-        (name, { value($0).map(AppStatusTable.formatDuration) })
+    private static func durationRow(_ label: String, _ value: @escaping @Sendable (AppTrafficStats) -> Double?) -> Row {
+        (label, { value($0).map(AppStatusTable.formatDuration) })
     }
 }

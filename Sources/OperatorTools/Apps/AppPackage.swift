@@ -32,9 +32,9 @@ public struct AppPackage: Sendable {
     public func pack(_ source: String) async throws(Failure) {
         let name = source == "-" ? "the archive" : TerminalText.escape(source)
         // Child processes start in /, so the path must be absolute.
-        let program =
+        let programFolder =
             source != "-" && Self.isDirectory(source) ? RealPath.resolve(source) : try unpack(source, displayName: name)
-        try Self.validateProgram(in: program, displayName: name)
+        try Self.validateProgram(in: programFolder, displayName: name)
         do throws(SystemError) {
             // setpriv makes the kernel kill tar when the thread that spawned it exits. That is swift-subprocess's worker
             // thread, which lives as long as this process.
@@ -43,7 +43,7 @@ public struct AppPackage: Sendable {
                     "/usr/bin/setpriv", "--pdeathsig", "KILL", "--",
                     "/usr/bin/tar", "--create", "--gzip", "--sort=name", "--mtime=@0", "--owner=0", "--group=0",
                     "--numeric-owner", "--mode=u+rwX,go+rX,a-s", "--format=gnu", "--exclude-vcs", "--no-unquote",
-                    "--file", "\(folder)/\(AppSite.archiveName)", "--directory", program, ".",
+                    "--file", "\(folder)/\(AppSite.archiveName)", "--directory", programFolder, ".",
                 ], environment: ["LC_ALL": "C.UTF-8", "PATH": "/usr/bin:/bin"])
             try status.requireSuccess(of: "/usr/bin/tar", output: output)
         } catch {

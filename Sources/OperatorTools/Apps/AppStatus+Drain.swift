@@ -5,13 +5,15 @@ extension AppStatus {
     /// Whether the program on the drained node with this ID can be stopped, as a user-facing message.
     ///
     /// Without an instance in service, the load balancer falls back to all healthy drained ones, ahead of any backup.
-    public func drainAdvice(for node: String) -> String {
-        let others = copies.filter { $0.node != node }
-        if others.contains(where: { $0.state == .up }) { return "no request is left. You can stop the program now" }
-        let drained = others.filter { $0.state == .draining }.map { TerminalText.escape($0.name) }
+    public func drainAdvice(for nodeID: String) -> String {
+        let otherUpstreams = copies.filter { $0.node != nodeID }
+        if otherUpstreams.contains(where: { $0.state == .up }) {
+            return "no request is left. You can stop the program now"
+        }
+        let drainedNames = otherUpstreams.filter { $0.state == .draining }.map { TerminalText.escape($0.name) }
         let warning = "it still gets requests, because no other copy is in service. Don't stop the program yet"
-        if drained.isEmpty { return "\(warning): first start a copy on another node" }
-        return "\(warning). The app also gets requests again on \(HumanFormat.list(drained)). "
+        if drainedNames.isEmpty { return "\(warning): first start a copy on another node" }
+        return "\(warning). The app also gets requests again on \(HumanFormat.list(drainedNames)). "
             + "First put a copy back into service with `bramble resume`"
     }
 }

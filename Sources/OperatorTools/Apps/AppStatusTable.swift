@@ -18,9 +18,10 @@ struct AppStatusTable {
                 let routes = index == 0 ? TerminalText.escape(app.places.joined(separator: ", ")) : ""
                 table.add([index == 0 ? title : StyledText("")] + cells(upstream, of: app) + [StyledText(routes)])
             }
-            if let hour = app.hour, app.copies.count > 1 || hour.turnedAway > 0 {
+            if let lastHour = app.hour, app.copies.count > 1 || lastHour.turnedAway > 0 {
                 table.add(
-                    ["", "all", "", ""].map { StyledText($0) } + cells(app.copies.reduce(0) { $0 + $1.underWay }, hour))
+                    ["", "all", "", ""].map { StyledText($0) }
+                        + trafficCells(inFlight: app.copies.reduce(0) { $0 + $1.underWay }, lastHour: lastHour))
             }
         }
         return table.lines(width: terminal.width, useColour: terminal.hasColour) + apps.flatMap(footnotes)
@@ -31,23 +32,24 @@ struct AppStatusTable {
         return [
             StyledText(TerminalText.escape(upstream.name)), StyledText(Self.stateText(upstream, of: app), style),
             StyledText(HumanFormat.duration(seconds: upstream.sinceSeconds)),
-        ] + cells(upstream.underWay, upstream.hour ?? AppTrafficStats())
+        ] + trafficCells(inFlight: upstream.underWay, lastHour: upstream.hour ?? AppTrafficStats())
     }
 
-    private func cells(_ inFlight: Int, _ hour: AppTrafficStats) -> [StyledText] {
+    private func trafficCells(inFlight: Int, lastHour: AppTrafficStats) -> [StyledText] {
         [
-            "\(inFlight)", "\(hour.requests)", "\(hour.clientVisibleErrors)", Self.latencyText(hour),
-            HumanFormat.size(hour.sentBytes),
+            "\(inFlight)", "\(lastHour.requests)", "\(lastHour.clientVisibleErrors)", Self.latencyText(lastHour),
+            HumanFormat.size(lastHour.sentBytes),
         ]
         .map { StyledText($0) }
     }
 
     /// The state cell of an upstream: `up`, `up, release 4f894497`, or its problem.
     static func stateText(_ upstream: AppStatus.Instance, of app: AppStatus) -> String {
-        if let wanted = app.release, upstream.absent == nil, !upstream.node.isEmpty, upstream.release != wanted,
-            upstream.refusedRelease != wanted
+        if let targetRelease = app.release, upstream.absent == nil, !upstream.node.isEmpty,
+            upstream.release != targetRelease,
+            upstream.refusedRelease != targetRelease
         {
-            return "\(upstream.state.rawValue), changing to release \(TerminalText.escape(wanted))"
+            return "\(upstream.state.rawValue), changing to release \(TerminalText.escape(targetRelease))"
         }
         if let problem = upstream.problem { return "down: \(TerminalText.escape(problem))" }
         return upstream.state.rawValue + (upstream.release.map { ", release \(TerminalText.escape($0))" } ?? "")
@@ -61,15 +63,15 @@ struct AppStatusTable {
             let requests = backup.hour.map { $0.requests > 0 ? ", \($0.requests) requests in the last hour" : "" } ?? ""
             return "  \(name): \(TerminalText.escape(backup.name)) \(state)\(requests)"
         }
-        guard let waiting = app.waiting, waiting > 0 else { return backups }
+        guard let queueLength = app.waiting, queueLength > 0 else { return backups }
         return backups + [
-            "  \(name): \(HumanFormat.count(waiting, "request")) in the queue: no copy has room for more"
+            "  \(name): \(HumanFormat.count(queueLength, "request")) in the queue: no copy has room for more"
         ]
     }
 
     /// The median and 95th percentile of the response time, such as `12 ms, 95 %: 80 ms`.
-    private static func latencyText(_ hour: AppTrafficStats) -> String {
-        guard let median = hour.medianMilliseconds, let p95 = hour.p95Milliseconds else { return "-" }
+    private static func latencyText(_ lastHour: AppTrafficStats) -> String {
+        guard let median = lastHour.medianMilliseconds, let p95 = lastHour.p95Milliseconds else { return "-" }
         return "\(formatDuration(median)), 95 %: \(formatDuration(p95))"
     }
 

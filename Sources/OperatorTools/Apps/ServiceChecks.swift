@@ -9,8 +9,8 @@ enum ServiceChecks {
     static func findings(_ configuration: Configuration, leasedAddress: IPAddress?) -> [Finding] {
         guard !configuration.services.isEmpty else { return [] }
         let interfaces = InterfaceSelector(configuration).gossipInterfaces((try? InterfaceList.current()) ?? [])
-        let floating = Set(configuration.floating.addresses)
-        let address = interfaces.lazy.compactMap { $0.sourceAddress(ipv4: true, except: floating)?.ip }.first
+        let floatingAddresses = Set(configuration.floating.addresses)
+        let address = interfaces.lazy.compactMap { $0.sourceAddress(ipv4: true, except: floatingAddresses)?.ip }.first
         let hosts = configuration.healthCheckHosts(leasedAddress: leasedAddress)
         return configuration.services.map { service in
             let subject = "service at port \(service.port)"

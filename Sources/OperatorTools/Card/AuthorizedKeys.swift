@@ -23,12 +23,13 @@ struct AuthorizedKeys: Hashable, Sendable {
                     + "which is usually in \(file).pub.")
         }
         var hasKey = false
-        for (number, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
+        for (lineIndex, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated()
+        {
             let line = line.trimmed
             guard !line.isEmpty, !line.hasPrefix("#") else { continue }
             guard Self.isValidKey(line) else {
                 throw FileEditError(
-                    "\(file):\(number + 1): this isn't a complete public SSH key. A public key is one line that "
+                    "\(file):\(lineIndex + 1): this isn't a complete public SSH key. A public key is one line that "
                         + "starts like ssh-ed25519 AAAA…; `ssh-keygen -t ed25519` makes a new key pair.")
             }
             hasKey = true
@@ -38,28 +39,30 @@ struct AuthorizedKeys: Hashable, Sendable {
     }
 
     /// Counts the keys in `text` that are not among these, ignoring options and comments.
-    func countKeys(onlyIn text: String) -> Int {
-        let own = lines.map(Self.keyIdentity)
+    func droppedKeyCount(replacing text: String) -> Int {
+        let keptKeys = lines.map(Self.keyIdentity)
         let lines = text.split(whereSeparator: \.isNewline).map(\.trimmed).filter { !$0.isEmpty && !$0.hasPrefix("#") }
-        return Set(lines.map(Self.keyIdentity)).subtracting(own).count
+        return Set(lines.map(Self.keyIdentity)).subtracting(keptKeys).count
     }
 
     /// The base64 blob that identifies a line's key, or the whole line if it has no key.
-    private static func keyIdentity(_ line: String) -> String { encodedKey(line)?.text ?? line }
+    private static func keyIdentity(_ line: String) -> String { encodedKey(line)?.base64 ?? line }
 
     /// Whether a line has a key type followed by a complete key of that type (RFC 4253 §6.6).
     private static func isValidKey(_ line: String) -> Bool {
-        guard let key = encodedKey(line), let blob = Data(base64Encoded: key.text) else { return false }
-        return fields(of: Array(blob)).map { $0.count > 1 && $0[0] == Array(key.kind.utf8) } ?? false
+        guard let key = encodedKey(line), let blob = Data(base64Encoded: key.base64) else { return false }
+        return fields(of: Array(blob)).map { $0.count > 1 && $0[0] == Array(key.type.utf8) } ?? false
     }
 
     /// A line's key type and base64 blob, which may be preceded by options.
-    private static func encodedKey(_ line: String) -> (kind: String, text: String)? {
+    private static func encodedKey(_ line: String) -> (type: String, base64: String)? {
         let words = words(of: line)
-        guard let kind = words.firstIndex(where: { keyTypes.contains($0) }), kind <= 1, kind + 1 < words.count else {
+        guard let typeIndex = words.firstIndex(where: { keyTypes.contains($0) }), typeIndex <= 1,
+            typeIndex + 1 < words.count
+        else {
             return nil
         }
-        return (words[kind], words[kind + 1])
+        return (words[typeIndex], words[typeIndex + 1])
     }
 
     /// Splits a line at unquoted blanks. As in sshd's options, a backslash escapes a quote.

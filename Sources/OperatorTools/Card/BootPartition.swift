@@ -6,7 +6,7 @@ internal import SystemPackage
 /// Access to the files on a card's boot partition (the first, FAT one), mounted or not.
 protocol BootPartition {
     /// The path of the image, device or mount point. Messages use it as the partition's name.
-    var name: String { get }
+    var path: String { get }
     /// Whether this is an image, a device or a mount point.
     var kind: CardReport.Kind { get }
     /// The file's bytes; nil if it doesn't exist.
@@ -33,22 +33,22 @@ struct CardFile: Hashable, Sendable {
 extension Sequence<CardFile> {
     /// Describes a partial failure, after these files were replaced and the files called `names` were removed.
     func partialWriteMessage(removing names: some Sequence<String> = []) -> String {
-        let done = [("replaced", map(\.name)), ("removed", Array(names))].filter { !$0.1.isEmpty }
+        let changes = [("replaced", map(\.name)), ("removed", Array(names))].filter { !$0.1.isEmpty }
             .map { "Already \($0.0): \($0.1.joined(separator: ", "))." }
-        return done.isEmpty
-            ? "Nothing was changed." : (done + ["Fix the problem, then run this again."]).joined(separator: " ")
+        return changes.isEmpty
+            ? "Nothing was changed." : (changes + ["Fix the problem, then run this again."]).joined(separator: " ")
     }
 }
 
 /// A card's boot partition, accessed through its mount point.
 final class MountedBootPartition: BootPartition {
-    let name: String
+    let path: String
     let kind = CardReport.Kind.folder
     /// Holds a lock for this object's lifetime, so that two runs can't write at once.
     private let lockDescriptor: Descriptor
 
     init(_ path: String) throws(FileEditError) {
-        name = path.count > 1 && path.hasSuffix("/") ? String(path.dropLast()) : path
+        self.path = path.count > 1 && path.hasSuffix("/") ? String(path.dropLast()) : path
         let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard descriptor >= 0 else { throw CardAccess.lastError("open", path) }
         lockDescriptor = Descriptor(owning: descriptor)
@@ -56,7 +56,7 @@ final class MountedBootPartition: BootPartition {
     }
 
     func read(_ file: String) throws(FileEditError) -> [UInt8]? {
-        try CardAccess.contents(of: "\(name)/\(file)")
+        try CardAccess.contents(of: "\(path)/\(file)")
     }
 
     /// Writes all files under temporary names, then renames them over the old ones. Permissions are not restricted: FAT
@@ -64,10 +64,10 @@ final class MountedBootPartition: BootPartition {
     func write(_ files: [CardFile], removing names: [String]) throws(FileEditError) -> Bool {
         var prepared: [AtomicFileReplacement] = []
         do throws(FileEditError) {
-            for file in files { try requireRegularFile("\(name)/\(file.name)") }
+            for file in files { try requireRegularFile("\(path)/\(file.name)") }
             removeTemporaryFiles()
             for file in files {
-                prepared.append(try AtomicFileReplacement(of: "\(name)/\(file.name)", with: file.bytes))
+                prepared.append(try AtomicFileReplacement(of: "\(path)/\(file.name)", with: file.bytes))
             }
         } catch {
             for replacement in prepared { replacement.discard() }
@@ -81,8 +81,8 @@ final class MountedBootPartition: BootPartition {
                 throw error.appending(files.prefix(index).partialWriteMessage())
             }
         }
-        for (index, file) in names.enumerated() where unlink("\(name)/\(file)") < 0 {
-            throw CardAccess.lastError("remove", "\(name)/\(file)")
+        for (index, file) in names.enumerated() where unlink("\(path)/\(file)") < 0 {
+            throw CardAccess.lastError("remove", "\(path)/\(file)")
                 .appending(files.partialWriteMessage(removing: names.prefix(index)))
         }
         return false
@@ -90,18 +90,18 @@ final class MountedBootPartition: BootPartition {
 
     /// Deletes the temporary files of a run that was killed.
     private func removeTemporaryFiles() {
-        for entry in Directory.names(in: name) {
-            let isOurs = CardFile.allNames.contains { file in
+        for entry in Directory.names(in: path) {
+            let isTemporaryFile = CardFile.allNames.contains { file in
                 entry.hasPrefix("\(file).new-") && entry.dropFirst(file.count + 5).allSatisfy(\.isNumber)
             }
-            if isOurs { unlink("\(name)/\(entry)") }
+            if isTemporaryFile { unlink("\(path)/\(entry)") }
         }
     }
 
     /// Throws if `path` exists and is not a regular file.
-    private func requireRegularFile(_ path: String) throws(FileEditError) {
-        if let status = try? Stat(path), status.type != .regular {
-            throw FileEditError("\(path) isn't a file. Remove or rename it.")
+    private func requireRegularFile(_ filePath: String) throws(FileEditError) {
+        if let status = try? Stat(filePath), status.type != .regular {
+            throw FileEditError("\(filePath) isn't a file. Remove or rename it.")
         }
     }
 }

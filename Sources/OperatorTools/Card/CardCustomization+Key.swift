@@ -5,12 +5,12 @@ internal import Wire
 extension CardCustomization {
     /// Sets or removes the cluster key. `before` is the parsed configuration before the edit.
     func updateKey(
-        _ editor: inout SettingEditor, _ before: Configuration.LoadResult, _ report: inout CardReport
+        _ editor: inout SettingEditor, _ original: Configuration.LoadResult, _ report: inout CardReport
     ) throws(FileEditError) {
-        let previous = before.partial?.cluster.sealingKeys?.newest
+        let previous = original.partial?.cluster.sealingKeys?.newest
         if key == .new, !partsToRemove.contains(.key) {
-            if let previous { return (report.key, report.keepsKey) = (previous.fingerprint, true) }
-            if let problem = before.keyProblem {
+            if let previous { return (report.keyFingerprint, report.keptExistingKey) = (previous.fingerprint, true) }
+            if let problem = original.keyProblem {
                 throw FileEditError("\(problem)\nFix that, or add --remove key to replace it with a new one.")
             }
         }
@@ -29,10 +29,10 @@ extension CardCustomization {
         } else {
             try editor.set("cluster", "keys", to: Self.tomlArray(keys.map(\.text)))
         }
-        report.key = newest.fingerprint
-        report.olderKeys = keys.count - 1
+        report.keyFingerprint = newest.fingerprint
+        report.olderKeyCount = keys.count - 1
         // Report the previous key only if it is dropped: cards with a key that is still listed can join.
-        if let previous, !keys.contains(previous) { report.formerKey = previous.fingerprint }
+        if let previous, !keys.contains(previous) { report.replacedKeyFingerprint = previous.fingerprint }
     }
 
     /// The keys to write, newest first.
@@ -64,13 +64,15 @@ extension CardCustomization {
     private static func parseKeys(inSettings text: String) throws(FileEditError) -> [ClusterKey] {
         let table = "[cluster]\n"
         // The last variant skips the introduction that `bramble key new` prints.
-        let readings = [text, table + text, text.firstRange(of: table).map { String(text[$0.lowerBound...]) }]
+        let parseResults = [text, table + text, text.firstRange(of: table).map { String(text[$0.lowerBound...]) }]
             .compactMap { $0 }.map { Configuration.parse($0, file: "the file with the key", hostName: "") }
-        if let problem = readings.compactMap(\.keyProblem).first {
-            throw FileEditError("\(problem.relocated(matching: readings[0].problems))")
+        if let problem = parseResults.compactMap(\.keyProblem).first {
+            throw FileEditError("\(problem.relocated(matching: parseResults[0].problems))")
         }
-        if let keys = readings.compactMap(\.partial?.cluster.sealingKeys?.keys).first { return keys }
-        if readings[0].partial == nil, let problem = readings[0].problems.first { throw FileEditError("\(problem)") }
+        if let keys = parseResults.compactMap(\.partial?.cluster.sealingKeys?.keys).first { return keys }
+        if parseResults[0].partial == nil, let problem = parseResults[0].problems.first {
+            throw FileEditError("\(problem)")
+        }
         throw FileEditError(
             "there is no cluster key in that file. Nodes that have paired keep their key elsewhere: run `sudo bramble key show` "
                 + "on one of them.")

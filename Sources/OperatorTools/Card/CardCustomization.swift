@@ -20,7 +20,7 @@ public struct CardCustomization: Sendable {
     public var addresses: [String] = []
     /// The parts to remove before anything is added.
     public var partsToRemove: Set<CardPart> = []
-    var network: WiFiNetwork?
+    var wifiNetwork: WiFiNetwork?
     private var authorizedKeys = AuthorizedKeys()
     private var timeZone: TimeZoneRule?
 
@@ -31,10 +31,10 @@ public struct CardCustomization: Sendable {
     ///
     /// `passphrase` is called only once the name and country are valid. Only the derived WPA key is stored.
     public mutating func setWiFi(
-        name: String, country: String, passphrase: () throws(FileEditError) -> String
+        ssid: String, country: String, passphrase: () throws(FileEditError) -> String
     ) throws(FileEditError) {
-        try WiFiNetwork.validate(name: name, country: country)
-        network = try WiFiNetwork(name: name, passphrase: try passphrase(), country: country)
+        try WiFiNetwork.validate(ssid: ssid, country: country)
+        wifiNetwork = try WiFiNetwork(ssid: ssid, passphrase: try passphrase(), country: country)
     }
 
     /// Sets the nodes' time zone, such as `Europe/Berlin`.
@@ -53,47 +53,48 @@ public struct CardCustomization: Sendable {
     /// ignored meanwhile.
     public func apply(to path: String) async throws(FileEditError) -> CardReport {
         try await TerminationSignals.withSignalsIgnored { () async throws(FileEditError) in
-            let card: any BootPartition
+            let partition: any BootPartition
             var report: CardReport
             let files: [CardFile]
             do throws(FileEditError) {
-                card = try CardAccess.openBootPartition(path)
-                report = CardReport(path, card.kind)
-                files = try await prepare(card, &report)
+                partition = try CardAccess.openBootPartition(path)
+                report = CardReport(path, partition.kind)
+                files = try await filesToWrite(to: partition, &report)
             } catch {
                 throw error.appending("Nothing was changed.")
             }
-            report.isHidden = try await card.write(files, removing: report.removed.compactMap(\.file))
-            report.hasPackedCopy = access("\(path).xz", F_OK) == 0
+            report.didRestrictPermissions = try await partition.write(
+                files, removing: report.removed.compactMap(\.file))
+            report.hasCompressedCopy = access("\(path).xz", F_OK) == 0
             return report
         }
     }
 
     /// Returns the files to write, and records the changes in `report`.
-    private func prepare(
-        _ card: any BootPartition, _ report: inout CardReport
+    private func filesToWrite(
+        to partition: any BootPartition, _ report: inout CardReport
     ) async throws(FileEditError) -> [CardFile] {
         var files: [CardFile] = []
-        if let saved = try await updatedSettings(on: card, &report) {
-            files.append(CardFile(name: Self.settingsFileName, bytes: saved.bytes, isSecret: key != nil))
+        if let settingsFile = try await updatedSettings(on: partition, &report) {
+            files.append(CardFile(name: Self.settingsFileName, bytes: settingsFile.bytes, isSecret: key != nil))
         }
-        if let network {
-            if !partsToRemove.contains(.wifi), let previous = try await card.read("wpa_supplicant.conf"),
+        if let wifiNetwork {
+            if !partsToRemove.contains(.wifi), let previous = try await partition.read("wpa_supplicant.conf"),
                 WiFiNetwork.isHandEdited(previous)
             {
                 throw FileEditError(
                     "the wpa_supplicant.conf that is already there was written by hand. To replace it, add "
                         + "--remove wifi.")
             }
-            files.append(CardFile(name: "wpa_supplicant.conf", bytes: Array(network.text.utf8), isSecret: true))
-            (report.network, report.country) = (network.name, network.country)
+            files.append(CardFile(name: "wpa_supplicant.conf", bytes: Array(wifiNetwork.text.utf8), isSecret: true))
+            (report.ssid, report.country) = (wifiNetwork.ssid, wifiNetwork.country)
         }
         if !authorizedKeys.lines.isEmpty {
             files.append(CardFile(name: "authorized_keys", bytes: Array(authorizedKeys.text.utf8)))
-            report.sshKeys = authorizedKeys.lines.count
-            let previous = try await card.read("authorized_keys").map { String(decoding: $0, as: UTF8.self) }
+            report.sshKeyCount = authorizedKeys.lines.count
+            let previous = try await partition.read("authorized_keys").map { String(decoding: $0, as: UTF8.self) }
             if !partsToRemove.contains(.sshKeys) {
-                report.removedSSHKeys = authorizedKeys.countKeys(onlyIn: previous ?? "")
+                report.removedSSHKeyCount = authorizedKeys.droppedKeyCount(replacing: previous ?? "")
             }
         }
         if let timeZone {
@@ -102,7 +103,9 @@ public struct CardCustomization: Sendable {
         }
         report.files = files.map(\.name)
         for part in CardPart.allCases where partsToRemove.contains(part) {
-            guard let file = part.file, !report.files.contains(file), try await card.read(file) != nil else { continue }
+            guard let file = part.file, !report.files.contains(file), try await partition.read(file) != nil else {
+                continue
+            }
             report.removed.append(part)
         }
         return files

@@ -21,35 +21,35 @@ public struct CardReport: Hashable, Sendable, Codable {
     /// The parts that were removed and not replaced.
     public var removed: [CardPart] = []
     /// The fingerprint of the newest cluster key; nil if the key was left unchanged.
-    public var key: String?
+    public var keyFingerprint: String?
     /// The number of older keys that are still accepted.
-    public var olderKeys = 0
+    public var olderKeyCount = 0
     /// Whether `--key new` kept the card's existing key.
-    public var keepsKey = false
+    public var keptExistingKey = false
     /// The fingerprint of the key that was replaced, if any.
-    public var formerKey: String?
+    public var replacedKeyFingerprint: String?
     /// The floating addresses; nil if unchanged.
     public var addresses: [String]?
     /// The advertisement interval; nil if unchanged.
     public var interval: String?
     /// Whether the interval was removed along with the Wi-Fi network.
-    public var removesInterval = false
+    public var didRemoveInterval = false
     /// The Wi-Fi network's name (SSID); nil if unchanged.
-    public var network: String?
+    public var ssid: String?
     /// The Wi-Fi country code, which determines the allowed channels.
     public var country: String?
     /// The number of authorized SSH keys; nil if unchanged.
-    public var sshKeys: Int?
+    public var sshKeyCount: Int?
     /// The number of previously authorized SSH keys that were dropped; nil if the keys were left unchanged.
-    public var removedSSHKeys: Int?
+    public var removedSSHKeyCount: Int?
     /// The nodes' time zone; nil if unchanged.
     public var timeZone: String?
     /// The problems that a node would report in the card's configuration.
     public var warnings: [String] = []
     /// Whether the image's permissions were newly restricted to its owner.
-    public var isHidden = false
+    public var didRestrictPermissions = false
     /// Whether an `.xz` copy, which lacks these changes, lies next to the image.
-    public var hasPackedCopy = false
+    public var hasCompressedCopy = false
 
     init(_ target: String, _ kind: Kind) { (self.target, self.kind) = (target, kind) }
 
@@ -66,35 +66,38 @@ public struct CardReport: Hashable, Sendable, Codable {
     /// The user-facing report: a line for each change, then what to do next.
     public var text: String {
         var lines: [String] = []
-        if let key {
-            let older = olderKeys == 0 ? "" : ", and \(HumanFormat.count(olderKeys, "older key")) still accepted"
-            lines.append("bramble.toml: cluster key with the fingerprint \(key)\(older)")
+        if let keyFingerprint {
+            let older =
+                olderKeyCount == 0 ? "" : ", and \(HumanFormat.count(olderKeyCount, "older key")) still accepted"
+            lines.append("bramble.toml: cluster key with the fingerprint \(keyFingerprint)\(older)")
         }
-        if keepsKey {
+        if keptExistingKey {
             lines.append(
                 "bramble.toml: this key was already there, and stays. To start another cluster, pipe the output of "
                     + "`bramble key new` into this command and add --key-file -")
         }
-        if let formerKey {
-            lines.append("bramble.toml: the old key was \(formerKey); cards with that key are another cluster")
+        if let replacedKeyFingerprint {
+            lines.append(
+                "bramble.toml: the old key was \(replacedKeyFingerprint); cards with that key are another cluster")
         }
         if let addresses { lines.append("bramble.toml: floating addresses \(addresses.joined(separator: ", "))") }
         if let interval {
             lines.append("bramble.toml: interval = \"\(interval)\", because messages can be late over Wi-Fi")
         }
-        if let network, let country {
-            lines.append("wpa_supplicant.conf: Wi-Fi \(TOMLNode.quoted(network)), country \(country)")
+        if let ssid, let country {
+            lines.append("wpa_supplicant.conf: Wi-Fi \(TOMLNode.quoted(ssid)), country \(country)")
         }
-        if let sshKeys {
-            lines.append("authorized_keys: \(sshKeys == 1 ? "one SSH key" : "\(sshKeys) SSH keys"), to log in as root")
+        if let sshKeyCount {
+            lines.append(
+                "authorized_keys: \(sshKeyCount == 1 ? "one SSH key" : "\(sshKeyCount) SSH keys"), to log in as root")
         }
-        if let removedSSHKeys, removedSSHKeys > 0 {
-            let keys = removedSSHKeys == 1 ? "one other key was" : "\(removedSSHKeys) other keys were"
+        if let removedSSHKeyCount, removedSSHKeyCount > 0 {
+            let keys = removedSSHKeyCount == 1 ? "one other key was" : "\(removedSSHKeyCount) other keys were"
             lines.append("authorized_keys: \(keys) removed. To keep a key, name it with --ssh-key, too")
         }
         if let timeZone { lines.append("time-zone.env: time zone \(timeZone), for the lights' quiet hours") }
         lines += removed.map(\.removalMessage)
-        if removesInterval { lines.append("bramble.toml: removed interval, which was only for Wi-Fi") }
+        if didRemoveInterval { lines.append("bramble.toml: removed interval, which was only for Wi-Fi") }
         if kind != .folder, removed.contains(.key) || removed.contains(.wifi) {
             lines.append(
                 "The old secrets can still be read from the free space of \(target). Only publish an image that never had any."
@@ -103,11 +106,29 @@ public struct CardReport: Hashable, Sendable, Codable {
         lines += warnings
         let isChanged = !files.isEmpty || !removed.isEmpty
         lines.append(isChanged ? "\(target) is changed. \(nextStep)" : "\(target) needed no change.")
-        if key != nil || network != nil {
+        if keyFingerprint != nil || ssid != nil {
             lines.append("It contains a secret now: anyone who has it can join. Don't give it to anybody.")
         }
-        if isHidden { lines.append("Other users of this computer could read it. Now only its owner can.") }
-        if hasPackedCopy, isChanged { lines.append("\(target).xz doesn't have these changes: don't flash that one.") }
+        if didRestrictPermissions {
+            lines.append("Other users of this computer could read it. Now only its owner can.")
+        }
+        if hasCompressedCopy, isChanged {
+            lines.append("\(target).xz doesn't have these changes: don't flash that one.")
+        }
         return lines.map { TerminalText.escape($0) + "\n" }.joined()
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case target, kind, files, removed, addresses, interval, country, timeZone, warnings
+        case keyFingerprint = "key"
+        case olderKeyCount = "olderKeys"
+        case keptExistingKey = "keepsKey"
+        case replacedKeyFingerprint = "formerKey"
+        case didRemoveInterval = "removesInterval"
+        case ssid = "network"
+        case sshKeyCount = "sshKeys"
+        case removedSSHKeyCount = "removedSSHKeys"
+        case didRestrictPermissions = "isHidden"
+        case hasCompressedCopy = "hasPackedCopy"
     }
 }

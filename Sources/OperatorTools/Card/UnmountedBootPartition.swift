@@ -5,9 +5,9 @@ internal import SystemPackage
 
 /// The boot partition of a card image or block device, accessed through mtools without mounting and without root.
 final class UnmountedBootPartition: BootPartition {
-    let name: String
+    let path: String
     let kind: CardReport.Kind
-    private let path: String
+    private let resolvedPath: String
     private let mtools: Mtools
     /// Held open until all writes are done. On a device this is an exclusive open (open(2), O_EXCL): a desktop
     /// automounts a card as soon as it is closed, and would then access it concurrently with mtools.
@@ -24,14 +24,14 @@ final class UnmountedBootPartition: BootPartition {
         var firstSector = [UInt8](repeating: 0, count: PartitionTable.mbrSize)
         let count = Glibc.read(descriptor, &firstSector, firstSector.count)
         guard count >= 0 else { throw CardAccess.lastError("read", path) }
-        let length = lseek(descriptor, 0, Int32(SEEK_END))
-        guard length >= 0 else { throw CardAccess.lastError("read", path) }
-        let start = try PartitionTable.firstPartitionOffset(
-            in: Array(firstSector.prefix(count)), diskSize: UInt64(length), file: path)
-        name = path
+        let diskSize = lseek(descriptor, 0, Int32(SEEK_END))
+        guard diskSize >= 0 else { throw CardAccess.lastError("read", path) }
+        let partitionOffset = try PartitionTable.firstPartitionOffset(
+            in: Array(firstSector.prefix(count)), diskSize: UInt64(diskSize), file: path)
+        self.path = path
         kind = isDevice ? .card : .image
-        self.path = RealPath.resolve(path)
-        mtools = try Mtools(disk: self.path, offset: start)
+        resolvedPath = RealPath.resolve(path)
+        mtools = try Mtools(disk: resolvedPath, offset: partitionOffset)
     }
 
     /// Locks out other runs of this command. Uses fcntl(2) so as not to conflict with the flock(2) locks of mtools.
@@ -64,8 +64,8 @@ final class UnmountedBootPartition: BootPartition {
                     "mcopy", ["-D", "o"] + files.map { mtools.scratchPath("\($0.name).new") } + ["::"])
             }
         } catch {
-            let changed = didRestrict ? ", except that only its owner can read it now" : ""
-            throw error.appending(await removeTemporaryFiles(), "Nothing was changed\(changed).")
+            let exception = didRestrict ? ", except that only its owner can read it now" : ""
+            throw error.appending(await removeTemporaryFiles(), "Nothing was changed\(exception).")
         }
         for (index, file) in files.enumerated() {
             do throws(FileEditError) {
@@ -83,7 +83,7 @@ final class UnmountedBootPartition: BootPartition {
         }
         for file in files where (try? await read(file.name)) != file.bytes {
             throw FileEditError(
-                "\(name): \(file.name) has changed since it was written: the card or the disk is failing. "
+                "\(path): \(file.name) has changed since it was written: the card or the disk is failing. "
                     + "Write the image again, then run this again.")
         }
         return didRestrict
@@ -91,12 +91,13 @@ final class UnmountedBootPartition: BootPartition {
 
     /// Removes group and world permissions from an image file, and returns whether it had any.
     private func restrictPermissions() throws(FileEditError) -> Bool {
-        guard let status = try? Stat(path), status.type == .regular, status.permissions.rawValue & 0o077 != 0 else {
+        guard let status = try? Stat(resolvedPath), status.type == .regular, status.permissions.rawValue & 0o077 != 0
+        else {
             return false
         }
-        guard chmod(path, status.permissions.rawValue & 0o7700) == 0 else {
+        guard chmod(resolvedPath, status.permissions.rawValue & 0o7700) == 0 else {
             throw FileEditError(
-                "other users can read \(name), and you can't change that because it belongs to somebody else. A secret isn't safe "
+                "other users can read \(path), and you can't change that because it belongs to somebody else. A secret isn't safe "
                     + "there. Use a copy of your own.")
         }
         return true
@@ -109,17 +110,17 @@ final class UnmountedBootPartition: BootPartition {
         guard let folder = try await mtools.listRoot().first(where: { folders.contains($0.lowercased()) }) else {
             return
         }
-        throw FileEditError("\(name): \(TerminalText.escape(folder)) isn't a file. Remove or rename it.")
+        throw FileEditError("\(path): \(TerminalText.escape(folder)) isn't a file. Remove or rename it.")
     }
 
     /// Deletes leftover `.new` files. Returns a warning if some may remain.
     @discardableResult
     private func removeTemporaryFiles() async -> String? {
-        let temporary = CardFile.allNames.map { "\($0).new" }
-        for name in (try? await mtools.listRoot()) ?? [] where temporary.contains(name.lowercased()) {
+        let temporaryNames = CardFile.allNames.map { "\($0).new" }
+        for name in (try? await mtools.listRoot()) ?? [] where temporaryNames.contains(name.lowercased()) {
             _ = try? await mtools.run("mdel", ["::\(name)"])
         }
-        let remaining = try? await mtools.listRoot().filter { temporary.contains($0.lowercased()) }
+        let remaining = try? await mtools.listRoot().filter { temporaryNames.contains($0.lowercased()) }
         return remaining?.isEmpty == true
             ? nil : "Unfinished files may be left on it; their names end in .new."
     }
@@ -132,7 +133,7 @@ enum PartitionTable {
     /// The disk signature of Bramble's images, set in image/card/genimage.cfg.
     private static let diskSignature: [UInt8] = [0x42, 0x4D, 0x52, 0x42]
     /// The magic numbers of compressed files, each with the command that decompresses it.
-    private static let compressionFormats: [(head: [UInt8], command: String)] = [
+    private static let compressionFormats: [(magic: [UInt8], command: String)] = [
         ([0xFD, 0x37, 0x7A, 0x58, 0x5A, 0x00], "xz --decompress --keep"), ([0x1F, 0x8B], "gunzip --keep"),
         ([0x50, 0x4B, 0x03, 0x04], "unzip"),
     ]
@@ -141,7 +142,7 @@ enum PartitionTable {
     static func firstPartitionOffset(in firstSector: [UInt8], diskSize: UInt64, file: String) throws(FileEditError)
         -> UInt64
     {
-        if let format = compressionFormats.first(where: { firstSector.starts(with: $0.head) }) {
+        if let format = compressionFormats.first(where: { firstSector.starts(with: $0.magic) }) {
             throw FileEditError(
                 "\(file) is compressed. Use the .img file next to it; if there is none, `\(format.command) \(file)` makes it."
             )
@@ -161,19 +162,20 @@ enum PartitionTable {
         let partitions = (0..<4).map { index in
             let entry = firstSector[(446 + 16 * index)..<(462 + 16 * index)]
             return (
-                kind: entry[entry.startIndex + 4], start: littleEndian32(entry, 8), count: littleEndian32(entry, 12)
+                type: entry[entry.startIndex + 4], firstSector: littleEndian32(entry, 8),
+                sectorCount: littleEndian32(entry, 12)
             )
         }
-        let end = partitions.filter { $0.kind != 0 }.map { ($0.start + $0.count) * sectorSize }.max() ?? 0
+        let end = partitions.filter { $0.type != 0 }.map { ($0.firstSector + $0.sectorCount) * sectorSize }.max() ?? 0
         guard end <= diskSize else {
             throw FileEditError(
                 "\(file) is incomplete: it has \(diskSize) of \(end) bytes. Copy or unpack it again.")
         }
-        guard partitions[0].kind == 0x0C, partitions[0].start > 0 else {
+        guard partitions[0].type == 0x0C, partitions[0].firstSector > 0 else {
             throw FileEditError(
                 "\(file): the first partition isn't FAT, as on Bramble's cards. Write the image again.")
         }
-        return partitions[0].start * sectorSize
+        return partitions[0].firstSector * sectorSize
     }
 
     private static func littleEndian32(_ entry: ArraySlice<UInt8>, _ offset: Int) -> UInt64 {

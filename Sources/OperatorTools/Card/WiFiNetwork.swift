@@ -4,17 +4,17 @@ internal import Wire
 
 /// A Wi-Fi network and its credentials, for wpa_supplicant.
 struct WiFiNetwork: Hashable, Sendable {
-    let name: String
+    let ssid: String
     /// The ISO 3166 country code, which determines the allowed channels.
     let country: String
     private let preSharedKey: [UInt8]
 
     /// Creates a network from its SSID, passphrase and two-letter country code. The passphrase is 8 to 63 characters,
     /// or the key itself as 64 hexadecimal digits.
-    init(name: String, passphrase: String, country: String) throws(FileEditError) {
-        self.name = name
-        self.country = try Self.validate(name: name, country: country)
-        preSharedKey = try Self.deriveKey(passphrase, name: name)
+    init(ssid: String, passphrase: String, country: String) throws(FileEditError) {
+        self.ssid = ssid
+        self.country = try Self.validate(ssid: ssid, country: country)
+        preSharedKey = try Self.deriveKey(passphrase, ssid: ssid)
     }
 
     private static let generatedMarker = "as `bramble image customize` wrote it"
@@ -32,7 +32,7 @@ struct WiFiNetwork: Hashable, Sendable {
     /// `scan_ssid` probes by name, which also finds hidden networks.
     var text: String {
         """
-        # \(TerminalText.escape(name)), \(Self.generatedMarker). Keep it secret: anyone with the psk can join the network.
+        # \(TerminalText.escape(ssid)), \(Self.generatedMarker). Keep it secret: anyone with the psk can join the network.
         country=\(country)
         network={
         \tssid=\(encodedSSID)
@@ -45,15 +45,15 @@ struct WiFiNetwork: Hashable, Sendable {
 
     /// The SSID in quotes, or in hexadecimal if it has characters that can't be quoted.
     private var encodedSSID: String {
-        let isPlain = name.utf8.allSatisfy { (0x20...0x7E).contains($0) && $0 != 0x22 && $0 != 0x5C }
-        return isPlain ? "\"\(name)\"" : Self.hexadecimal(Array(name.utf8))
+        let isPlain = ssid.utf8.allSatisfy { (0x20...0x7E).contains($0) && $0 != 0x22 && $0 != 0x5C }
+        return isPlain ? "\"\(ssid)\"" : Self.hexadecimal(Array(ssid.utf8))
     }
 
     /// Validates the SSID's length and the country, and returns the uppercase ISO 3166 code.
     @discardableResult
-    static func validate(name: String, country: String) throws(FileEditError) -> String {
-        guard (1...32).contains(name.utf8.count) else {
-            throw FileEditError("the name of a Wi-Fi network must have 1 to 32 bytes; this one has \(name.utf8.count).")
+    static func validate(ssid: String, country: String) throws(FileEditError) -> String {
+        guard (1...32).contains(ssid.utf8.count) else {
+            throw FileEditError("the name of a Wi-Fi network must have 1 to 32 bytes; this one has \(ssid.utf8.count).")
         }
         let code = country.uppercased()
         if Countries.codes.contains(code) { return code }
@@ -64,27 +64,27 @@ struct WiFiNetwork: Hashable, Sendable {
 
     /// Derives the WPA pre-shared key: PBKDF2 with HMAC-SHA1, 4096 rounds, and the SSID as the salt (IEEE 802.11 annex
     /// J.4; RFC 8018 §5.2).
-    private static func deriveKey(_ passphrase: String, name: String) throws(FileEditError) -> [UInt8] {
+    private static func deriveKey(_ passphrase: String, ssid: String) throws(FileEditError) -> [UInt8] {
         let bytes = Array(passphrase.utf8)
         let digits = passphrase.compactMap(\.hexDigitValue)
         if bytes.count == 64, digits.count == 64 {
             return stride(from: 0, to: 64, by: 2).map { UInt8(digits[$0] << 4 | digits[$0 + 1]) }
         }
         guard (8...63).contains(bytes.count), bytes.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
-            let counted = bytes.count == passphrase.count ? "" : " (letters such as ü count twice)"
+            let multibyteHint = bytes.count == passphrase.count ? "" : " (letters such as ü count twice)"
             throw FileEditError(
-                "a Wi-Fi passphrase must have 8 to 63 characters, on one line; this one has \(bytes.count)\(counted). "
+                "a Wi-Fi passphrase must have 8 to 63 characters, on one line; this one has \(bytes.count)\(multibyteHint). "
                     + "A cluster can't use a network without a passphrase.")
         }
         let secret = SymmetricKey(data: bytes)
         let blocks = (1...2 as ClosedRange<UInt8>).flatMap { block in
-            var last = hmacSHA1(Array(name.utf8) + [0, 0, 0, block], secret)
-            var sum = last
+            var digest = hmacSHA1(Array(ssid.utf8) + [0, 0, 0, block], secret)
+            var xorSum = digest
             for _ in 1..<4096 {
-                last = hmacSHA1(last, secret)
-                for index in sum.indices { sum[index] ^= last[index] }
+                digest = hmacSHA1(digest, secret)
+                for index in xorSum.indices { xorSum[index] ^= digest[index] }
             }
-            return sum
+            return xorSum
         }
         return Array(blocks.prefix(32))
     }

@@ -25,8 +25,8 @@ enum CertificateCheck {
 
     /// Checks whether an ACME certificate has been issued for the public names.
     private static func checkACME(_ spec: CertificateSpec, _ issuance: Issuance, _ now: Int64?) -> Finding {
-        if let notice = issuance.warning(for: spec, at: now) {
-            return .warning(subject, notice.problem, unaffected: unaffected, advice: notice.advice)
+        if let warning = issuance.warning(for: spec, at: now) {
+            return .warning(subject, warning.problem, unaffected: unaffected, advice: warning.advice)
         }
         let names = HumanFormat.list(spec.names)
         guard let issued = issuance.issued, issued.spec == spec else {

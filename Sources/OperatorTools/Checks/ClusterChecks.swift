@@ -9,7 +9,7 @@ enum ClusterChecks {
     static func findings(_ report: StatusReport?) -> [Finding] {
         (report?.troubles ?? []).map { problem in
             let text = problem.text.prefix(1).uppercased() + problem.text.dropFirst()
-            return Finding(mark: .warning, subject: "cluster", found: text)
+            return Finding(severity: .warning, subject: "cluster", message: text)
         }
     }
 

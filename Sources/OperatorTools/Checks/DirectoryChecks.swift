@@ -12,52 +12,52 @@ enum DirectoryChecks {
     ///
     /// `data` is the node's data directory. An unreadable file that its active release contains is an error, not
     /// skipped.
-    static func checkSite(_ path: String, data: String? = nil) -> Finding {
-        let hasRelease = data.map { hasActiveRelease(in: $0) } ?? false
+    static func checkSite(_ path: String, dataDirectory: String? = nil) -> Finding {
+        let hasRelease = dataDirectory.map { hasActiveRelease(in: $0) } ?? false
         let scan: SiteScan
         do throws(ImportError) {
-            scan = try SiteScan(of: path, servedFrom: data.map { $0 + "/store" })
+            scan = try SiteScan(of: path, servedFrom: dataDirectory.map { $0 + "/store" })
         } catch {
             return importErrorFinding(error, path, hasRelease: hasRelease)
         }
-        let leftOut = SkippedFilesStatus(scan.skippedFiles)
+        let skipped = SkippedFilesStatus(scan.skippedFiles)
         if scan.fileCount == 0 {
-            guard leftOut.faults.count == 0 else {
+            guard skipped.faults.count == 0 else {
                 return .problem(
-                    "site", "nothing in \(path) can be served: \(leftOut.faults.text)",
+                    "site", "nothing in \(path) can be served: \(skipped.faults.text)",
                     unaffected: unaffectedWithoutSite(hasRelease: hasRelease),
                     advice: permissionAdvice(path))
             }
-            let found = leftOut.text.map { "nothing in \(path) is served: \($0)" } ?? "\(path) is empty"
-            return noFilesFinding(found, advice: "Put the site's files there.", hasRelease: hasRelease)
+            let message = skipped.text.map { "nothing in \(path) is served: \($0)" } ?? "\(path) is empty"
+            return noFilesFinding(message, advice: "Put the site's files there.", hasRelease: hasRelease)
         }
-        if leftOut.faults.count > 0 {
+        if skipped.faults.count > 0 {
             return .problem(
-                "site", "left out of \(path): \(leftOut.faults.text)", unaffected: "every other page",
+                "site", "left out of \(path): \(skipped.faults.text)", unaffected: "every other page",
                 advice: permissionAdvice(path))
         }
         guard scan.hasIndexPage else {
             return .warning(
-                "site", "\(path) has no index.html" + (leftOut.text.map { "; not part of the site: \($0)" } ?? ""),
+                "site", "\(path) has no index.html" + (skipped.text.map { "; not part of the site: \($0)" } ?? ""),
                 unaffected: "every other page",
                 advice: "Add one. Without it, people who open the site's address see \"not found\".")
         }
-        return .good("site", path + (leftOut.text.map { "; not part of it: \($0)" } ?? ""))
+        return .good("site", path + (skipped.text.map { "; not part of it: \($0)" } ?? ""))
     }
 
     /// Whether the store has an active release, which the node serves regardless of the site directory. Reads the file
     /// directly, because a running daemon holds the store's lock.
-    private static func hasActiveRelease(in data: String) -> Bool {
-        let bytes = (try? WholeFile.read(data + "/store/active", limit: 64)) ?? []
+    private static func hasActiveRelease(in dataDirectory: String) -> Bool {
+        let bytes = (try? WholeFile.read(dataDirectory + "/store/active", limit: 64)) ?? []
         return !bytes.isEmpty
     }
 
     /// The finding for a site directory that is missing or empty.
-    private static func noFilesFinding(_ found: String, advice: String, hasRelease: Bool) -> Finding {
+    private static func noFilesFinding(_ message: String, advice: String, hasRelease: Bool) -> Finding {
         let unaffected = unaffectedWithoutSite(hasRelease: hasRelease)
-        guard hasRelease else { return .problem("site", found, unaffected: unaffected, advice: advice) }
+        guard hasRelease else { return .problem("site", message, unaffected: unaffected, advice: advice) }
         return .warning(
-            "site", found, unaffected: unaffected,
+            "site", message, unaffected: unaffected,
             advice: "Nothing, unless you want to edit the site on this node. Then run `sudo bramble checkout` first.")
     }
 
@@ -88,17 +88,17 @@ enum DirectoryChecks {
 
     /// The first unreadable file or directory below `directory`. Symbolic links are not followed.
     private static func firstUnreadable(
-        in directory: String, _ openError: (String) -> Int32
+        in directory: String, _ tryOpen: (String) -> Int32
     ) -> (file: String, code: Int32)? {
         for name in Directory.names(in: directory).sorted() {
             let path = "\(directory)/\(name)"
             let kind = try? Stat(path, followTargetSymlink: false).type
             guard kind == .regular || kind == .directory else { continue }
-            let code = openError(path)
+            let code = tryOpen(path)
             // A running daemon has just replaced the file.
             if code == ENOENT { continue }
             if code != 0 { return (path, code) }
-            if kind == .directory, let found = firstUnreadable(in: path, openError) { return found }
+            if kind == .directory, let unreadable = firstUnreadable(in: path, tryOpen) { return unreadable }
         }
         return nil
     }
@@ -110,7 +110,7 @@ enum DirectoryChecks {
     }
 
     /// Tries to open a file or directory for reading. Returns 0 or the error number.
-    static func openError(_ path: String) -> Int32 {
+    static func tryOpen(_ path: String) -> Int32 {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { return errno }
         close(descriptor)
@@ -123,33 +123,36 @@ enum DirectoryChecks {
     static func checkData(_ path: String, owner: String = "root", freeBytes: (String) -> UInt64? = Directory.freeBytes)
         -> Finding
     {
-        var existing = path
-        while access(existing, F_OK) != 0, errno == ENOENT, existing != "/" { existing = existing.parentDirectory }
-        guard (try? Stat(existing))?.type == .directory else {
+        var existingPath = path
+        while access(existingPath, F_OK) != 0, errno == ENOENT, existingPath != "/" {
+            existingPath = existingPath.parentDirectory
+        }
+        guard (try? Stat(existingPath))?.type == .directory else {
             return .problem(
-                "data", "\(existing) isn't a directory", unaffected: "nothing: the daemon can't start",
+                "data", "\(existingPath) isn't a directory", unaffected: "nothing: the daemon can't start",
                 advice: "Move it away, or set another directory in [node] data.")
         }
-        guard faccessat(AT_FDCWD, existing, W_OK | X_OK, AT_EACCESS) == 0 else {
+        guard faccessat(AT_FDCWD, existingPath, W_OK | X_OK, AT_EACCESS) == 0 else {
             let reason = SystemError.fromErrno("").reason
             return .problem(
-                "data", "can't write to \(existing): \(reason)",
+                "data", "can't write to \(existingPath): \(reason)",
                 unaffected: "nothing: the daemon must save its identity there",
                 advice:
                     "Run this check with sudo or as the service's user. If that doesn't help, check who owns "
-                    + "\(existing) and how it's mounted.")
+                    + "\(existingPath) and how it's mounted.")
         }
-        if existing == path, let (file, code) = firstUnreadable(in: path, openError) {
+        if existingPath == path, let (file, code) = firstUnreadable(in: path, tryOpen) {
             return .problem(
                 "data", "\(file): \(errorText(code))", unaffected: "maybe nothing: the daemon might not start",
                 advice: "sudo chown -R \(owner) \(path)")
         }
-        return checkFreeSpace(in: existing, for: path, freeBytes: freeBytes)
+        return checkFreeSpace(in: existingPath, for: path, freeBytes: freeBytes)
     }
 
-    private static func checkFreeSpace(in existing: String, for path: String, freeBytes: (String) -> UInt64?) -> Finding
+    private static func checkFreeSpace(in existingPath: String, for path: String, freeBytes: (String) -> UInt64?)
+        -> Finding
     {
-        guard let bytes = freeBytes(existing) else { return .good("data", path) }
+        guard let bytes = freeBytes(existingPath) else { return .good("data", path) }
         let size = HumanFormat.size(bytes)
         if bytes < 10_000_000 {
             return .problem(
@@ -161,7 +164,7 @@ enum DirectoryChecks {
                 "data", "\(path) has only \(size) free", unaffected: "everything, for now",
                 advice: "Free some space before the next large release.")
         }
-        return .good("data", "\(path), \(size) free" + (existing == path ? "" : " (created at the first start)"))
+        return .good("data", "\(path), \(size) free" + (existingPath == path ? "" : " (created at the first start)"))
     }
 
     private static func errorText(_ code: Int32) -> String { Errno(rawValue: code).description }

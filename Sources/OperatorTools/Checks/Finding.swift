@@ -22,33 +22,39 @@ public struct Finding: Hashable, Sendable, Codable {
     }
 
     /// The finding's severity.
-    public var mark: Severity
+    public var severity: Severity
     /// What was checked, in a word or two, such as `site`.
     public var subject: String
     /// The description of the result.
-    public var found: String
+    public var message: String
     /// What still works despite the problem; nil for a good finding.
     public var unaffected: String?
     /// How to fix the problem; nil for a good finding.
     public var advice: String?
 
     /// A finding that nothing is wrong.
-    public static func good(_ subject: String, _ found: String) -> Finding {
-        Finding(mark: .good, subject: subject, found: found)
+    public static func good(_ subject: String, _ message: String) -> Finding {
+        Finding(severity: .good, subject: subject, message: message)
     }
 
     /// A finding that the node works, but with limitations.
     public static func warning(
-        _ subject: String, _ found: String, unaffected: String? = nil, advice: String
+        _ subject: String, _ message: String, unaffected: String? = nil, advice: String
     ) -> Finding {
-        Finding(mark: .warning, subject: subject, found: found, unaffected: unaffected, advice: advice)
+        Finding(severity: .warning, subject: subject, message: message, unaffected: unaffected, advice: advice)
     }
 
     /// A finding that something will not work.
     public static func problem(
-        _ subject: String, _ found: String, unaffected: String? = nil, advice: String
+        _ subject: String, _ message: String, unaffected: String? = nil, advice: String
     ) -> Finding {
-        Finding(mark: .problem, subject: subject, found: found, unaffected: unaffected, advice: advice)
+        Finding(severity: .problem, subject: subject, message: message, unaffected: unaffected, advice: advice)
+    }
+
+    enum CodingKeys: String, CodingKey {
+        case subject, unaffected, advice
+        case severity = "mark"
+        case message = "found"
     }
 }
 
@@ -60,13 +66,13 @@ public struct CheckReport: Hashable, Sendable, Codable {
     public var findings: [Finding]
 
     /// Whether there are only good findings and warnings, so that `bramble check` exits with 0.
-    public var hasPassed: Bool { findings.allSatisfy { $0.mark != .problem } }
+    public var hasPassed: Bool { findings.allSatisfy { $0.severity != .problem } }
 
     /// Renders the findings and a summary line.
     public func text(terminal: TerminalInfo) -> String {
         var lines = findings.flatMap { Self.lines($0, terminal: terminal) }
-        let problems = findings.count { $0.mark == .problem }
-        let warnings = findings.count { $0.mark == .warning }
+        let problems = findings.count { $0.severity == .problem }
+        let warnings = findings.count { $0.severity == .warning }
         let summary =
             problems == 0 && warnings == 0
             ? "everything is fine"
@@ -77,13 +83,13 @@ public struct CheckReport: Hashable, Sendable, Codable {
 
     private static func lines(_ finding: Finding, terminal: TerminalInfo) -> [String] {
         let style: StyledText.Style =
-            switch finding.mark {
+            switch finding.severity {
             case .good: .success
             case .warning: .warning
             case .problem: .error
             }
-        let symbol = StyledText(finding.mark.symbol, style).rendered(useColour: terminal.hasColour)
-        var paragraphs = ["\(finding.subject): \(finding.found)"]
+        let symbol = StyledText(finding.severity.symbol, style).rendered(useColour: terminal.hasColour)
+        var paragraphs = ["\(finding.subject): \(finding.message)"]
         if let unaffected = finding.unaffected { paragraphs.append("  Still works: \(unaffected)") }
         if let advice = finding.advice { paragraphs.append("  To do: \(advice)") }
         let wrapped = paragraphs.flatMap {

@@ -8,7 +8,7 @@ enum KeyFileCheck {
     /// Reports a problem if the file is unreadable. Call it with the service's file permissions; `owner` is the
     /// service's user.
     static func checkReadable(_ path: String?, owner: String) -> [Finding] {
-        guard let path, case let code = DirectoryChecks.openError(path), code != 0 else { return [] }
+        guard let path, case let code = DirectoryChecks.tryOpen(path), code != 0 else { return [] }
         return [
             .problem(
                 "configuration", "the service can't read \(path): \(Errno(rawValue: code))",

@@ -19,7 +19,7 @@ enum LeaseCheck {
         /// No interface is suitable for the probe.
         case noInterface
         /// The configured interface doesn't exist. `present` describes those that do.
-        case interfaceNotFound(String, present: String)
+        case interfaceNotFound(String, available: String)
         /// A system call failed, for example for lack of permission.
         case systemError(String)
     }
@@ -34,8 +34,8 @@ enum LeaseCheck {
         let unaffected = "each node serves the site at its own address"
         switch outcome {
         case .leased(let address):
-            let why = configured.isEmpty ? "because none is set" : "besides the ones that you set"
-            return .good(subject, "\(address) from a DHCP server, \(why)")
+            let reason = configured.isEmpty ? "because none is set" : "besides the ones that you set"
+            return .good(subject, "\(address) from a DHCP server, \(reason)")
         case .offered(let address, let server):
             return .good(subject, "\(context); the DHCP server \(IPAddress.v4(server)) offers \(IPAddress.v4(address))")
         case .unusableOffer(let offerError):
@@ -51,9 +51,9 @@ enum LeaseCheck {
                 subject, "\(context); no interface has both a link and an IPv4 address to ask a DHCP server from",
                 unaffected: "the node asks as soon as one has both",
                 advice: "Plug in the network cable, or join a Wi-Fi network.")
-        case .interfaceNotFound(let name, let present):
+        case .interfaceNotFound(let name, let available):
             return .problem(
-                subject, "\(context); there is no interface named \(name) to ask on; \(present)",
+                subject, "\(context); there is no interface named \(name) to ask on; \(available)",
                 unaffected: unaffected,
                 advice: "Correct the name in [floating] interface. `ip -brief link` lists the interfaces.")
         case .systemError(let error):
@@ -66,7 +66,7 @@ enum LeaseCheck {
     /// Broadcasts a DHCPDISCOVER with the cluster's identity, without taking a lease.
     static func probe(_ configuration: Configuration, _ key: ClusterKey, among interfaces: [Interface]) -> Outcome {
         if let name = configuration.floating.interface, !interfaces.contains(where: { $0.name == name }) {
-            return .interfaceNotFound(name, present: InterfaceSelector.describeAvailable(interfaces))
+            return .interfaceNotFound(name, available: InterfaceSelector.describeAvailable(interfaces))
         }
         guard let interface = DHCPInterfaceSelector.choose(named: configuration.floating.interface, among: interfaces),
             let interfaceMAC = interface.mac
@@ -74,20 +74,21 @@ enum LeaseCheck {
         let identity =
             NodeFiles(directory: configuration.node.dataDirectory).loadLease()?.identity ?? LANIdentity(of: key)
         let isWireless = interface.medium == .wireless
-        let hardware = isWireless ? interfaceMAC.bytes : identity.hardwareAddress
+        let hardwareAddress = isWireless ? interfaceMAC.bytes : identity.hardwareAddress
         let constraints = DHCPClient.AddressConstraints(
             networks: DHCPInterfaceSelector.networks(of: interface).map {
                 .init(address: $0.number, prefix: $0.prefix)
             },
             nodeAddresses: Set(interfaces.flatMap(DHCPInterfaceSelector.networks).map(\.number)))
-        var system = SystemRandomNumberGenerator()
+        var systemRandom = SystemRandomNumberGenerator()
         let client = DHCPClient(
             .init(
-                clientIdentifier: identity.clientIdentifier, hardwareAddress: hardware, wantsBroadcast: isWireless,
-                hostName: "bramble"), constraints: constraints, random: SeededGenerator(seed: system.next()))
+                clientIdentifier: identity.clientIdentifier, hardwareAddress: hardwareAddress,
+                wantsBroadcast: isWireless,
+                hostName: "bramble"), constraints: constraints, random: SeededGenerator(seed: systemRandom.next()))
         do throws(SystemError) {
             return try waitForOffer(
-                client, DHCPSocket(on: interface, hardwareAddress: MACAddress(bytes: hardware) ?? interfaceMAC))
+                client, DHCPSocket(on: interface, hardwareAddress: MACAddress(bytes: hardwareAddress) ?? interfaceMAC))
                 ?? .noResponse(on: interface.name)
         } catch {
             return .systemError("\(error)")

@@ -7,8 +7,8 @@ enum MDNSCheck {
     /// Uses the running daemon's report, or else looks for avahi-daemon. Returns nil if no name is to be published.
     static func finding(_ configuration: Configuration) -> Finding? {
         guard let label = configuration.floating.publishedName else { return nil }
-        let daemon = try? ControlClient(path: configuration.node.controlSocket).status()
-        if let report = daemon?.mdns { return finding(report) }
+        let status = try? ControlClient(path: configuration.node.controlSocket).status()
+        if let report = status?.mdns { return finding(report) }
         return finding("\(label).local", problem: avahiProblem())
     }
 

@@ -21,14 +21,14 @@ enum NetworkChecks {
     private static func checkGossipInterface(_ name: String, in interfaces: [Interface]) -> Finding {
         let subject = "interface \(name)"
         guard let interface = interfaces.first(where: { $0.name == name }) else {
-            return missingInterface(
+            return missingInterfaceFinding(
                 name, subject, in: interfaces, unaffected: "the other interfaces in [cluster] interfaces",
                 setting: "[cluster] interfaces")
         }
         guard interface.isForGossip else {
-            let why = interface.isUp ? "it can't broadcast or multicast" : "it is down"
+            let reason = interface.isUp ? "it can't broadcast or multicast" : "it is down"
             return .problem(
-                subject, why, unaffected: "the other interfaces in [cluster] interfaces",
+                subject, reason, unaffected: "the other interfaces in [cluster] interfaces",
                 advice: interface.isUp ? "Set another one." : "Bring it up: ip link set \(name) up.")
         }
         guard interface.isRunning else {
@@ -40,7 +40,7 @@ enum NetworkChecks {
     }
 
     /// The finding for a configured interface that doesn't exist.
-    private static func missingInterface(
+    private static func missingInterfaceFinding(
         _ name: String, _ subject: String, in interfaces: [Interface], unaffected: String, setting: String
     ) -> Finding {
         .problem(
@@ -57,7 +57,7 @@ enum NetworkChecks {
         return floating.trackInterfaces.map { name in
             let subject = "tracked interface \(name)"
             guard let interface = interfaces.first(where: { $0.name == name }) else {
-                return missingInterface(
+                return missingInterfaceFinding(
                     name, subject, in: interfaces, unaffected: effect, setting: "[floating] track_interfaces")
             }
             guard interface.isRunning else {
@@ -69,11 +69,11 @@ enum NetworkChecks {
 
     /// Checks a floating address on an explicitly configured interface, where it need not be in any subnet.
     private static func checkAddressOnInterface(
-        _ address: IPAddress, _ subject: String, _ name: String, in interfaces: [Interface]
+        _ address: IPAddress, _ subject: String, _ interfaceName: String, in interfaces: [Interface]
     ) -> Finding {
-        guard let target = interfaces.first(where: { $0.name == name }) else {
-            return missingInterface(
-                name, subject, in: interfaces, unaffected: "the cluster and the site on this node",
+        guard let target = interfaces.first(where: { $0.name == interfaceName }) else {
+            return missingInterfaceFinding(
+                interfaceName, subject, in: interfaces, unaffected: "the cluster and the site on this node",
                 setting: "[floating] interface")
         }
         if let owner = interfaces.first(where: { $0.hasOwnAddress(address) }) {
@@ -82,11 +82,11 @@ enum NetworkChecks {
         if target.isNetworkOrBroadcast(address) { return reservedAddressProblem(subject, target) }
         guard let prefix = target.prefixLength(containing: address) else {
             return .warning(
-                subject, "it goes on \(name), but isn't in any network there",
+                subject, "it goes on \(interfaceName), but isn't in any network there",
                 unaffected: "devices that have a route to it can reach it",
                 advice: "If you didn't mean this, correct [floating] interface or the address.")
         }
-        return .good(subject, "on \(name), in its network (/\(prefix))")
+        return .good(subject, "on \(interfaceName), in its network (/\(prefix))")
     }
 
     private static func ownAddressProblem(_ subject: String, _ interface: Interface) -> Finding {
@@ -111,7 +111,7 @@ enum NetworkChecks {
     /// If `peersAreCached`, the addresses in `peerNames` come from disk and may be stale, so a conflict is only a
     /// warning.
     static func checkFloatingAddress(
-        _ address: IPAddress, on name: String? = nil, in interfaces: [Interface], gateways: [IPAddress] = [],
+        _ address: IPAddress, on interfaceName: String? = nil, in interfaces: [Interface], gateways: [IPAddress] = [],
         peerNames: [IPAddress: String] = [:], peersAreCached: Bool = false
     ) -> Finding {
         let subject = "floating address \(address)"
@@ -132,7 +132,7 @@ enum NetworkChecks {
                 unaffected: "the cluster, and the site at each node's own address",
                 advice: unusedAddressAdvice)
         }
-        if let name { return checkAddressOnInterface(address, subject, name, in: interfaces) }
+        if let interfaceName { return checkAddressOnInterface(address, subject, interfaceName, in: interfaces) }
         let match = interfaces.first { !$0.isLoopback && $0.prefixLength(containing: address) != nil }
         guard let match, let prefix = match.prefixLength(containing: address) else {
             let networks = interfaces.filter { !$0.isLoopback }.flatMap { interface in

@@ -18,8 +18,8 @@ enum PermissionChecks {
 
     /// Checks the permission to add and remove IP addresses.
     static func checkNetAdmin(capabilities: UInt64?, isDaemonRunning: Bool) -> Finding {
-        if has(.netAdmin, capabilities) { return .good("addresses", "this user can add and remove them") }
-        return missingCapability(
+        if hasCapability(.netAdmin, in: capabilities) { return .good("addresses", "this user can add and remove them") }
+        return missingCapabilityFinding(
             "addresses", "this user isn't allowed to add addresses (CAP_NET_ADMIN)", isDaemonRunning: isDaemonRunning,
             unaffected: "the node is a member and serves the site, but can't become leader", capability: "CAP_NET_ADMIN"
         )
@@ -37,7 +37,7 @@ enum PermissionChecks {
                     "Check that the kernel has them (CONFIG_PACKET), and that RestrictAddressFamilies in the service's "
                     + "unit includes AF_PACKET.")
         }
-        return missingCapability(
+        return missingCapabilityFinding(
             "announcements", "this user isn't allowed to open packet sockets (CAP_NET_RAW)",
             isDaemonRunning: isDaemonRunning,
             unaffected: slowTakeoverText, capability: "CAP_NET_RAW")
@@ -47,7 +47,7 @@ enum PermissionChecks {
 
     /// Checks that real-time scheduling is allowed, by CAP_SYS_NICE or RLIMIT_RTPRIO.
     static func checkRealTime(capabilities: UInt64?, priorityLimit: UInt64) -> Finding {
-        if has(.sysNice, capabilities) || priorityLimit > 0 {
+        if hasCapability(.sysNice, in: capabilities) || priorityLimit > 0 {
             return .good("real time", "the node thread can run at real-time priority")
         }
         return .warning(
@@ -61,20 +61,20 @@ enum PermissionChecks {
     /// Returns the finding for a capability that this process lacks.
     ///
     /// The finding is only a warning if the daemon is running, because the daemon has its own capabilities.
-    private static func missingCapability(
-        _ subject: String, _ found: String, isDaemonRunning: Bool, unaffected: String, capability: String
+    private static func missingCapabilityFinding(
+        _ subject: String, _ message: String, isDaemonRunning: Bool, unaffected: String, capability: String
     ) -> Finding {
         if isDaemonRunning {
             return .warning(
-                subject, found, unaffected: "the running daemon: it has its own permissions",
+                subject, message, unaffected: "the running daemon: it has its own permissions",
                 advice: "Run `sudo bramble check` to check with the service's permissions.")
         }
         return .problem(
-            subject, found, unaffected: unaffected,
+            subject, message, unaffected: unaffected,
             advice: "Use sudo, or give the service \(capability) (AmbientCapabilities= in its unit).")
     }
 
-    private static func has(_ capability: Capability, _ capabilities: UInt64?) -> Bool {
+    private static func hasCapability(_ capability: Capability, in capabilities: UInt64?) -> Bool {
         (capabilities ?? 0) >> capability.rawValue & 1 == 1
     }
 

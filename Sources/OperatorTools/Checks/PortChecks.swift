@@ -27,12 +27,12 @@ enum PortChecks {
             inUseAdvice:
                 "`ss -ltnp 'sport = :\(port)'` shows the program. Stop it, or change [cluster] port on every node.",
             bindErrorAdvice: "Set [cluster] port to 1024 or more on every node, or use sudo.")
-        if finding.mark == .problem { finding.mark = .warning }
+        if finding.severity == .problem { finding.severity = .warning }
         return finding
     }
 
     /// Checks the TCP port from which peers download releases.
-    static func checkReleases(_ port: UInt16, isDaemonRunning: Bool, outcome: BindResult) -> Finding {
+    static func checkReleasePort(_ port: UInt16, isDaemonRunning: Bool, outcome: BindResult) -> Finding {
         finding(
             "tcp port \(port)", isDaemonRunning, outcome,
             unaffected: "the site, but the other nodes can't get it from this one",
@@ -56,7 +56,7 @@ enum PortChecks {
             "https port \(port)", isDaemonRunning, outcome, unaffected: "the site over HTTP",
             inUseAdvice: "`ss -tlpn sport = :\(port)` shows the program. Stop it, or change [https] port.",
             bindErrorAdvice: "Use sudo, give the service CAP_NET_BIND_SERVICE, or set [https] port to 1024 or more.")
-        if finding.mark == .problem { finding.mark = .warning }
+        if finding.severity == .problem { finding.severity = .warning }
         return finding
     }
 
@@ -80,8 +80,8 @@ enum PortChecks {
     /// Binds the port and releases it again. A floating address that is not on this machine can't be bound and counts
     /// as free.
     static func tryBind(_ port: UInt16, isUDP: Bool, addresses: [IPAddress] = []) -> BindResult {
-        let tried = addresses.isEmpty ? [.v4(0)] : addresses
-        for address in tried {
+        let candidates = addresses.isEmpty ? [.v4(0)] : addresses
+        for address in candidates {
             let outcome = tryBind(address, port, isUDP: isUDP)
             if outcome != .free, outcome != .failed(EADDRNOTAVAIL) { return outcome }
         }

@@ -17,45 +17,49 @@ public enum PreflightCheck {
     }
 
     static func run(
-        _ file: ConfigurationFile, as service: ServiceUser, onProgress: (String) -> Void = { _ in }
+        _ file: ConfigurationFile, as serviceUser: ServiceUser, onProgress: (String) -> Void = { _ in }
     ) -> CheckReport {
-        let reading = file.read()
-        let daemon = checkDaemon(at: reading.controlSocket)
-        var findings = checkConfiguration(reading, path: file.path, isDaemonRunning: daemon.isRunning)
-        guard let configuration = reading.configuration else {
+        let loadResult = file.read()
+        let daemon = checkDaemon(at: loadResult.controlSocket)
+        var findings = checkConfiguration(loadResult, path: file.path, isDaemonRunning: daemon.isRunning)
+        guard let configuration = loadResult.configuration else {
             return CheckReport(file: file.path, findings: findings + [daemon.finding])
         }
-        findings += service.withFilePermissions { KeyFileCheck.checkReadable(file.path, owner: service.owner) }
-        findings.append(service.finding)
+        findings += serviceUser.withFilePermissions { KeyFileCheck.checkReadable(file.path, owner: serviceUser.owner) }
+        findings.append(serviceUser.finding)
         findings.append(daemon.finding)
         findings += ClusterChecks.findings(daemon.report)
-        findings.append(service.withFilePermissions { checkKey(configuration) })
+        findings.append(serviceUser.withFilePermissions { checkKey(configuration) })
         if configuration.cluster.sealingKeys != nil, let finding = KeyFileCheck.checkNotWorldReadable(file.path) {
             findings.append(finding)
         }
-        findings += service.withFilePermissions { checkDirectories(configuration, owner: service.owner) }
+        findings += serviceUser.withFilePermissions { checkDirectories(configuration, owner: serviceUser.owner) }
         findings += checkPorts(configuration, isDaemonRunning: daemon.isRunning)
-        findings += service.withFilePermissions {
+        findings += serviceUser.withFilePermissions {
             CertificateCheck.findings(
                 configuration.https,
                 storedState: NodeFiles(directory: configuration.node.dataDirectory).loadSharedState(),
                 now: WallClock.isSynchronized ? Int64(time(nil)) : nil)
         }
         findings += checkPeerReleasePorts(daemon.report, configuration)
-        findings += service.withFilePermissions { HookChecks.findings(configuration.hooks) }
+        findings += serviceUser.withFilePermissions { HookChecks.findings(configuration.hooks) }
         let leasedAddress =
             daemon.report?.lease?.address.flatMap { IPAddress($0) }
-            ?? service.withFilePermissions { NodeFiles(directory: configuration.node.dataDirectory).leasedAddress() }
+            ?? serviceUser.withFilePermissions {
+                NodeFiles(directory: configuration.node.dataDirectory).leasedAddress()
+            }
         findings += AppChecks.findings(configuration, leasedAddress: leasedAddress)
         findings += ServiceChecks.findings(configuration, leasedAddress: leasedAddress)
         findings += checkPermissions(isDaemonRunning: daemon.isRunning)
         findings += checkNetwork(
             configuration,
-            peerNames: service.withFilePermissions { ClusterChecks.peerNamesByAddress(daemon.report, configuration) },
+            peerNames: serviceUser.withFilePermissions {
+                ClusterChecks.peerNamesByAddress(daemon.report, configuration)
+            },
             peersAreCached: daemon.report == nil)
         findings += checkLease(configuration, onProgress: onProgress)
         if let sharing = LoadSharingCheck.finding(daemon.report, configuration) { findings.append(sharing) }
-        if let name = MDNSCheck.finding(configuration) { findings.append(name) }
+        if let mdns = MDNSCheck.finding(configuration) { findings.append(mdns) }
         findings.append(
             LightChecks.finding(
                 configuration.lights.output, devices: Directory.names(in: "/dev"),
@@ -64,18 +68,20 @@ public enum PreflightCheck {
     }
 
     /// A finding for each problem in the configuration file, or a single good one.
-    static func checkConfiguration(_ reading: Configuration.LoadResult, path: String?, isDaemonRunning: Bool)
+    static func checkConfiguration(_ loadResult: Configuration.LoadResult, path: String?, isDaemonRunning: Bool)
         -> [Finding]
     {
         // A missing key gets a finding of its own.
-        let problems = reading.problems.filter { $0.path != Configuration.clusterKeySetting || $0.severity == .error }
+        let problems = loadResult.problems.filter {
+            $0.path != Configuration.clusterKeySetting || $0.severity == .error
+        }
         let findings = problems.map { problem in
             Finding(
-                mark: problem.severity == .error ? .problem : .warning, subject: "configuration",
-                found: problem.description,
+                severity: problem.severity == .error ? .problem : .warning, subject: "configuration",
+                message: problem.description,
                 unaffected: nil, advice: nil)
         }
-        if reading.configuration == nil, isDaemonRunning, !findings.isEmpty {
+        if loadResult.configuration == nil, isDaemonRunning, !findings.isEmpty {
             var last = findings[findings.count - 1]
             last.unaffected = "a running daemon: it keeps its old settings"
             return findings.dropLast() + [last]
@@ -93,8 +99,8 @@ public enum PreflightCheck {
                     + "remove `pairing = false`.")
         }
         if let finding = checkStoredKeys(configuration, sealingKeys) { return finding }
-        let older = sealingKeys.keys.count - 1
-        let text = older == 0 ? "" : ", and \(HumanFormat.count(older, "older key")) still accepted"
+        let olderKeyCount = sealingKeys.keys.count - 1
+        let text = olderKeyCount == 0 ? "" : ", and \(HumanFormat.count(olderKeyCount, "older key")) still accepted"
         return .good("cluster key", "\(sealingKeys.newest.fingerprint)\(text)")
     }
 
@@ -115,15 +121,15 @@ public enum PreflightCheck {
             return .good(
                 "cluster key", "\(key.fingerprint), from pairing (\(record?.state.rawValue ?? "closed"))")
         } catch {
-            return unreadableKeys(error)
+            return unreadableKeysFinding(error)
         }
     }
 
-    private static func unreadableKeys(_ error: NodeFilesError) -> Finding {
-        let forbidden = NodeFilePermissionError(error)
+    private static func unreadableKeysFinding(_ error: NodeFilesError) -> Finding {
+        let permissionError = NodeFilePermissionError(error)
         return .warning(
-            "cluster key", forbidden?.description ?? error.description, unaffected: "a running daemon",
-            advice: forbidden == nil ? "See above." : NodeFilePermissionError.advice)
+            "cluster key", permissionError?.description ?? error.description, unaffected: "a running daemon",
+            advice: permissionError == nil ? "See above." : NodeFilePermissionError.advice)
     }
 
     /// Compares the configured keys with the key ring stored after a rotation; nil if none is stored.
@@ -157,7 +163,7 @@ public enum PreflightCheck {
                         + "to another cluster.")
             }
         } catch {
-            return unreadableKeys(error)
+            return unreadableKeysFinding(error)
         }
     }
 
@@ -188,7 +194,7 @@ public enum PreflightCheck {
 
     private static func checkDirectories(_ configuration: Configuration, owner: String) -> [Finding] {
         [
-            DirectoryChecks.checkSite(configuration.site.directory, data: configuration.node.dataDirectory),
+            DirectoryChecks.checkSite(configuration.site.directory, dataDirectory: configuration.node.dataDirectory),
             DirectoryChecks.checkData(configuration.node.dataDirectory, owner: owner),
         ]
     }
@@ -222,7 +228,7 @@ public enum PreflightCheck {
         return [
             PortChecks.checkGossip(configuration.cluster.port, isDaemonRunning: isDaemonRunning, outcome: gossip),
             PortChecks.checkLifeline(configuration.cluster.port, isDaemonRunning: isDaemonRunning, outcome: lifeline),
-            PortChecks.checkReleases(releasePort, isDaemonRunning: isDaemonRunning, outcome: releases),
+            PortChecks.checkReleasePort(releasePort, isDaemonRunning: isDaemonRunning, outcome: releases),
             PortChecks.checkHTTP(configuration.http.port, isDaemonRunning: isDaemonRunning, outcome: http),
         ]
             + (https.isEnabled
@@ -253,21 +259,21 @@ public enum PreflightCheck {
         let candidates =
             configuration.floating.interface == nil
             ? InterfaceSelector(configuration).gossipInterfaces(interfaces) : interfaces
-        let (key, isOwn) = leaseKey(configuration)
+        let (key, isClusterKey) = leaseKey(configuration)
         onProgress("looking for a DHCP server, for up to \(LeaseCheck.timeout.components.seconds) s …")
         var finding = LeaseCheck.finding(
             LeaseCheck.probe(configuration, key, among: candidates), staticAddresses: configuration.floating.addresses)
-        if !isOwn, finding.mark == .good {
-            finding.found += ". Once the nodes have agreed on a key, it may be another address"
+        if !isClusterKey, finding.severity == .good {
+            finding.message += ". Once the nodes have agreed on a key, it may be another address"
         }
         return [finding]
     }
 
     /// The key from which the probe's DHCP identity derives: the cluster's, or a random one if none can be read.
-    private static func leaseKey(_ configuration: Configuration) -> (key: ClusterKey, isOwn: Bool) {
+    private static func leaseKey(_ configuration: Configuration) -> (key: ClusterKey, isClusterKey: Bool) {
         if let key = configuration.cluster.sealingKeys?.newest { return (key, true) }
-        let paired = try? NodeFiles(directory: configuration.node.dataDirectory).loadPairing()?.record.key
-        return paired.map { ($0, true) } ?? (.generate(), false)
+        let pairedKey = try? NodeFiles(directory: configuration.node.dataDirectory).loadPairing()?.record.key
+        return pairedKey.map { ($0, true) } ?? (.generate(), false)
     }
 
     private static func checkNetwork(

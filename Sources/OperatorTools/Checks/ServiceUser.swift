@@ -50,13 +50,15 @@ struct ServiceUser {
 
     /// The effective `User=`: the last value in the unit and its drop-ins.
     private static func readUserName(in directories: [String]) -> String? {
-        let main: String? = directories.map { $0 + "/" + unitName }.first { (path: String) in access(path, F_OK) == 0 }
-        let dropIns = directories.reversed().reduce(into: [String: String]()) { found, directory in
+        let unitFile: String? = directories.map { $0 + "/" + unitName }.first { (path: String) in
+            access(path, F_OK) == 0
+        }
+        let dropIns = directories.reversed().reduce(into: [String: String]()) { pathsByName, directory in
             for name in Directory.names(in: "\(directory)/\(unitName).d") where name.hasSuffix(".conf") {
-                found[name] = "\(directory)/\(unitName).d/\(name)"
+                pathsByName[name] = "\(directory)/\(unitName).d/\(name)"
             }
         }
-        let files = [main].compactMap { $0 } + dropIns.sorted { $0.key < $1.key }.map(\.value)
+        let files = [unitFile].compactMap { $0 } + dropIns.sorted { $0.key < $1.key }.map(\.value)
         let values = files.flatMap(userValues)
         return values.last.flatMap { $0.isEmpty ? nil : $0 }
     }
@@ -65,10 +67,12 @@ struct ServiceUser {
     private static func userValues(in path: String) -> [String] {
         let bytes = (try? WholeFile.read(path, limit: 1 << 16)) ?? []
         return String(decoding: bytes, as: UTF8.self).split(separator: "\n").compactMap { line in
-            let sides = line.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+            let keyAndValue = line.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
                 .map { $0.drop { $0 == " " || $0 == "\t" } }
-            guard sides.count == 2, sides[0].prefix(while: { $0 != " " && $0 != "\t" }) == "User" else { return nil }
-            return String(sides[1].prefix { !$0.isWhitespace })
+            guard keyAndValue.count == 2, keyAndValue[0].prefix(while: { $0 != " " && $0 != "\t" }) == "User" else {
+                return nil
+            }
+            return String(keyAndValue[1].prefix { !$0.isWhitespace })
         }
     }
 }

@@ -71,8 +71,8 @@ public struct ControlClient: Sendable {
         guard reply.ok else {
             throw .rejected(TerminalText.escape(reply.error ?? "the daemon refused and gave no reason"))
         }
-        guard let report = reply.status, let whole = try? JSONCoding.decode([String: JSONValue].self, from: line.utf8),
-            let json = try? JSONCoding.string(whole["status"])
+        guard let report = reply.status, let fields = try? JSONCoding.decode([String: JSONValue].self, from: line.utf8),
+            let json = try? JSONCoding.string(fields["status"])
         else { throw .malformedResponse(path: path) }
         return (report, json)
     }

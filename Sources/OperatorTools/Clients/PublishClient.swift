@@ -33,14 +33,14 @@ public struct PublishClient: Sendable {
 
     /// Publishes a directory, an archive, or (for `-`) an archive on standard input, and waits for the result.
     public func publish(
-        _ site: String, _ request: PublishOptions, onProgress: @escaping (PublishProgress) -> Void
+        _ site: String, _ options: PublishOptions, onProgress: @escaping (PublishProgress) -> Void
     ) throws(Failure) -> PublishReport {
         if site == "-" {
             guard isatty(STDIN_FILENO) == 0 else { throw .failed(Self.noInputMessage) }
-            return try publish(archive: STDIN_FILENO, name: "the standard input", request, onProgress)
+            return try publish(archive: STDIN_FILENO, name: "the standard input", options, onProgress)
         }
         guard let status = try? Stat(site), status.type != .directory else {
-            return try publish(folder: site, request, onProgress)
+            return try publish(folder: site, options, onProgress)
         }
         let file: Descriptor
         do throws(SystemError) {
@@ -48,7 +48,7 @@ public struct PublishClient: Sendable {
         } catch {
             throw .failed("\(error). \(PublishErrorMessage.nothingPublished)")
         }
-        return try publish(archive: file.rawValue, name: site, request, onProgress)
+        return try publish(archive: file.rawValue, name: site, options, onProgress)
     }
 
     private static let noInputMessage =
@@ -56,15 +56,15 @@ public struct PublishClient: Sendable {
         + "`tar c -C public . | bramble publish -`."
 
     private func publish(
-        archive: Int32, name: String, _ request: PublishOptions, _ onProgress: @escaping (PublishProgress) -> Void
+        archive: Int32, name: String, _ options: PublishOptions, _ onProgress: @escaping (PublishProgress) -> Void
     ) throws(Failure) -> PublishReport {
         let connection = PublishConnection(try Self.connect(to: path), onProgress)
-        connection.sendOpening(PublishRequest(source: .archive, name: name, options: request), with: archive)
+        connection.sendRequest(PublishRequest(source: .archive, name: name, options: options), with: archive)
         return try connection.receiveReport()
     }
 
     private func publish(
-        folder: String, _ request: PublishOptions, _ onProgress: @escaping (PublishProgress) -> Void
+        folder: String, _ options: PublishOptions, _ onProgress: @escaping (PublishProgress) -> Void
     ) throws(Failure) -> PublishReport {
         let site: SiteFolder
         do throws(ImportError) {
@@ -73,9 +73,9 @@ public struct PublishClient: Sendable {
             throw .failed(PublishErrorMessage.text(error))
         }
         let connection = PublishConnection(try Self.connect(to: path), onProgress)
-        let opening = PublishRequest(
-            source: .folder, name: folder, options: request, lacksFirstPage: site.hasIndexPage ? nil : true)
-        connection.sendOpening(opening, with: site.descriptor)
+        let request = PublishRequest(
+            source: .folder, name: folder, options: options, lacksFirstPage: site.hasIndexPage ? nil : true)
+        connection.sendRequest(request, with: site.descriptor)
         do throws(ImportError) {
             try site.enumerateItems { connection.forward($0) }
             connection.send(.end)
@@ -105,8 +105,8 @@ private final class PublishConnection {
         self.onProgress = onProgress
     }
 
-    func sendOpening(_ opening: PublishRequest, with source: Int32) {
-        send(try? JSONCoding.string(opening), with: source)
+    func sendRequest(_ request: PublishRequest, with source: Int32) {
+        send(try? JSONCoding.string(request), with: source)
     }
 
     /// Forwards one item of the directory walk, and returns whether the daemon is still reading.

@@ -18,7 +18,7 @@ public struct ReleaseClient: Sendable {
         _ before: String?, _ new: String?, of host: HostName? = nil
     ) throws(PublishClient.Failure) -> ReleaseDifference {
         let stream = try ComparisonStream(path, ComparisonRequest(before: before, new: new, site: host))
-        var difference = ReleaseDifference(before: stream.head.before ?? "", new: stream.head.new ?? "")
+        var difference = ReleaseDifference(before: stream.header.before ?? "", new: stream.header.new ?? "")
         while let file = try stream.next() {
             switch (file.before, file.new) {
             case (nil, _): difference.added.append(file.path)
@@ -39,12 +39,12 @@ public struct ReleaseClient: Sendable {
         } catch {
             throw .failed("\(error). \(Self.unusableFolderAdvice)")
         }
-        let packaged = FolderCheckout.Placeholder(
+        let placeholder = FolderCheckout.Placeholder(
             indexPageHashes: PackagedSite.indexPageHashes, files: PackagedSite.files)
         var failure: PublishClient.Failure?
         var advice = Self.unusableFolderAdvice
         do throws(CheckoutError) {
-            var checkout = try FolderCheckout(folder, isForced: isForced, packaged: packaged)
+            var checkout = try FolderCheckout(folder, isForced: isForced, packaged: placeholder)
             advice = Self.partialCheckoutAdvice
             var count = 0
             while let file = stream.next(storingErrorIn: &failure) {
@@ -60,7 +60,7 @@ public struct ReleaseClient: Sendable {
             if failure == nil {
                 let outcome = try checkout.finish()
                 stream.sendEnd()
-                return CheckoutReport(release: stream.head.new ?? "", folder: folder, files: outcome)
+                return CheckoutReport(release: stream.header.new ?? "", folder: folder, files: outcome)
             }
         } catch {
             failure = .failed("\(error). \(advice)")
@@ -81,7 +81,7 @@ private struct ComparisonStream {
     }
 
     let channel: UnixChannel
-    let head: ComparisonHeader
+    let header: ComparisonHeader
 
     private static let malformedResponse = PublishClient.Failure.unreachable(
         "can't understand the daemon's answer. If you have just updated bramble, restart it: `sudo systemctl restart bramble`."
@@ -89,13 +89,13 @@ private struct ComparisonStream {
 
     init(_ path: String, _ request: ComparisonRequest) throws(PublishClient.Failure) {
         channel = try PublishClient.connect(to: path)
-        guard let opening = try? JSONCoding.string(request), (try? channel.send(line: opening)) != nil,
+        guard let requestLine = try? JSONCoding.string(request), (try? channel.send(line: requestLine)) != nil,
             let line = try? channel.receiveLine(),
-            let head = try? JSONCoding.decode(ComparisonHeader.self, from: line.utf8)
+            let header = try? JSONCoding.decode(ComparisonHeader.self, from: line.utf8)
         else { throw Self.malformedResponse }
-        if let refusal = head.refusal { throw .failed(refusal) }
-        guard head.new != nil else { throw Self.malformedResponse }
-        self.head = head
+        if let refusal = header.refusal { throw .failed(refusal) }
+        guard header.new != nil else { throw Self.malformedResponse }
+        self.header = header
     }
 
     /// The next file; nil after the last.

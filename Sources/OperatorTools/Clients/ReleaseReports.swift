@@ -17,10 +17,10 @@ public struct ReleaseDifference: Codable, Hashable, Sendable {
     /// The user-facing output: a summary, then a line for each file.
     public var lines: [String] {
         let files = added.map { ("+", $0) } + changed.map { ("~", $0) } + removed.map { ("-", $0) }
-        let head = "From release \(before) to \(new): "
-        guard !files.isEmpty else { return [head + "no difference."] }
+        let heading = "From release \(before) to \(new): "
+        guard !files.isEmpty else { return [heading + "no difference."] }
         let counts = "\(added.count) added (+), \(changed.count) changed (~), \(removed.count) removed (-)"
-        return [head + counts] + files.sorted { $0.1 < $1.1 }.map { "\($0) \(TerminalText.escape($1))" }
+        return [heading + counts] + files.sorted { $0.1 < $1.1 }.map { "\($0) \(TerminalText.escape($1))" }
     }
 }
 
@@ -35,13 +35,13 @@ public struct CheckoutReport: Codable, Hashable, Sendable {
 
     /// The user-facing output.
     public var lines: [String] {
-        let done = "\(HumanFormat.count(files.written, "file")) written, \(files.removed) removed"
-        var lines = ["\(folder) is up to date with release \(release): \(done)."]
+        let summary = "\(HumanFormat.count(files.written, "file")) written, \(files.removed) removed"
+        var lines = ["\(folder) is up to date with release \(release): \(summary)."]
         if files.kept > 0 {
-            let more = files.kept - files.keptFiles.count
+            let unlistedCount = files.kept - files.keptFiles.count
             lines.append(
                 "Not replaced, because they were changed in the folder too: \(files.keptFiles.joined(separator: ", "))"
-                    + "\(more > 0 ? " and \(more) more" : ""). To replace them, use --force.")
+                    + "\(unlistedCount > 0 ? " and \(unlistedCount) more" : ""). To replace them, use --force.")
         }
         return lines.map(TerminalText.escape)
     }

@@ -10,20 +10,20 @@ public struct CertificateRenderer {
 
     /// The rendered output. Every line ends with a newline.
     public var text: String {
-        let source = report.source == .cluster ? "this cluster's own authority" : "unknown"
+        let defaultIssuer = report.source == .cluster ? "this cluster's own authority" : "unknown"
         let names = report.names + (report.source == .cluster ? ["the nodes' addresses"] : [])
-        let none = report.expires == nil ? "none: there is no certificate yet" : "no host names"
+        let noNamesText = report.expires == nil ? "none: there is no certificate yet" : "no host names"
         var rows = [
-            ("Names", names.isEmpty ? none : names.joined(separator: ", ")),
-            ("Issuer", report.issuer ?? source),
+            ("Names", names.isEmpty ? noNamesText : names.joined(separator: ", ")),
+            ("Issuer", report.issuer ?? defaultIssuer),
             (
                 "Expires",
                 report.expires.map(Self.formatDate) ?? (report.source == .cluster ? "it's renewed automatically" : "-")
             ),
         ]
         if report.source == .acme {
-            let next = report.nextAttempt.map(Self.formatDate) ?? "when this node knows the time"
-            rows.append(("Next attempt", report.isRenewing ? "under way" : next))
+            let nextAttempt = report.nextAttempt.map(Self.formatDate) ?? "when this node knows the time"
+            rows.append(("Next attempt", report.isRenewing ? "under way" : nextAttempt))
         }
         rows.append(("Last error", report.lastError ?? "none"))
         rows += report.failedNames.map {

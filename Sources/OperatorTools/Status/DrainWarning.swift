@@ -19,14 +19,14 @@ public struct DrainWarning: Hashable, Sendable {
             !members.contains(where: { $0.id != member.id && Self.isServing($0) })
         else { return nil }
         let candidate = NodeLookup.Candidate(member)
-        let title = TerminalText.escape(candidate.displayName(among: candidates))
+        let nodeName = TerminalText.escape(candidate.displayName(among: candidates))
         let addresses = report.floating.map(\.address)
-        let loss =
+        let consequence =
             addresses.isEmpty
             ? "Without it, load balancers can't send visitors to any node"
             : "Without it, visitors can't reach the site at \(HumanFormat.list(addresses, "or"))"
         let command = member.isSelf ? "bramble resume" : "bramble resume \(candidate.argument(among: candidates))"
-        var text = "\(title) is the last node that serves the site. \(loss) until you run `\(command)`."
+        var text = "\(nodeName) is the last node that serves the site. \(consequence) until you run `\(command)`."
         let drained = members.filter { $0.id != member.id && $0.state == .alive && $0.isDraining }
             .map(NodeLookup.Candidate.init).sorted { NameOrder.isBefore($0.name, $1.name) }
         if let first = drained.first {

@@ -4,70 +4,80 @@ internal import Settings
 /// The progress of rotating the cluster key or dropping old keys, read from a status report.
 public struct KeyRotationProgress: Codable, Hashable, Sendable {
     /// The fingerprint of the key that all nodes should use.
-    public var key: String
+    public var targetFingerprint: String
     /// The fingerprint of the newest key. It differs from `key` if a concurrent rotation won.
-    public var newest: String
+    public var newestFingerprint: String
     /// The number of running nodes.
-    public var nodes: Int
+    public var runningNodeCount: Int
     /// The running nodes that lack the key, or still accept a key that is being dropped.
-    public var awaited: [String]
+    public var pendingNodes: [String]
     /// The offline nodes that lack the key.
-    public var away: [String]
+    public var offlineNodes: [String]
     /// Whether the reporting node has saved the key to disk.
     public var isStored: Bool
     /// Whether the reporting node is still writing its keys to disk.
     public var isStoring: Bool
     /// Whether all running nodes encrypt with the key.
-    public var isSealing: Bool
+    public var isKeyInUse: Bool
     /// The fingerprints of the older keys that are still accepted.
-    public var older: [String]
+    public var olderFingerprints: [String]
 
     /// Reads the progress towards the key with this fingerprint; nil if the report has no key status.
-    public init?(of key: String, isDrop: Bool, in report: StatusReport) {
+    public init?(of fingerprint: String, isDrop: Bool, in report: StatusReport) {
         guard let keys = report.cluster.keys else { return nil }
-        self.key = key
-        newest = keys.newest.fingerprint
-        nodes = report.cluster.members.count { $0.state == .alive || $0.state == .suspect }
-        awaited = (keys.lacking + (isDrop ? keys.notDropped : [])).filter(\.isUp).map { TerminalText.escape($0.name) }
-        away = keys.lacking.filter { !$0.isUp }.map { TerminalText.escape($0.name) }
+        targetFingerprint = fingerprint
+        newestFingerprint = keys.newest.fingerprint
+        runningNodeCount = report.cluster.members.count { $0.state == .alive || $0.state == .suspect }
+        pendingNodes = (keys.lacking + (isDrop ? keys.notDropped : [])).filter(\.isUp).map {
+            TerminalText.escape($0.name)
+        }
+        offlineNodes = keys.lacking.filter { !$0.isUp }.map { TerminalText.escape($0.name) }
         // The key counts as stored even if a concurrent rotation has produced a newer one.
-        isStored = keys.newest.fingerprint == key || keys.older.contains { $0.fingerprint == key }
+        isStored = keys.newest.fingerprint == fingerprint || keys.older.contains { $0.fingerprint == fingerprint }
         isStoring = keys.isStoring
-        isSealing = keys.phase != .spreading
-        older = keys.older.map(\.fingerprint)
+        isKeyInUse = keys.phase != .spreading
+        olderFingerprints = keys.older.map(\.fingerprint)
     }
 
     /// Whether every running node has the key and encrypts with it.
-    public var isRotationComplete: Bool { isStored && !isStoring && isSealing && awaited.isEmpty }
+    public var isRotationComplete: Bool { isStored && !isStoring && isKeyInUse && pendingNodes.isEmpty }
 
     /// Whether no running node accepts an older key any more.
-    public var isDropComplete: Bool { isStored && !isStoring && older.isEmpty && awaited.isEmpty }
+    public var isDropComplete: Bool { isStored && !isStoring && olderFingerprints.isEmpty && pendingNodes.isEmpty }
 
     /// Whether the reporting node failed to save the key.
     public var hasFailed: Bool { !isStored && !isStoring }
 
     /// The user-facing progress message.
     public func text(isDrop: Bool) -> String {
-        let names = HumanFormat.list(awaited)
+        let names = HumanFormat.list(pendingNodes)
         if isDrop ? isDropComplete : isRotationComplete {
-            let all = nodes == 1 ? "the only running node" : "all \(nodes) running nodes"
-            let isSingleNode = nodes == 1
+            let all = runningNodeCount == 1 ? "the only running node" : "all \(runningNodeCount) running nodes"
+            let isSingleNode = runningNodeCount == 1
             if isDrop { return "\(all) \(isSingleNode ? "has" : "have") dropped the older keys" }
-            let usage = "\(all) \(isSingleNode ? "uses" : "use") the key \(newest)"
-            return newest == key ? usage : "someone else changed the key at the same time, and that key won: \(usage)"
+            let usage = "\(all) \(isSingleNode ? "uses" : "use") the key \(newestFingerprint)"
+            return newestFingerprint == targetFingerprint
+                ? usage : "someone else changed the key at the same time, and that key won: \(usage)"
         }
         guard isStored else { return "this node is saving the key" }
-        let count = nodes - awaited.count
-        if awaited.isEmpty { return "all \(nodes) running nodes have the key and are starting to use it" }
+        let updatedCount = runningNodeCount - pendingNodes.count
+        if pendingNodes.isEmpty {
+            return "all \(runningNodeCount) running nodes have the key and are starting to use it"
+        }
         return isDrop
             ? "waiting for \(names) to drop the older keys"
-            : "\(count) of \(nodes) nodes have the key; waiting for \(names)"
+            : "\(updatedCount) of \(runningNodeCount) nodes have the key; waiting for \(names)"
     }
 
     enum CodingKeys: String, CodingKey {
-        case key, newest, nodes, awaited, away, older
+        case targetFingerprint = "key"
+        case newestFingerprint = "newest"
+        case runningNodeCount = "nodes"
+        case pendingNodes = "awaited"
+        case offlineNodes = "away"
+        case olderFingerprints = "older"
         case isStored = "stored"
         case isStoring = "storing"
-        case isSealing = "sealing"
+        case isKeyInUse = "sealing"
     }
 }

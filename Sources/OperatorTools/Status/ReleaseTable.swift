@@ -33,9 +33,9 @@ public struct ReleaseTable: Sendable {
     }
 
     private static func nodesText(_ release: ReleaseStatus) -> String {
-        let full = release.full.map { ["no space on " + HumanFormat.list($0)] } ?? []
+        let outOfSpace = release.full.map { ["no space on " + HumanFormat.list($0)] } ?? []
         let nodes = release.nodes.isEmpty ? [] : [release.nodes.joined(separator: ", ")]
-        return (nodes + full).isEmpty ? "-" : (nodes + full).joined(separator: "; ")
+        return (nodes + outOfSpace).isEmpty ? "-" : (nodes + outOfSpace).joined(separator: "; ")
     }
 }
 

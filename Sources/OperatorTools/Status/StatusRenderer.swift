@@ -32,9 +32,9 @@ public struct StatusRenderer: Sendable {
     private var headline: [String] {
         if isStartupBlocked { return wrapped("this node can't start, so it isn't in a cluster", .error) }
         let alive = report.cluster.members.count { $0.state == .alive }
-        let count = "\(HumanFormat.count(alive, "node")) alive"
+        let aliveText = "\(HumanFormat.count(alive, "node")) alive"
         guard !report.floating.isEmpty else {
-            return wrapped("no floating address \(report.lease == nil ? "set" : "yet"), \(count)", .bold)
+            return wrapped("no floating address \(report.lease == nil ? "set" : "yet"), \(aliveText)", .bold)
         }
         let holders = report.floating.compactMap(\.holderID)
         var parts: [String] = []
@@ -52,7 +52,7 @@ public struct StatusRenderer: Sendable {
         if !unheld.isEmpty { parts.append("no node has \(HumanFormat.list(unheld, "or"))") }
         let isHeld = report.floating.contains(where: \.isHeld)
         let title = isHeld ? "leader" : "no leader"
-        return wrapped("\(title): \(parts.joined(separator: "; ")), \(count)", isHeld ? .bold : .error)
+        return wrapped("\(title): \(parts.joined(separator: "; ")), \(aliveText)", isHeld ? .bold : .error)
     }
 
     private func holderLabel(of holder: String, _ held: [FloatingStatus]) -> String {
@@ -71,9 +71,9 @@ public struct StatusRenderer: Sendable {
     private var problemLines: [String] {
         var lines: [String] = []
         if !report.health.serving {
-            let why =
+            let reason =
                 report.health.reasons.isEmpty ? "no reason given" : report.health.reasons.joined(separator: "; ")
-            lines += wrapped("✗ this node is not serving: \(why)", .error)
+            lines += wrapped("✗ this node is not serving: \(reason)", .error)
         }
         if let problem = report.site.problem { lines += wrapped("! the site: \(problem)", .warning) }
         for warning in report.warnings { lines += wrapped("! \(warning)", .warning) }
@@ -161,17 +161,17 @@ public struct StatusRenderer: Sendable {
             ("node thread", report.realTime ? "real-time priority" : "normal priority"),
         ]
         if let pairing = report.pairing?.text { rows.insert(("pairing", pairing), at: 1) }
-        if let name = report.mdns { rows.insert(("name", name.text), at: 1) }
+        if let mdns = report.mdns { rows.insert(("name", mdns.text), at: 1) }
         if let sharing = report.sharing { rows.insert(("answering", sharing.text), at: 1) }
         if let lease = report.lease { rows.insert(("address", lease.text), at: 1) }
-        if let services = report.services, let http = rows.firstIndex(where: { $0.0 == "http" }) {
+        if let services = report.services, let httpRow = rows.firstIndex(where: { $0.0 == "http" }) {
             let descriptions = services.map { service in
                 "port \(service.port) on \(service.nodes.isEmpty ? "no node" : HumanFormat.list(service.nodes))"
             }
-            rows.insert(("services", descriptions.joined(separator: "; ")), at: http + 1)
+            rows.insert(("services", descriptions.joined(separator: "; ")), at: httpRow + 1)
         }
-        if let leftOut = report.site.leftOut?.text, let site = rows.firstIndex(where: { $0.0 == "site" }) {
-            rows.insert(("left out", leftOut), at: site + 1)
+        if let skippedFiles = report.site.leftOut?.text, let siteRow = rows.firstIndex(where: { $0.0 == "site" }) {
+            rows.insert(("left out", skippedFiles), at: siteRow + 1)
         }
         if report.drops.total > 0 { rows.append(("dropped", droppedDatagramsText)) }
         return rows.flatMap { label, text in

@@ -28,13 +28,13 @@ public struct VisitTable: Sendable {
         let reportingNodes = report.nodes.filter { $0.seconds != nil }.count
         let onNodes = reportingNodes > 1 ? " on \(reportingNodes) nodes" : ""
         guard report.opened > 0 else { return "In the last 24 hours, nobody has opened a page\(onNodes)." }
-        let (least, most) = (report.visitorsAtLeast, report.visitorsAtMost)
+        let (minVisitors, maxVisitors) = (report.visitorsAtLeast, report.visitorsAtMost)
         let visitors =
-            switch most {
+            switch maxVisitors {
             case 0: ""
             case 1: ", by 1 visitor"
-            case least: ", by about \(most) visitors"
-            default: ", by \(least) to \(most) visitors"
+            case minVisitors: ", by about \(maxVisitors) visitors"
+            default: ", by \(minVisitors) to \(maxVisitors) visitors"
             }
         return "In the last 24 hours\(onNodes), \(HumanFormat.count(report.opened, "page")) "
             + (report.opened == 1 ? "was" : "were") + " opened\(visitors)."
@@ -42,10 +42,10 @@ public struct VisitTable: Sendable {
 
     private var caveats: [String] {
         var caveats: [String] = []
-        let absent = report.nodes.filter { $0.seconds == nil }.map { TerminalText.escape($0.name) }
-        if !absent.isEmpty {
+        let unreportedNodes = report.nodes.filter { $0.seconds == nil }.map { TerminalText.escape($0.name) }
+        if !unreportedNodes.isEmpty {
             caveats.append(
-                "Without \(HumanFormat.list(absent)): not reached, or an earlier version of Bramble that doesn't count."
+                "Without \(HumanFormat.list(unreportedNodes)): not reached, or an earlier version of Bramble that doesn't count."
             )
         }
         for node in report.nodes {
@@ -62,12 +62,12 @@ public struct VisitTable: Sendable {
         return caveats
     }
 
-    private func renderList(_ entries: [VisitCounts.Entry], _ unit: String, _ title: String) -> String? {
+    private func renderList(_ entries: [VisitCounts.Entry], _ countHeader: String, _ nameHeader: String) -> String? {
         guard !entries.isEmpty else { return nil }
-        var table = TextTable(header: [unit, title])
+        var table = TextTable(header: [countHeader, nameHeader])
         for entry in entries.prefix(Self.maxRows) {
             let count = "\(entry.count)"
-            let padding = String(repeating: " ", count: max(0, unit.count - count.count))
+            let padding = String(repeating: " ", count: max(0, countHeader.count - count.count))
             table.add([StyledText(padding + count), StyledText(entry.name)])
         }
         return table.lines(width: terminal.width, useColour: terminal.hasColour).map { $0 + "\n" }.joined()

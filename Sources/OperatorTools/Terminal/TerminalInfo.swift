@@ -62,9 +62,9 @@ public struct TerminalInfo: Hashable, Sendable {
     {
         guard isatty(descriptor) == 1 else { return TerminalInfo() }
         var size = winsize()
-        let isKnown = ioctl(descriptor, UInt(TIOCGWINSZ), &size) == 0 && size.ws_col > 0
+        let hasSize = ioctl(descriptor, UInt(TIOCGWINSZ), &size) == 0 && size.ws_col > 0
         return TerminalInfo(
-            width: isKnown ? max(40, Int(size.ws_col)) : 80, height: isKnown ? Int(size.ws_row) : 24,
+            width: hasSize ? max(40, Int(size.ws_col)) : 80, height: hasSize ? Int(size.ws_row) : 24,
             hasColour: wantsColour(environment))
     }
 

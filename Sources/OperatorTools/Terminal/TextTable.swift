@@ -13,7 +13,7 @@ struct TextTable {
     func lines(width: Int, useColour: Bool) -> [String] {
         let widths = columnWidths(fitting: width)
         return rows.map {
-            Self.renderRow(Array($0.prefix(widths.count)), widths: widths, limit: width, useColour: useColour)
+            Self.renderRow(Array($0.prefix(widths.count)), widths: widths, maxWidth: width, useColour: useColour)
         }
     }
 
@@ -45,17 +45,17 @@ struct TextTable {
     }
 
     private static func renderRow(
-        _ cells: [StyledText], widths: [Int], limit: Int, useColour: Bool
+        _ cells: [StyledText], widths: [Int], maxWidth: Int, useColour: Bool
     ) -> String {
         var line = ""
         var used = 0
         for (index, cell) in cells.enumerated() {
-            let visible = cell.truncated(to: min(widths[index], limit - used))
-            guard visible.width > 0 || used + widths[index] < limit else { break }
+            let visible = cell.truncated(to: min(widths[index], maxWidth - used))
+            guard visible.width > 0 || used + widths[index] < maxWidth else { break }
             line += visible.rendered(useColour: useColour)
             used += visible.width
             guard cells[(index + 1)...].contains(where: { $0.width > 0 }) else { break }
-            let padding = min(widths[index] - visible.width + columnSpacing, limit - used)
+            let padding = min(widths[index] - visible.width + columnSpacing, maxWidth - used)
             line += String(repeating: " ", count: max(0, padding))
             used += max(0, padding)
         }

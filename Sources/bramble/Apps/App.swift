@@ -22,7 +22,7 @@ struct App: ParsableCommand {
         subcommands: [Publish.self, Status.self, Releases.self, Rollback.self, Remove.self])
 
     /// Validates an app's name and returns the pseudo-host under which its program is published.
-    static func host(_ name: String) throws -> HostName {
+    static func pseudoHost(for name: String) throws -> HostName {
         guard let host = AppSite.host(of: name), AppSite.app(of: host) == name else {
             throw ValidationError("Write the name of an app from your settings, such as guestbook.")
         }
@@ -69,17 +69,17 @@ struct App: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func validate() throws {
-            _ = try App.host(name)
+            _ = try App.pseudoHost(for: name)
             guard (1...86400).contains(timeout) else {
                 throw ValidationError("--timeout must be from 1 to 86400 seconds.")
             }
         }
 
         func run() async throws {
-            let host = try App.host(name)
+            let host = try App.pseudoHost(for: name)
             let app = try RolloutMonitor.fetchApp(name, from: options.client)
-            let (previousRelease, all) = (app.release, (try? options.client.status())?.apps ?? [])
-            if let other = all.first(where: { $0.name != name && $0.port == app.port && $0.release != nil }) {
+            let (previousRelease, allApps) = (app.release, (try? options.client.status())?.apps ?? [])
+            if let other = allApps.first(where: { $0.name != name && $0.port == app.port && $0.release != nil }) {
                 Output.writeDiagnostic(
                     "bramble: the program of \(other.name) already uses port \(app.port), so nothing was published. "
                         + "Give \(name) another port under [[app]].")
@@ -90,17 +90,17 @@ struct App: ParsableCommand {
             defer { package.remove() }
             SignalPipe.onTermination { package.remove() }
             do throws(AppPackage.Failure) { try await package.pack(folder) } catch { throw Output.report(error) }
-            let request = PublishOptions(isForced: true, origin: PublishOrigin.describe(folder), site: host)
+            let publishOptions = PublishOptions(isForced: true, origin: PublishOrigin.describe(folder), site: host)
             let progressLine = ProgressLine()
             let report: PublishReport
             do throws(PublishClient.Failure) {
-                report = try PublishClient(controlPath: options.controlPath).publish(package.folder, request) {
+                report = try PublishClient(controlPath: options.controlPath).publish(package.folder, publishOptions) {
                     progressLine.show($0.text)
                 }
                 progressLine.clear()
             } catch {
                 progressLine.clear()
-                throw error.reportedExitCode
+                throw error.report()
             }
             guard report.outcome.refusal == nil, let release = report.outcome.release else {
                 if json { Output.writeLine(try JSONCoding.string(PublishReportJSON(report: report))) }
@@ -193,7 +193,7 @@ struct App: ParsableCommand {
         func run() throws {
             let previousRelease = try RolloutMonitor.fetchApp(name, from: options.client).release
             try options.execute(
-                .rollBack(release: release, site: App.host(name)), json: json, defaultMessage: "going back",
+                .rollBack(release: release, site: App.pseudoHost(for: name)), json: json, defaultMessage: "going back",
                 isQuiet: json && !noWait)
             if noWait { return }
             // Wait until the nodes have agreed on the release to run.
@@ -232,7 +232,7 @@ struct App: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            try options.execute(.removeSite(site: App.host(name)), json: json, defaultMessage: "removed")
+            try options.execute(.removeSite(site: App.pseudoHost(for: name)), json: json, defaultMessage: "removed")
         }
     }
 }

@@ -28,7 +28,7 @@ struct RolloutMonitor {
     func waitForRollout(_ release: String) throws {
         let progressLine = ProgressLine()
         let deadline = ContinuousClock.now + .seconds(timeout)
-        var last: RolloutProgress?
+        var lastProgress: RolloutProgress?
         // The name of the node that rejected a release may arrive shortly after the rollback itself. And until
         // the rollback, a rejection may be stale: left over from an earlier attempt with the same release.
         var pollsLeftToConfirm = 16
@@ -39,13 +39,13 @@ struct RolloutMonitor {
                 throw Output.report(error, code: 2)
             }
             let progress = RolloutProgress(of: name, release, after: previousRelease, in: report)
-            last = progress
+            lastProgress = progress
             progressLine.show(progress.text)
             let currentRelease = report.apps?.first { $0.name == name }?.release
-            let isUnconfirmed = progress.refusing.isEmpty || currentRelease == release
-            if progress.state == .refused, isUnconfirmed, pollsLeftToConfirm > 0 {
+            let isUnconfirmed = progress.failedNodes.isEmpty || currentRelease == release
+            if progress.state == .failed, isUnconfirmed, pollsLeftToConfirm > 0 {
                 pollsLeftToConfirm -= 1
-            } else if progress.state != .changing {
+            } else if progress.state != .inProgress {
                 progressLine.clear()
                 if json { try Output.writeJSON(progress, failure: progress.state == .live ? nil : progress.text) }
                 guard progress.state == .live else {
@@ -58,7 +58,7 @@ struct RolloutMonitor {
         }
         progressLine.clear()
         let failure = "not done after \(timeout) s. The nodes carry on; `bramble status` shows the progress."
-        if json, let last { try Output.writeJSON(last, failure: failure) }
+        if json, let lastProgress { try Output.writeJSON(lastProgress, failure: failure) }
         Output.writeDiagnostic("bramble: \(failure)")
         throw ExitCode(3)
     }

@@ -48,7 +48,7 @@ struct Drain: ParsableCommand {
     @Flag(name: .shortAndLong, help: "Don't ask first, even if this takes the site down.")
     var yes = false
 
-    @OptionGroup var waiting: WaitOptions
+    @OptionGroup var waitOptions: WaitOptions
 
     @OptionGroup var options: DaemonOptions
 
@@ -56,7 +56,7 @@ struct Drain: ParsableCommand {
         if let app {
             // The nodes exchange their in-flight counts only once a second, so wait for fresh ones.
             let earliestEnd = ContinuousClock.now + .seconds(3)
-            return try ChangeMonitor(waiting, options).apply(
+            return try ChangeMonitor(waitOptions, options).apply(
                 app: app, .drainApp(app, node: node), successMessage: { status, id in status.drainAdvice(for: id) },
                 until: { $0.state != .up && $0.underWay == 0 && ContinuousClock.now > earliestEnd })
         }
@@ -68,7 +68,7 @@ struct Drain: ParsableCommand {
             Output.writeDiagnostic("Nothing was changed.")
             throw ExitCode(1)
         }
-        try ChangeMonitor(waiting, options).apply(.drain(node: node)) { $0.isDrained }
+        try ChangeMonitor(waitOptions, options).apply(.drain(node: node)) { $0.isDrained }
     }
 }
 
@@ -96,17 +96,17 @@ struct Resume: ParsableCommand {
     @Option(help: .init("Put only this app back into service on the node.", valueName: "name"))
     var app: String?
 
-    @OptionGroup var waiting: WaitOptions
+    @OptionGroup var waitOptions: WaitOptions
 
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
         if let app {
-            return try ChangeMonitor(waiting, options).apply(
+            return try ChangeMonitor(waitOptions, options).apply(
                 app: app, .resumeApp(app, node: node), successMessage: { _, _ in "it answers again" },
                 until: { $0.state != .draining })
         }
-        try ChangeMonitor(waiting, options).apply(.resume(node: node)) { $0.isHeard && !$0.isDraining }
+        try ChangeMonitor(waitOptions, options).apply(.resume(node: node)) { $0.isReachable && !$0.isDraining }
     }
 }
 
@@ -128,15 +128,15 @@ struct WaitOptions: ParsableArguments {
 
 /// Sends a control request, and polls the daemon's status until the change has taken effect.
 struct ChangeMonitor {
-    let waiting: WaitOptions
+    let waitOptions: WaitOptions
     private let client: ControlClient
 
     private static let pollIntervalMicroseconds: UInt32 = 200_000
     /// The number of consecutive polls that must show completion, because connections are counted only every 50 ms.
     private static let requiredConfirmations = 2
 
-    init(_ waiting: WaitOptions, _ options: DaemonOptions) {
-        self.waiting = waiting
+    init(_ waitOptions: WaitOptions, _ options: DaemonOptions) {
+        self.waitOptions = waitOptions
         client = options.client
     }
 
@@ -153,29 +153,29 @@ struct ChangeMonitor {
     /// Sends a drain or resume request for a node, and waits until `isDone`.
     func apply(_ request: ControlRequest, until isDone: (DrainProgress) -> Bool) throws {
         let reply = try send(request)
-        if !waiting.json, let message = reply.message { Output.writeMessage(message) }
-        guard let id = reply.node, !waiting.noWait else {
-            if waiting.json { Output.writeLine(try JSONCoding.string(reply)) }
+        if !waitOptions.json, let message = reply.message { Output.writeMessage(message) }
+        guard let id = reply.node, !waitOptions.noWait else {
+            if waitOptions.json { Output.writeLine(try JSONCoding.string(reply)) }
             return
         }
         var lastMessage: String?
         let result = try poll { report -> (Bool, DrainProgress?) in
             guard let progress = DrainProgress(of: id, in: report) else { return (false, nil) }
-            if !waiting.json, lastMessage != progress.text {
+            if !waitOptions.json, lastMessage != progress.text {
                 lastMessage = progress.text
                 Output.writeMessage(progress.text)
             }
             return (isDone(progress), progress)
         }
-        if waiting.json, let progress = result.value {
-            try Output.writeJSON(progress, failure: result.isDone ? nil : "not done after \(waiting.timeout) s.")
+        if waitOptions.json, let progress = result.value {
+            try Output.writeJSON(progress, failure: result.isDone ? nil : "not done after \(waitOptions.timeout) s.")
         }
-        if let unheld = result.value?.unheld, !unheld.isEmpty, result.isDone {
+        if let unheld = result.value?.unheldAddresses, !unheld.isEmpty, result.isDone {
             Output.writeDiagnostic(
                 "bramble: no node has \(unheld.joined(separator: ", ")) now, because no other node in service could take over."
             )
         }
-        if !result.isDone { throw reportTimeout(nodeContinues: result.value?.isHeard != false) }
+        if !result.isDone { throw reportTimeout(nodeContinues: result.value?.isReachable != false) }
     }
 
     /// Sends a drain or resume request for one app on a node, and waits until `isDone`. `successMessage` gets the
@@ -185,16 +185,16 @@ struct ChangeMonitor {
         until isDone: (AppStatus.Instance) -> Bool
     ) throws {
         let reply = try send(request)
-        if !waiting.json, let message = reply.message { Output.writeMessage(message) }
+        if !waitOptions.json, let message = reply.message { Output.writeMessage(message) }
         var finalUpstream: AppStatus.Instance?
         var appStatus: AppStatus?
         var lastInFlight = 0
-        if let id = reply.node, !waiting.noWait {
+        if let id = reply.node, !waitOptions.noWait {
             let result = try poll { report -> (Bool, AppStatus.Instance?) in
                 appStatus = report.apps?.first { $0.name == name }
                 // A node without the app has nothing to wait for.
                 let upstream = appStatus?.copies.first { $0.node == id }
-                if let upstream, upstream.state == .draining, upstream.underWay != lastInFlight, !waiting.json {
+                if let upstream, upstream.state == .draining, upstream.underWay != lastInFlight, !waitOptions.json {
                     lastInFlight = upstream.underWay
                     if lastInFlight > 0 {
                         Output.writeMessage(
@@ -207,7 +207,7 @@ struct ChangeMonitor {
             if !result.isDone { throw reportTimeout() }
             finalUpstream = result.value
         }
-        if waiting.json {
+        if waitOptions.json {
             return Output.writeLine(try finalUpstream.map { try JSONCoding.string($0) } ?? JSONCoding.string(reply))
         }
         if let finalUpstream, let appStatus {
@@ -219,19 +219,19 @@ struct ChangeMonitor {
     /// Polls the status until `evaluate` reports completion or the timeout expires. Returns the last value.
     func poll<Value>(_ evaluate: (StatusReport) -> (Bool, Value?)) throws -> (isDone: Bool, value: Value?) {
         // Use a monotonic clock: a Pi's wall clock can jump by years when it is first synchronized.
-        let deadline = ContinuousClock.now + .seconds(waiting.timeout)
+        let deadline = ContinuousClock.now + .seconds(waitOptions.timeout)
         var confirmations = 0
-        var last: Value?
+        var lastValue: Value?
         while true {
             do throws(ControlClient.Failure) {
                 let (isDone, value) = evaluate(try client.status())
-                last = value
+                lastValue = value
                 confirmations = isDone ? confirmations + 1 : 0
-                if confirmations == Self.requiredConfirmations { return (true, last) }
+                if confirmations == Self.requiredConfirmations { return (true, lastValue) }
             } catch {
                 throw Output.report(error, code: 2)
             }
-            if ContinuousClock.now > deadline { return (false, last) }
+            if ContinuousClock.now > deadline { return (false, lastValue) }
             usleep(Self.pollIntervalMicroseconds)
         }
     }
@@ -240,7 +240,7 @@ struct ChangeMonitor {
     /// change.
     func reportTimeout(nodeContinues: Bool = true) -> ExitCode {
         let hint = nodeContinues ? " The node carries on; `bramble status` shows the progress." : ""
-        Output.writeDiagnostic("bramble: not done after \(waiting.timeout) s.\(hint)")
+        Output.writeDiagnostic("bramble: not done after \(waitOptions.timeout) s.\(hint)")
         return ExitCode(3)
     }
 }

@@ -125,9 +125,9 @@ struct MissingKeyError: Error, CustomStringConvertible {
 extension ConfigurationOption {
     /// Loads the configuration. If it is invalid, prints its problems and exits with 1.
     func loadConfiguration() throws -> Configuration {
-        let reading = file.read()
-        guard let configuration = reading.configuration else {
-            for problem in reading.problems { Output.writeDiagnostic("bramble: \(problem)") }
+        let loadResult = file.read()
+        guard let configuration = loadResult.configuration else {
+            for problem in loadResult.problems { Output.writeDiagnostic("bramble: \(problem)") }
             throw ExitCode(1)
         }
         return configuration

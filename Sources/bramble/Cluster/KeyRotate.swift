@@ -25,16 +25,16 @@ struct KeyRotate: ParsableCommand {
               sudo bramble key rotate --json
             """)
 
-    @OptionGroup var waiting: WaitOptions
+    @OptionGroup var waitOptions: WaitOptions
 
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
-        guard let progress = try KeyChangeMonitor(waiting, options).apply(.rotateKey, isDrop: false) else { return }
-        guard !waiting.json else { return }
-        if !progress.away.isEmpty {
+        guard let progress = try KeyChangeMonitor(waitOptions, options).apply(.rotateKey, isDrop: false) else { return }
+        guard !waitOptions.json else { return }
+        if !progress.offlineNodes.isEmpty {
             Output.writeMessage(
-                "\(progress.away.joined(separator: ", ")) \(progress.away.count == 1 ? "is" : "are") away, and will get the new key "
+                "\(progress.offlineNodes.joined(separator: ", ")) \(progress.offlineNodes.count == 1 ? "is" : "are") away, and will get the new key "
                     + "after coming back, unless you have dropped the old key by then.")
         }
         Output.writeMessage(
@@ -62,45 +62,45 @@ struct KeyDrop: ParsableCommand {
     @Flag(name: .long, help: "Do it even if this locks out nodes that don't have the newest key.")
     var force = false
 
-    @OptionGroup var waiting: WaitOptions
+    @OptionGroup var waitOptions: WaitOptions
 
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
-        _ = try KeyChangeMonitor(waiting, options).apply(.dropKey(force: force), isDrop: true)
+        _ = try KeyChangeMonitor(waitOptions, options).apply(.dropKey(force: force), isDrop: true)
     }
 }
 
 /// Sends a request to rotate or drop keys, and reports the progress until it is complete.
 private struct KeyChangeMonitor {
-    private let waiting: WaitOptions
+    private let waitOptions: WaitOptions
     private let monitor: ChangeMonitor
 
-    init(_ waiting: WaitOptions, _ options: DaemonOptions) {
-        self.waiting = waiting
-        monitor = ChangeMonitor(waiting, options)
+    init(_ waitOptions: WaitOptions, _ options: DaemonOptions) {
+        self.waitOptions = waitOptions
+        monitor = ChangeMonitor(waitOptions, options)
     }
 
     /// Sends the request and returns the final progress; nil if the command doesn't wait.
     func apply(_ request: ControlRequest, isDrop: Bool) throws -> KeyRotationProgress? {
         let reply = try monitor.send(request)
-        if !waiting.json, let message = reply.message { Output.writeMessage(message) }
-        guard let key = reply.key, !waiting.noWait else {
-            if waiting.json { Output.writeLine(try JSONCoding.string(reply)) }
+        if !waitOptions.json, let message = reply.message { Output.writeMessage(message) }
+        guard let key = reply.key, !waitOptions.noWait else {
+            if waitOptions.json { Output.writeLine(try JSONCoding.string(reply)) }
             return nil
         }
         var lastMessage: String?
         let result = try monitor.poll { report -> (Bool, KeyRotationProgress?) in
             guard let progress = KeyRotationProgress(of: key, isDrop: isDrop, in: report) else { return (false, nil) }
             let text = progress.text(isDrop: isDrop)
-            if !waiting.json, !progress.hasFailed, lastMessage != text {
+            if !waitOptions.json, !progress.hasFailed, lastMessage != text {
                 lastMessage = text
                 Output.writeMessage(text)
             }
             return (progress.hasFailed || (isDrop ? progress.isDropComplete : progress.isRotationComplete), progress)
         }
         func fail(_ failure: String, code: Int32) throws -> ExitCode {
-            if waiting.json, let progress = result.value { try Output.writeJSON(progress, failure: failure) }
+            if waitOptions.json, let progress = result.value { try Output.writeJSON(progress, failure: failure) }
             Output.writeDiagnostic("bramble: \(failure)")
             return ExitCode(code)
         }
@@ -110,13 +110,13 @@ private struct KeyChangeMonitor {
                     + "key.", code: 1)
         }
         guard result.isDone else {
-            let names = progress.awaited.isEmpty ? "the nodes" : progress.awaited.joined(separator: ", ")
+            let names = progress.pendingNodes.isEmpty ? "the nodes" : progress.pendingNodes.joined(separator: ", ")
             throw try fail(
-                "not done after \(waiting.timeout) s: still waiting for \(names). The cluster works as before, and the "
+                "not done after \(waitOptions.timeout) s: still waiting for \(names). The cluster works as before, and the "
                     + "nodes carry on. Run `bramble status` there to see what's wrong, or stop that node: the others "
                     + "don't wait for nodes that are away.", code: 3)
         }
-        if waiting.json { Output.writeLine(try JSONCoding.string(progress)) }
+        if waitOptions.json { Output.writeLine(try JSONCoding.string(progress)) }
         return progress
     }
 }

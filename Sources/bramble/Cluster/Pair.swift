@@ -28,9 +28,9 @@ struct PairOpen: ParsableCommand {
               bramble pair open
             """)
 
-    @OptionGroup var pairing: PairingOptions
+    @OptionGroup var pairingOptions: PairingOptions
 
-    func run() throws { try pairing.send(.pair(.open)) }
+    func run() throws { try pairingOptions.send(.pair(.open)) }
 }
 
 struct PairClose: ParsableCommand {
@@ -43,9 +43,9 @@ struct PairClose: ParsableCommand {
               bramble pair close
             """)
 
-    @OptionGroup var pairing: PairingOptions
+    @OptionGroup var pairingOptions: PairingOptions
 
-    func run() throws { try pairing.send(.pair(.close)) }
+    func run() throws { try pairingOptions.send(.pair(.close)) }
 }
 
 struct PairJoin: ParsableCommand {
@@ -66,9 +66,9 @@ struct PairJoin: ParsableCommand {
     @Argument(help: "The fingerprint of a node in the other cluster.")
     var fingerprint: String
 
-    @OptionGroup var pairing: PairingOptions
+    @OptionGroup var pairingOptions: PairingOptions
 
-    func run() throws { try pairing.send(.pair(.join(fingerprint: fingerprint.lowercased()))) }
+    func run() throws { try pairingOptions.send(.pair(.join(fingerprint: fingerprint.lowercased()))) }
 }
 
 struct Admit: ParsableCommand {
@@ -89,9 +89,9 @@ struct Admit: ParsableCommand {
     @Argument(help: "The whole fingerprint, as the new node shows it.")
     var fingerprint: String
 
-    @OptionGroup var pairing: PairingOptions
+    @OptionGroup var pairingOptions: PairingOptions
 
-    func run() throws { try pairing.send(.admit(fingerprint: fingerprint)) }
+    func run() throws { try pairingOptions.send(.admit(fingerprint: fingerprint)) }
 }
 
 /// The options that the pairing commands share, with a helper that sends a request and prints the reply.

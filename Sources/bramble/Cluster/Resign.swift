@@ -23,7 +23,7 @@ struct Resign: ParsableCommand {
     @Option(name: .long, help: .init("Hand over only this address.", valueName: "address"))
     var address: String?
 
-    @OptionGroup var waiting: WaitOptions
+    @OptionGroup var waitOptions: WaitOptions
 
     @OptionGroup var options: DaemonOptions
 
@@ -35,12 +35,12 @@ struct Resign: ParsableCommand {
     }
 
     func run() throws {
-        let monitor = ChangeMonitor(waiting, options)
+        let monitor = ChangeMonitor(waitOptions, options)
         let addresses = try addressesToResign(monitor)
         let reply = try monitor.send(.resign(address: address))
-        if !waiting.json, let message = reply.message { Output.writeMessage(message) }
-        guard !waiting.noWait else {
-            if waiting.json { Output.writeLine(try JSONCoding.string(reply)) }
+        if !waitOptions.json, let message = reply.message { Output.writeMessage(message) }
+        guard !waitOptions.noWait else {
+            if waitOptions.json { Output.writeLine(try JSONCoding.string(reply)) }
             return
         }
         let result = try monitor.poll { report -> (Bool, [AddressHolder]?) in
@@ -48,7 +48,7 @@ struct Resign: ParsableCommand {
             let ownID = report.node.id
             return (holders.allSatisfy { $0.holder != nil && $0.holder != ownID }, holders)
         }
-        if waiting.json {
+        if waitOptions.json {
             Output.writeLine(try JSONCoding.string(result.value))
         } else {
             for entry in result.value ?? [] {

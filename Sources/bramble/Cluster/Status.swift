@@ -37,13 +37,14 @@ struct Status: ParsableCommand {
     func run() throws {
         if visits { return try showVisits() }
         if watch { return try StatusMonitor(client: options.client, isJSON: json).run() }
-        let (report, text): (StatusReport, String)
+        let (report, statusJSON): (StatusReport, String)
         do {
-            (report, text) = try options.client.statusWithJSON()
+            (report, statusJSON) = try options.client.statusWithJSON()
         } catch {
             throw Output.report(error, code: 2)
         }
-        Output.write(json ? text + "\n" : StatusRenderer(report, terminal: .detect(descriptor: STDOUT_FILENO)).text)
+        Output.write(
+            json ? statusJSON + "\n" : StatusRenderer(report, terminal: .detect(descriptor: STDOUT_FILENO)).text)
         if report.exitStatus != 0 { throw ExitCode(report.exitStatus) }
     }
 

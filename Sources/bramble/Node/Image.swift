@@ -133,7 +133,7 @@ struct ImageCustomize: AsyncParsableCommand {
         if let timeZone { try customization.setTimeZone(named: timeZone) }
         for file in sshKey { try customization.addSSHKeys(try InputFile.readText(file), file: file) }
         if let wifi, let country {
-            try customization.setWiFi(name: wifi, country: country) { () throws(FileEditError) in
+            try customization.setWiFi(ssid: wifi, country: country) { () throws(FileEditError) in
                 if let passphraseFile {
                     try InputFile.readSingleLine(passphraseFile)
                 } else {

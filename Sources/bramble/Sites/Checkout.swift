@@ -24,16 +24,16 @@ struct Diff: ParsableCommand {
     @Flag(name: .long, help: "Print the result as JSON, on one line.")
     var json = false
 
-    @OptionGroup var site: SiteOption
+    @OptionGroup var siteOption: SiteOption
 
     @OptionGroup var options: DaemonOptions
 
     func run() throws {
         let difference: ReleaseDifference
         do throws(PublishClient.Failure) {
-            difference = try ReleaseClient(controlPath: options.controlPath).compare(before, new, of: site.site)
+            difference = try ReleaseClient(controlPath: options.controlPath).compare(before, new, of: siteOption.site)
         } catch {
-            throw error.reportedExitCode
+            throw error.report()
         }
         if json { return Output.writeLine(try JSONCoding.string(difference)) }
         for line in difference.lines { Output.writeMessage(line) }
@@ -64,13 +64,13 @@ struct Checkout: ParsableCommand {
     @Flag(name: .long, help: "Print the result as JSON, on one line.")
     var json = false
 
-    @OptionGroup var site: SiteOption
+    @OptionGroup var siteOption: SiteOption
 
     @OptionGroup var options: DaemonOptions
 
     func validate() throws {
         if folder == "" { throw ValidationError("Write the path of a folder.") }
-        if site.site != nil && folder == nil { throw ValidationError("With --site, write the path of a folder.") }
+        if siteOption.site != nil && folder == nil { throw ValidationError("With --site, write the path of a folder.") }
     }
 
     func run() throws {
@@ -79,14 +79,14 @@ struct Checkout: ParsableCommand {
         let report: CheckoutReport
         do throws(PublishClient.Failure) {
             report = try ReleaseClient(controlPath: options.controlPath).checkOut(
-                to: folder, of: site.site, isForced: force
+                to: folder, of: siteOption.site, isForced: force
             ) { files in
                 progressLine.show("Copying: \(files)")
             }
             progressLine.clear()
         } catch {
             progressLine.clear()
-            throw error.reportedExitCode
+            throw error.report()
         }
         if json { return Output.writeLine(try JSONCoding.string(report)) }
         for line in report.lines { Output.writeMessage(line) }
@@ -95,7 +95,7 @@ struct Checkout: ParsableCommand {
 
 extension PublishClient.Failure {
     /// Prints the error and returns the exit code: 2 if the daemon can't be reached, 1 otherwise.
-    var reportedExitCode: any Error {
+    func report() -> ExitCode {
         if case .unreachable = self { return Output.report(self, code: 2) }
         return Output.report(self)
     }

@@ -82,14 +82,14 @@ struct Publish: ParsableCommand {
         let site = try site ?? options.siteFolder()
         if let builder { try build(usingSocket: builder) }
         let client = PublishClient(controlPath: options.controlPath)
-        let request = PublishOptions(
+        let publishOptions = PublishOptions(
             isForced: force, isFolder: self.site == nil, path: site == "-" ? nil : RealPath.resolve(site),
             isDraft: draft, origin: origin ?? PublishOrigin.describe(site), site: host)
         let progressLine = ProgressLine()
         PublishInterruptHandler.installForReading()
         let report: PublishReport
         do throws(PublishClient.Failure) {
-            report = try client.publish(site, request) { progress in
+            report = try client.publish(site, publishOptions) { progress in
                 if progress.step != .reading {
                     draft
                         ? PublishInterruptHandler.installForDraftReplication()
@@ -100,7 +100,7 @@ struct Publish: ParsableCommand {
             progressLine.clear()
         } catch {
             progressLine.clear()
-            throw error.reportedExitCode
+            throw error.report()
         }
         if json { Output.writeLine(try JSONCoding.string(PublishReportJSON(report: report))) }
         if let refusal = report.outcome.refusal {

@@ -27,7 +27,7 @@ struct Releases: ParsableCommand {
         @Flag(name: .long, help: "Print the list as JSON, on one line.")
         var json = false
 
-        @OptionGroup var site: SiteOption
+        @OptionGroup var siteOption: SiteOption
 
         @OptionGroup var options: DaemonOptions
 
@@ -42,7 +42,7 @@ struct Releases: ParsableCommand {
         }
 
         private func releases(in report: StatusReport) throws -> [ReleaseStatus] {
-            guard let host = site.site else { return report.site.releases ?? [] }
+            guard let host = siteOption.site else { return report.site.releases ?? [] }
             if let hostStatus = report.site.hosts?.first(where: { $0.name == host.description }) {
                 return hostStatus.releases
             }
@@ -69,13 +69,13 @@ struct Releases: ParsableCommand {
         @Flag(name: .long, help: "Print the result as JSON, on one line.")
         var json = false
 
-        @OptionGroup var site: SiteOption
+        @OptionGroup var siteOption: SiteOption
 
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
             try options.execute(
-                .removeRelease(release: release, site: site.site), json: json, defaultMessage: "removed")
+                .removeRelease(release: release, site: siteOption.site), json: json, defaultMessage: "removed")
         }
     }
 }
@@ -96,13 +96,13 @@ extension Releases {
         @Argument(help: "The first digits of the draft's ID.")
         var draft: String
 
-        @OptionGroup var site: SiteOption
+        @OptionGroup var siteOption: SiteOption
 
-        @OptionGroup var waiting: WaitOptions
+        @OptionGroup var waitOptions: WaitOptions
 
         @OptionGroup var options: DaemonOptions
 
-        func run() throws { try ChangeMonitor(waiting, options).activate(draft, of: site.site) }
+        func run() throws { try ChangeMonitor(waitOptions, options).activate(draft, of: siteOption.site) }
     }
 }
 
@@ -125,33 +125,33 @@ struct Rollback: ParsableCommand {
     @Argument(help: "The release's number, or the first digits of its ID. Default: the one before the current release.")
     var release: String?
 
-    @OptionGroup var site: SiteOption
+    @OptionGroup var siteOption: SiteOption
 
-    @OptionGroup var waiting: WaitOptions
+    @OptionGroup var waitOptions: WaitOptions
 
     @OptionGroup var options: DaemonOptions
 
-    func run() throws { try ChangeMonitor(waiting, options).activate(release, of: site.site) }
+    func run() throws { try ChangeMonitor(waitOptions, options).activate(release, of: siteOption.site) }
 }
 
 extension ChangeMonitor {
     /// Activates a release or draft, and waits until it is live. Nil selects the release before the current one.
     fileprivate func activate(_ release: String?, of host: HostName?) throws {
         // A host's release is numbered only once the nodes have it, so the reply has no number to wait for.
-        var before: HostSiteStatus?
-        if let host, !waiting.noWait {
-            before = try send(.status).status?.site.hosts?.first { $0.name == host.description }
+        var previousStatus: HostSiteStatus?
+        if let host, !waitOptions.noWait {
+            previousStatus = try send(.status).status?.site.hosts?.first { $0.name == host.description }
         }
         let reply = try send(.rollBack(release: release, site: host))
-        if !waiting.json, let message = reply.message { Output.writeMessage(message) }
-        if let before { return try waitForRelease(after: before, reply: reply) }
-        guard let number = reply.release, !waiting.noWait else {
-            if waiting.json { Output.writeLine(try JSONCoding.string(reply)) }
+        if !waitOptions.json, let message = reply.message { Output.writeMessage(message) }
+        if let previousStatus { return try waitForRelease(after: previousStatus, reply: reply) }
+        guard let number = reply.release, !waitOptions.noWait else {
+            if waitOptions.json { Output.writeLine(try JSONCoding.string(reply)) }
             return
         }
         let result = try poll { ($0.isLive(release: number), $0.offlineNodeNames) }
         guard result.isDone else { throw reportTimeout() }
-        if waiting.json {
+        if waitOptions.json {
             Output.writeLine(try JSONCoding.string(reply))
         } else {
             let offline = result.value ?? []
@@ -161,16 +161,16 @@ extension ChangeMonitor {
     }
 
     /// Waits until a host's current release has a higher number than in `before`.
-    private func waitForRelease(after before: HostSiteStatus, reply: ControlReply) throws {
-        let previous: UInt64 = before.releases.first { $0.isCurrent }?.number ?? 0
+    private func waitForRelease(after previousStatus: HostSiteStatus, reply: ControlReply) throws {
+        let previousNumber: UInt64 = previousStatus.releases.first { $0.isCurrent }?.number ?? 0
         let result = try poll { report -> (Bool, ReleaseStatus?) in
-            let site = report.site.hosts?.first { $0.name == before.name }
+            let site = report.site.hosts?.first { $0.name == previousStatus.name }
             let current = site?.releases.first { $0.isCurrent }
-            return ((current?.number ?? 0) > previous, current)
+            return ((current?.number ?? 0) > previousNumber, current)
         }
         guard result.isDone, let current = result.value, let number = current.number else { throw reportTimeout() }
-        if waiting.json { return Output.writeLine(try JSONCoding.string(reply)) }
+        if waitOptions.json { return Output.writeLine(try JSONCoding.string(reply)) }
         let nodes = HumanFormat.count(current.nodes.count, "node")
-        Output.writeMessage("Release \(number) of \(before.name) is live on \(nodes).")
+        Output.writeMessage("Release \(number) of \(previousStatus.name) is live on \(nodes).")
     }
 }

@@ -48,12 +48,12 @@ struct Serve: AsyncParsableCommand {
             try await server.run { event in
                 let problems: [String]
                 switch event {
-                case .ready(let urls, let found):
+                case .ready(let urls, let currentProblems):
                     Output.writeLine("Serving \(folder) at \(urls.joined(separator: " and ")) (press Ctrl-C to stop)")
-                    problems = found
-                case .changed(let found):
-                    if found.isEmpty { Output.writeLine("The problems are gone.") }
-                    problems = found
+                    problems = currentProblems
+                case .changed(let currentProblems):
+                    if currentProblems.isEmpty { Output.writeLine("The problems are gone.") }
+                    problems = currentProblems
                 }
                 for problem in problems { Output.writeDiagnostic("bramble: \(problem)") }
             }

@@ -32,7 +32,7 @@ struct Sites: ParsableCommand {
             }
             let hosts = report.site.hosts ?? []
             if json { return Output.writeLine(try JSONCoding.string(hosts)) }
-            Output.write(HostTable(hosts, terminal: .detect(descriptor: STDOUT_FILENO)).text)
+            Output.write(HostSiteTable(hosts, terminal: .detect(descriptor: STDOUT_FILENO)).text)
         }
     }
 

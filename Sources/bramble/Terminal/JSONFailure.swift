@@ -10,11 +10,11 @@ struct JSONFailure: Encodable {
     let outcome: PublishOutcome?
 
     /// Prints `error` as JSON, unless `--json` is absent or the command has already written to standard output.
-    static func print(_ error: any Error) {
+    static func printIfRequested(_ error: any Error) {
         let arguments = CommandLine.arguments.dropFirst().prefix { $0 != "--" }
-        let (hasPrinted, notes) = Output.history.withLock { $0 }
-        guard arguments.contains("--json"), !hasPrinted, Bramble.exitCode(for: error) != .success else { return }
-        let lines = notes.map { String($0.trimmingPrefix("bramble: ")) } + [Bramble.message(for: error)]
+        let (hasWrittenOutput, diagnostics) = Output.history.withLock { $0 }
+        guard arguments.contains("--json"), !hasWrittenOutput, Bramble.exitCode(for: error) != .success else { return }
+        let lines = diagnostics.map { String($0.trimmingPrefix("bramble: ")) } + [Bramble.message(for: error)]
         let reason = lines.filter { !$0.isEmpty }.joined(separator: " ")
         let isPublishing = arguments.first == "publish" || arguments.starts(with: ["app", "publish"])
         let failure = JSONFailure(error: reason, outcome: isPublishing ? .rejected(reason) : nil)

@@ -7,10 +7,10 @@ import SystemPackage
 /// Unbuffered writing to standard output and standard error.
 enum Output {
     /// Whether anything was written to standard output, and the last 20 diagnostics. Read by `JSONFailure`.
-    static let history = Mutex<(hasPrinted: Bool, notes: [String])>((false, []))
+    static let history = Mutex<(hasWrittenOutput: Bool, diagnostics: [String])>((false, []))
 
     static func write(_ text: String, to descriptor: Int32 = STDOUT_FILENO) {
-        if descriptor == STDOUT_FILENO { history.withLock { $0.hasPrinted = true } }
+        if descriptor == STDOUT_FILENO { history.withLock { $0.hasWrittenOutput = true } }
         _ = try? FileDescriptor(rawValue: descriptor).writeAll(text.utf8)
     }
 
@@ -22,7 +22,7 @@ enum Output {
 
     /// Writes a message to standard error, word-wrapped on a terminal, and records it in `history`.
     static func writeDiagnostic(_ text: String) {
-        history.withLock { $0.notes = $0.notes.suffix(19) + [text] }
+        history.withLock { $0.diagnostics = $0.diagnostics.suffix(19) + [text] }
         write(TerminalInfo.wrap(text, for: STDERR_FILENO) + "\n", to: STDERR_FILENO)
     }
 

@@ -32,10 +32,10 @@ enum PassphrasePrompt {
     private static func readWithoutEcho(_ prompt: String, on terminal: Int32) -> String {
         var original = termios()
         tcgetattr(terminal, &original)
-        var silent = original
-        silent.c_lflag &= ~tcflag_t(ECHO)
+        var withoutEcho = original
+        withoutEcho.c_lflag &= ~tcflag_t(ECHO)
         SignalPipe.install(for: signals)
-        tcsetattr(terminal, TCSAFLUSH, &silent)
+        tcsetattr(terminal, TCSAFLUSH, &withoutEcho)
         display(prompt, on: terminal)
         let signal = SignalPipe.waitForSignal(orInputOn: terminal)
         var line = [UInt8](repeating: 0, count: 4096)

@@ -16,10 +16,10 @@ struct WiFiNetworkTests {
             ),
         ])
     func derives(passphrase: String, name: String, key: String) throws {
-        let text = try WiFiNetwork(name: name, passphrase: passphrase, country: "de").text
+        let text = try WiFiNetwork(ssid: name, passphrase: passphrase, country: "de").text
         #expect(text.contains("\tssid=\"\(name)\"\n\tscan_ssid=1\n\tpsk=\(key)\n") && text.contains("\ncountry=DE\n"))
         #expect(!text.contains(passphrase))
-        let again = try WiFiNetwork(name: name, passphrase: key.uppercased(), country: "DE").text
+        let again = try WiFiNetwork(ssid: name, passphrase: key.uppercased(), country: "DE").text
         #expect(again == text)
     }
 
@@ -30,7 +30,7 @@ struct WiFiNetworkTests {
             ("a\\b", "615c62"), ("\u{1B}[2J", "1b5b324a"),
         ])
     func hexadecimal(name: String, digits: String) throws {
-        let text = try WiFiNetwork(name: name, passphrase: "12345678", country: "DE").text
+        let text = try WiFiNetwork(ssid: name, passphrase: "12345678", country: "DE").text
         #expect(text.contains("\tssid=\(digits)\n"))
         #expect(text.split(separator: "\n").count == 7 && !text.contains("\u{1B}"))
     }
@@ -46,7 +46,7 @@ struct WiFiNetworkTests {
         ])
     func refuses(name: String, passphrase: String, country: String, words: String) {
         let refusal = #expect(throws: FileEditError.self) {
-            try WiFiNetwork(name: name, passphrase: passphrase, country: country)
+            try WiFiNetwork(ssid: name, passphrase: passphrase, country: country)
         }
         #expect(refusal?.description.contains(words) == true && refusal?.description.contains("secret") == false)
     }

@@ -73,7 +73,7 @@ struct CustomizeTests {
         let result = try Command.run(["check", "--json", "--config", directory.file("bramble.toml")])
         let report = try JSONCoding.decode(CheckReport.self, from: result.output.utf8)
         let configuration = report.findings.filter { $0.subject == "configuration" }
-        #expect(!configuration.isEmpty && configuration.allSatisfy { $0.mark == .good }, "\(configuration)")
+        #expect(!configuration.isEmpty && configuration.allSatisfy { $0.severity == .good }, "\(configuration)")
     }
 
     @Test("it can be run again: what is named is replaced, and what is not stays", arguments: [false, true])
@@ -146,9 +146,11 @@ struct CustomizeTests {
         let result = try customize(image.path, everything.map { $0 == "new" ? key : $0 } + ["--json"])
         let report = try JSONCoding.decode(CardReport.self, from: result.output.utf8)
         let sealingKeys = try #require(try configuration(try image.read("bramble.toml")).cluster.sealingKeys)
-        #expect(sealingKeys.keys.count == 1 && report.key == sealingKeys.newest.fingerprint && report.formerKey != nil)
+        #expect(
+            sealingKeys.keys.count == 1 && report.keyFingerprint == sealingKeys.newest.fingerprint
+                && report.replacedKeyFingerprint != nil)
         #expect(report.files == ["bramble.toml", "wpa_supplicant.conf", "authorized_keys", "time-zone.env"])
-        #expect(report.network == "Home" && report.country == "DE" && report.sshKeys == 1)
+        #expect(report.ssid == "Home" && report.country == "DE" && report.sshKeyCount == 1)
         #expect(report.addresses == ["192.168.1.250", "fd00::250"])
     }
 

@@ -23,16 +23,16 @@ struct CertificateCheckTests {
         https = Configuration.HTTPS(certificateFile: files.file("chain.pem"), keyFile: files.file("key.pem"))
     }
 
-    private func mark(after days: Int64) -> Finding.Severity? {
-        CertificateCheck.findings(https, now: Self.start + days * Self.day).first?.mark
+    private func severity(after days: Int64) -> Finding.Severity? {
+        CertificateCheck.findings(https, now: Self.start + days * Self.day).first?.severity
     }
 
     @Test("a certificate is good until two weeks before its end, and a problem from there on")
     func expiry() {
-        #expect([1, 75, 76, 89, 90, 400].map(mark) == [.good, .good, .warning, .warning, .problem, .problem])
-        #expect(CertificateCheck.findings(https, now: nil).first?.mark == .good)
+        #expect([1, 75, 76, 89, 90, 400].map(severity) == [.good, .good, .warning, .warning, .problem, .problem])
+        #expect(CertificateCheck.findings(https, now: nil).first?.severity == .good)
         let finding = CertificateCheck.findings(https, now: Self.start + 89 * Self.day).first
-        #expect(finding?.found == "\(https.certificateFile) expires in 1 day")
+        #expect(finding?.message == "\(https.certificateFile) expires in 1 day")
     }
 
     @Test("a missing file, and a key that belongs to another certificate, are problems that say what to do")
@@ -41,11 +41,11 @@ struct CertificateCheckTests {
             .issue(for: ["home.example"], [], during: Self.start..<Self.start + Self.day)
         try TestFiles.write(other.key, to: files.file("key.pem"))
         let foreign = CertificateCheck.findings(https, now: Self.start).first
-        #expect(foreign?.mark == .problem && foreign?.found.contains("don't belong together") == true)
+        #expect(foreign?.severity == .problem && foreign?.message.contains("don't belong together") == true)
         var missing = https
         missing.keyFile = files.file("none.pem")
         let finding = CertificateCheck.findings(missing, now: Self.start).first
-        #expect(finding?.mark == .problem && finding?.found.contains("none.pem") == true)
+        #expect(finding?.severity == .problem && finding?.message.contains("none.pem") == true)
         #expect(finding?.advice?.contains("[https]") == true)
     }
 
@@ -65,18 +65,18 @@ struct CertificateCheckTests {
             Session(node: NodeID(high: 1, low: 1), bootCounter: 1, salt: 1), keyFingerprints: [7], persisted: nil,
             active: nil)
         let none = CertificateCheck.findings(https, storedState: site.encodedState, now: Self.start).first
-        #expect(none?.mark == .good && none?.found.hasPrefix("none yet for a.example and b.example") == true)
+        #expect(none?.severity == .good && none?.message.hasPrefix("none yet for a.example and b.example") == true)
         let failed = IssuanceHistory(spec: wish).recordingFailure(
             .validationFailed, "", retryAfter: nil, at: Self.start)
         _ = site.updateRecords(at: .zero) { $0.recordAttempt(failed, issued: nil, endsOrder: true) }
         let finding = CertificateCheck.findings(https, storedState: site.encodedState, now: Self.start).first
-        #expect(finding?.mark == .warning && finding?.advice?.contains("Port 80") == true)
+        #expect(finding?.severity == .warning && finding?.advice?.contains("Port 80") == true)
         let issued = Issuance.IssuedCertificate(
             spec: wish, validity: Self.start..<Self.start + 90 * Self.day, chain: [], key: [])
         _ = site.updateRecords(at: .zero) {
             $0.recordAttempt(failed.recordingSuccess(at: Self.start), issued: issued, endsOrder: true)
         }
         let good = CertificateCheck.findings(https, storedState: site.encodedState, now: Self.start).first
-        #expect(good?.mark == .good && good?.found.hasPrefix("a.example and b.example, until 2027-04") == true)
+        #expect(good?.severity == .good && good?.message.hasPrefix("a.example and b.example, until 2027-04") == true)
     }
 }

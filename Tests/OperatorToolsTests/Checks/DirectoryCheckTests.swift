@@ -23,7 +23,7 @@ struct DirectoryCheckTests {
         let cases = [("none", "No such file"), ("plain", "Not a directory"), ("empty", "is empty")]
         for (name, words) in cases {
             let finding = DirectoryChecks.checkSite(directory.file(name))
-            #expect(finding.mark == .problem && finding.found.contains(words), "\(name)")
+            #expect(finding.severity == .problem && finding.message.contains(words), "\(name)")
             #expect(finding.unaffected != nil && finding.advice?.contains("Put the site's files there") == true)
         }
     }
@@ -33,7 +33,7 @@ struct DirectoryCheckTests {
         let directory = try #require(directory)
         try TestFiles.write("", to: directory.file("other.html"))
         let finding = DirectoryChecks.checkSite(directory.path)
-        #expect(finding.mark == .warning && finding.found.contains("no index.html"))
+        #expect(finding.severity == .warning && finding.message.contains("no index.html"))
     }
 
     /// The site as a user sees it who owns nothing of it. Where this test can't be that user, everything is readable.
@@ -51,8 +51,8 @@ struct DirectoryCheckTests {
         for name in ["index.html", "other.html"] { try TestFiles.write("<p>", to: directory.file(name)) }
         chmod(directory.path + closed, 0)
         let finding = try finding(directory.path)
-        #expect(finding.mark == .problem)
-        #expect(finding.found.contains("Permission denied"))
+        #expect(finding.severity == .problem)
+        #expect(finding.message.contains("Permission denied"))
         #expect(finding.advice?.contains("chmod -R a+rX \(directory.path)") == true)
     }
 
@@ -65,8 +65,8 @@ struct DirectoryCheckTests {
         for name in ["index.html", "other.html"] { try TestFiles.write("<p>", to: directory.file(name)) }
         chmod(directory.file("other.html"), 0)
         let finding = try finding(directory.path)
-        #expect(finding.mark == .problem && finding.unaffected == "every other page")
-        #expect(finding.found.contains("other.html (can't be read: Permission denied)"))
+        #expect(finding.severity == .problem && finding.unaffected == "every other page")
+        #expect(finding.message.contains("other.html (can't be read: Permission denied)"))
     }
 
     @Test("what is never served is told, and is no reason to worry")
@@ -84,18 +84,18 @@ struct DirectoryCheckTests {
         let directory = try #require(directory)
         symlink("/etc/hostname", directory.file("index.html"))
         let link = "index.html (a link that leads out of the site)"
-        #expect(DirectoryChecks.checkSite(directory.path).found == "nothing in \(directory.path) is served: \(link)")
+        #expect(DirectoryChecks.checkSite(directory.path).message == "nothing in \(directory.path) is served: \(link)")
         try TestFiles.write("<p>", to: directory.file("other.html"))
-        #expect(DirectoryChecks.checkSite(directory.path).found.hasSuffix("; not part of the site: \(link)"))
+        #expect(DirectoryChecks.checkSite(directory.path).message.hasSuffix("; not part of the site: \(link)"))
     }
 
     @Test("reading is really tried")
     func triesReading() throws {
         let directory = try #require(directory)
         try TestFiles.write("", to: directory.file("a"))
-        #expect(DirectoryChecks.openError(directory.file("a")) == 0)
-        #expect(DirectoryChecks.openError(directory.path) == 0)
-        #expect(DirectoryChecks.openError(directory.file("b")) == ENOENT)
+        #expect(DirectoryChecks.tryOpen(directory.file("a")) == 0)
+        #expect(DirectoryChecks.tryOpen(directory.path) == 0)
+        #expect(DirectoryChecks.tryOpen(directory.file("b")) == ENOENT)
     }
 
     @Test("a data directory that is yet to be made is judged by the one above it")
@@ -110,7 +110,7 @@ struct DirectoryCheckTests {
     func dataThroughFile() throws {
         let path = try #require(directory).file("plain")
         try TestFiles.write("", to: path)
-        #expect(DirectoryChecks.checkData(path).mark == .problem)
+        #expect(DirectoryChecks.checkData(path).severity == .problem)
     }
 
     @Test(
@@ -118,9 +118,9 @@ struct DirectoryCheckTests {
         arguments: [
             (9_999_999, .problem), (10_000_000, .warning), (199_999_999, .warning), (200_000_000, .good),
         ] as [(UInt64, Finding.Severity)])
-    func room(free: UInt64, mark: Finding.Severity) throws {
+    func room(free: UInt64, severity: Finding.Severity) throws {
         let path = try #require(directory).path
-        #expect(DirectoryChecks.checkData(path) { _ in free }.mark == mark)
+        #expect(DirectoryChecks.checkData(path) { _ in free }.severity == severity)
     }
 
     @Test("the system says how much is free")

@@ -19,14 +19,14 @@ import Testing
             (mode_t(0o755), Finding.Severity.good, ""), (0o700, .good, ""), (0o644, .problem, "chmod a+x"),
             (0o757, .problem, "chmod o-w"),
         ])
-    func modes(mode: mode_t, mark: Finding.Severity, advice: String) throws {
+    func modes(mode: mode_t, severity: Finding.Severity, advice: String) throws {
         let path = directory.file("hook")
         try TestFiles.write("#!/bin/sh\n", to: path)
         chmod(path, mode)
         var hooks = Configuration.Hooks()
         hooks.onFault = [path, "now"]
         let findings = HookChecks.findings(hooks)
-        #expect(findings.map(\.mark) == [mark] && findings[0].subject == "hook on_fault")
+        #expect(findings.map(\.severity) == [severity] && findings[0].subject == "hook on_fault")
         #expect((findings[0].advice ?? "").hasPrefix(advice))
     }
 
@@ -37,12 +37,12 @@ import Testing
         chmod(path, 0o755)
         chmod(directory.path, 0o777)
         let finding = HookChecks.checkProgram(path, subject: "hook")
-        #expect(finding.mark == .problem && finding.advice == "chmod o-w \(directory.path).")
+        #expect(finding.severity == .problem && finding.advice == "chmod o-w \(directory.path).")
     }
 
     @Test("so is one that is not there, or is no file")
     func missing() {
-        #expect(HookChecks.checkProgram(directory.file("none"), subject: "hook").mark == .problem)
-        #expect(HookChecks.checkProgram(directory.path, subject: "hook").mark == .problem)
+        #expect(HookChecks.checkProgram(directory.file("none"), subject: "hook").severity == .problem)
+        #expect(HookChecks.checkProgram(directory.path, subject: "hook").severity == .problem)
     }
 }

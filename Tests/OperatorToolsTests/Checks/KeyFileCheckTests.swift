@@ -14,7 +14,7 @@ struct KeyFileCheckTests {
         try TestFiles.write("", to: path)
         chmod(path, mode)
         let finding = KeyFileCheck.checkNotWorldReadable(path)
-        #expect((finding?.mark == .warning) == isWarned)
+        #expect((finding?.severity == .warning) == isWarned)
         #expect(finding.map { $0.advice?.contains("chmod o= \(path)") == true } != false)
     }
 

@@ -44,15 +44,15 @@ struct LeaseCheckTests {
             (.noResponse(on: "eth0"), .warning, "no DHCP server answers on eth0"),
             (.unusableOffer(.usedByNode(0x0A00_0001)), .problem, "a node's own address"),
             (.noInterface, .warning, "no interface has both a link and an IPv4 address"),
-            (.interfaceNotFound("eth9", present: "eth0 is there"), .problem, "no interface named eth9"),
+            (.interfaceNotFound("eth9", available: "eth0 is there"), .problem, "no interface named eth9"),
             (.systemError("no permission"), .warning, "no permission"),
         ])
-    func findings(outcome: LeaseCheck.Outcome, mark: Finding.Severity, words: String) {
-        #expect(LeaseCheck.finding(outcome).found.contains("none is set"))
+    func findings(outcome: LeaseCheck.Outcome, severity: Finding.Severity, words: String) {
+        #expect(LeaseCheck.finding(outcome).message.contains("none is set"))
         let finding = LeaseCheck.finding(outcome, staticAddresses: [.v4(1)])
-        #expect(!finding.found.contains("none is set"))
-        #expect(finding.mark == mark && finding.found.contains(words))
-        #expect(mark == .good || (finding.advice != nil && finding.unaffected != nil))
+        #expect(!finding.message.contains("none is set"))
+        #expect(finding.severity == severity && finding.message.contains(words))
+        #expect(severity == .good || (finding.advice != nil && finding.unaffected != nil))
     }
 
     @Test("the address that a server gives has the VRID after those of the addresses that are named")

@@ -36,12 +36,12 @@ struct NetworkCheckTests {
             ("2001:db8:1::1", .problem, "any interface"), ("192.168.1.21", .problem, "own permanent address on eth0"),
             ("192.168.1.251", .good, "eth0"), ("192.168.1.1", .problem, "the router's address"),
         ] as [(String, Finding.Severity, String)])
-    func floating(text: String, mark: Finding.Severity, words: String) throws {
+    func floating(text: String, severity: Finding.Severity, words: String) throws {
         let address = try #require(IPAddress(text))
         let finding = NetworkChecks.checkFloatingAddress(
             address, in: [Self.loopback, Self.lan], gateways: [try #require(IPAddress("192.168.1.1"))])
-        #expect(finding.mark == mark)
-        #expect(finding.found.contains(words))
+        #expect(finding.severity == severity)
+        #expect(finding.message.contains(words))
     }
 
     @Test("another node's own address is refused, whatever interface is named", arguments: [nil, "eth0"])
@@ -50,7 +50,8 @@ struct NetworkCheckTests {
         let finding = NetworkChecks.checkFloatingAddress(
             address, on: name, in: [Self.lan], peerNames: [address: "pi-elm"])
         #expect(
-            finding.mark == .problem && finding.found == "it's the address of pi-elm, another node of this cluster"
+            finding.severity == .problem
+                && finding.message == "it's the address of pi-elm, another node of this cluster"
         )
     }
 
@@ -59,7 +60,7 @@ struct NetworkCheckTests {
         let address = try #require(IPAddress("192.168.1.22"))
         let finding = NetworkChecks.checkFloatingAddress(
             address, in: [Self.lan], peerNames: [address: "pi-elm"], peersAreCached: true)
-        #expect(finding.mark == .warning && finding.found.contains("pi-elm"))
+        #expect(finding.severity == .warning && finding.message.contains("pi-elm"))
     }
 
     @Test("an address outside names the networks that are there, of its own family")
@@ -78,7 +79,7 @@ struct NetworkCheckTests {
         let all = NetworkChecks.checkGossipInterfaces([], in: [Self.loopback, Self.lan])
         #expect(all == [.good("interfaces", "eth0")])
         let down = Self.interface("eth0", [], isUp: false)
-        #expect(NetworkChecks.checkGossipInterfaces([], in: [Self.loopback, down]).map(\.mark) == [.problem])
+        #expect(NetworkChecks.checkGossipInterfaces([], in: [Self.loopback, down]).map(\.severity) == [.problem])
     }
 
     @Test("each named interface is looked at: there, up, with a carrier")
@@ -88,9 +89,9 @@ struct NetworkCheckTests {
             Self.loopback,
         ]
         let findings = NetworkChecks.checkGossipInterfaces(["eth0", "eth1", "eth2", "eth9", "lo"], in: present)
-        #expect(findings.map(\.mark) == [.good, .problem, .warning, .problem, .problem])
+        #expect(findings.map(\.severity) == [.good, .problem, .warning, .problem, .problem])
         #expect(
-            findings[3].found == "there is no interface named eth9; this machine has eth0, eth1 and eth2")
+            findings[3].message == "there is no interface named eth9; this machine has eth0, eth1 and eth2")
     }
 
     @Test(
@@ -102,10 +103,10 @@ struct NetworkCheckTests {
             ("eth0", "192.168.1.255", .problem, "broadcast"),
             ("eht0", "192.168.1.250", .problem, "there is no interface named eht0; this machine has eth0"),
         ] as [(String, String, Finding.Severity, String)])
-    func onNamedInterface(name: String, text: String, mark: Finding.Severity, words: String) throws {
+    func onNamedInterface(name: String, text: String, severity: Finding.Severity, words: String) throws {
         let finding = NetworkChecks.checkFloatingAddress(
             try #require(IPAddress(text)), on: name, in: [Self.loopback, Self.lan])
-        #expect(finding.mark == mark && finding.found.contains(words))
+        #expect(finding.severity == severity && finding.message.contains(words))
     }
 
     @Test("each tracked interface is looked at", arguments: [UInt8(0), 20])
@@ -115,7 +116,7 @@ struct NetworkCheckTests {
         floating.trackWeight = weight
         let findings = NetworkChecks.checkTrackedInterfaces(
             floating, in: [Self.lan, Self.interface("eth2", [], isRunning: false), Self.loopback])
-        #expect(findings.map(\.mark) == [.good, .warning, .problem])
+        #expect(findings.map(\.severity) == [.good, .warning, .problem])
         #expect(findings[1].unaffected?.contains(weight == 0 ? "can't become leader" : "priority is 20 lower") == true)
     }
 }

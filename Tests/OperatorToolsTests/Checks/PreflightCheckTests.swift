@@ -11,33 +11,33 @@ import Wire
 struct PortCheckTests {
     @Test("a free port is good, and one that another program has is a problem that says how to find it")
     func ports() {
-        #expect(PortChecks.checkHTTP(80, isDaemonRunning: false, outcome: .free).mark == .good)
+        #expect(PortChecks.checkHTTP(80, isDaemonRunning: false, outcome: .free).severity == .good)
         let taken = PortChecks.checkHTTP(80, isDaemonRunning: false, outcome: .failed(EADDRINUSE))
-        #expect(taken.mark == .problem && taken.advice?.contains("ss -tlpn sport = :80") == true)
+        #expect(taken.severity == .problem && taken.advice?.contains("ss -tlpn sport = :80") == true)
         let gossip = PortChecks.checkGossip(7373, isDaemonRunning: false, outcome: .failed(EADDRINUSE))
-        #expect(gossip.mark == .problem && gossip.advice?.contains("ss -ulpn sport = :7373") == true)
+        #expect(gossip.severity == .problem && gossip.advice?.contains("ss -ulpn sport = :7373") == true)
     }
 
     @Test("a port in use is as it should be while the daemon runs")
     func daemonsPorts() {
-        #expect(PortChecks.checkHTTP(80, isDaemonRunning: true, outcome: .failed(EADDRINUSE)).mark == .good)
-        #expect(PortChecks.checkGossip(7373, isDaemonRunning: true, outcome: .failed(EADDRINUSE)).mark == .good)
-        #expect(PortChecks.checkHTTP(80, isDaemonRunning: true, outcome: .failed(EACCES)).mark == .problem)
+        #expect(PortChecks.checkHTTP(80, isDaemonRunning: true, outcome: .failed(EADDRINUSE)).severity == .good)
+        #expect(PortChecks.checkGossip(7373, isDaemonRunning: true, outcome: .failed(EADDRINUSE)).severity == .good)
+        #expect(PortChecks.checkHTTP(80, isDaemonRunning: true, outcome: .failed(EACCES)).severity == .problem)
     }
 
     @Test("a lifeline port that another program has is a warning, and one that is free or the daemon's is good")
     func lifelinePort() {
         let taken = PortChecks.checkLifeline(7373, isDaemonRunning: false, outcome: .failed(EADDRINUSE))
-        #expect(taken.mark == .warning && taken.advice?.contains("ss -ltnp 'sport = :7373'") == true)
-        #expect(PortChecks.checkLifeline(80, isDaemonRunning: false, outcome: .failed(EACCES)).mark == .warning)
-        #expect(PortChecks.checkLifeline(7373, isDaemonRunning: true, outcome: .failed(EADDRINUSE)).mark == .good)
-        #expect(PortChecks.checkLifeline(7373, isDaemonRunning: false, outcome: .free).mark == .good)
+        #expect(taken.severity == .warning && taken.advice?.contains("ss -ltnp 'sport = :7373'") == true)
+        #expect(PortChecks.checkLifeline(80, isDaemonRunning: false, outcome: .failed(EACCES)).severity == .warning)
+        #expect(PortChecks.checkLifeline(7373, isDaemonRunning: true, outcome: .failed(EADDRINUSE)).severity == .good)
+        #expect(PortChecks.checkLifeline(7373, isDaemonRunning: false, outcome: .free).severity == .good)
     }
 
     @Test("a port that may not be opened names the capability")
     func forbidden() {
         let finding = PortChecks.checkHTTP(80, isDaemonRunning: false, outcome: .failed(EACCES))
-        #expect(finding.found.contains("Permission denied"))
+        #expect(finding.message.contains("Permission denied"))
         #expect(finding.advice?.contains("CAP_NET_BIND_SERVICE") == true)
     }
 
@@ -91,28 +91,29 @@ struct PermissionCheckTests {
 
     @Test("addresses need CAP_NET_ADMIN")
     func addresses() {
-        #expect(PermissionChecks.checkNetAdmin(capabilities: 1 << 12, isDaemonRunning: false).mark == .good)
+        #expect(PermissionChecks.checkNetAdmin(capabilities: 1 << 12, isDaemonRunning: false).severity == .good)
         for capabilities in [0, 1 << 13, nil] as [UInt64?] {
             let finding = PermissionChecks.checkNetAdmin(capabilities: capabilities, isDaemonRunning: false)
-            #expect(finding.mark == .problem && finding.advice?.contains("CAP_NET_ADMIN") == true)
-            #expect(PermissionChecks.checkNetAdmin(capabilities: capabilities, isDaemonRunning: true).mark == .warning)
+            #expect(finding.severity == .problem && finding.advice?.contains("CAP_NET_ADMIN") == true)
+            #expect(
+                PermissionChecks.checkNetAdmin(capabilities: capabilities, isDaemonRunning: true).severity == .warning)
         }
     }
 
     @Test("announcements need packet sockets")
     func packets() {
-        #expect(PermissionChecks.checkPacketSocket(errorNumber: 0, isDaemonRunning: false).mark == .good)
+        #expect(PermissionChecks.checkPacketSocket(errorNumber: 0, isDaemonRunning: false).severity == .good)
         let refused = PermissionChecks.checkPacketSocket(errorNumber: EPERM, isDaemonRunning: false)
-        #expect(refused.mark == .problem && refused.advice?.contains("CAP_NET_RAW") == true)
+        #expect(refused.severity == .problem && refused.advice?.contains("CAP_NET_RAW") == true)
         let missing = PermissionChecks.checkPacketSocket(errorNumber: EAFNOSUPPORT, isDaemonRunning: true)
-        #expect(missing.mark == .problem && missing.advice?.contains("AF_PACKET") == true)
+        #expect(missing.severity == .problem && missing.advice?.contains("AF_PACKET") == true)
     }
 
     @Test("real time comes by capability or by limit, and its lack is a warning")
     func realTime() {
-        #expect(PermissionChecks.checkRealTime(capabilities: 1 << 23, priorityLimit: 0).mark == .good)
-        #expect(PermissionChecks.checkRealTime(capabilities: 0, priorityLimit: 10).mark == .good)
-        #expect(PermissionChecks.checkRealTime(capabilities: 0, priorityLimit: 0).mark == .warning)
+        #expect(PermissionChecks.checkRealTime(capabilities: 1 << 23, priorityLimit: 0).severity == .good)
+        #expect(PermissionChecks.checkRealTime(capabilities: 0, priorityLimit: 10).severity == .good)
+        #expect(PermissionChecks.checkRealTime(capabilities: 0, priorityLimit: 0).severity == .warning)
     }
 }
 
@@ -125,8 +126,8 @@ struct LightCheckTests {
             (.act, ["gpiochip0"], [], .warning),
             (.act, [], ["led0"], .good), (.off, [], [], .good), (.terminal, [], [], .good),
         ] as [(Configuration.Lights.Output, [String], [String], Finding.Severity)])
-    func finds(output: Configuration.Lights.Output, devices: [String], leds: [String], mark: Finding.Severity) {
-        #expect(LightChecks.finding(output, devices: devices, leds: leds).mark == mark)
+    func finds(output: Configuration.Lights.Output, devices: [String], leds: [String], severity: Finding.Severity) {
+        #expect(LightChecks.finding(output, devices: devices, leds: leds).severity == severity)
     }
 
     @Test("names of a directory are listed, and a missing one has none")
@@ -152,7 +153,7 @@ struct PreflightCheckTests {
         let report = try report("[http]\nport = 0\n[log]\nlevel = \"x\"\n[node]\ncontrol = \"\(path)\"\n")
         #expect(report.findings.map(\.subject) == ["configuration", "configuration", "daemon"])
         #expect(!report.hasPassed)
-        #expect(report.findings.last?.found.contains(path) == true)
+        #expect(report.findings.last?.message.contains(path) == true)
         // No daemon answers there, and so none is said to go on.
         #expect(report.findings.dropLast().last?.unaffected == nil)
         let reading = Configuration.parse("[http]\nport = 0\n", file: "f", hostName: "")
@@ -167,10 +168,10 @@ struct PreflightCheckTests {
             "[node]\ncontrol = \"\(directory.file("s"))\"\ndata = \"\(directory.path)\"\n[floating]\naddresses = "
                 + "[]\n[cluster]\npairing = \(pairs)\n"
         )
-        let findings = report.findings.filter { $0.found.contains("key") || $0.subject.contains("key") }
+        let findings = report.findings.filter { $0.message.contains("key") || $0.subject.contains("key") }
         #expect(findings.map(\.subject) == ["cluster key"])
-        #expect(findings.first?.mark == (pairs ? .good : .problem))
-        #expect(report.findings.first?.mark == .good)
+        #expect(findings.first?.severity == (pairs ? .good : .problem))
+        #expect(report.findings.first?.severity == .good)
     }
 
     @Test("a daemon that runs, one that is dead, and none are told apart")
@@ -178,11 +179,12 @@ struct PreflightCheckTests {
         let path = try #require(directory).file("s")
         #expect(PreflightCheck.checkDaemon(at: path).finding == .good("daemon", "not running"))
         try TestFiles.write("", to: path)
-        #expect(PreflightCheck.checkDaemon(at: path).finding.mark == .warning)
+        #expect(PreflightCheck.checkDaemon(at: path).finding.severity == .warning)
         unlink(path)
-        let daemon = try OneAnswer.daemon(at: path, answering: [try ControlReply.report(SampleReports.healthy).line])
+        let daemon = try FakeDaemon.serveOnce(
+            at: path, answering: [try ControlReply.report(SampleReports.healthy).line])
         let found = PreflightCheck.checkDaemon(at: path)
-        #expect(found.isRunning && found.finding.found.contains("pi-elm is running"))
+        #expect(found.isRunning && found.finding.message.contains("pi-elm is running"))
         _ = await daemon.value()
     }
 

@@ -17,11 +17,11 @@ struct ReleasePortTests {
     @Test("a firewall is named with what to do; one node that can be reached is enough for new releases")
     func finding() throws {
         #expect(ReleasePortCheck.finding([:], port: 7374) == nil)
-        #expect(ReleasePortCheck.finding(["oak": .accepted], port: 7374)?.mark == .good)
+        #expect(ReleasePortCheck.finding(["oak": .accepted], port: 7374)?.severity == .good)
         let some = try #require(ReleasePortCheck.finding(["oak": .accepted, "elm": .timedOut], port: 7374))
-        #expect(some.mark == .warning && some.found == "elm doesn't answer")
+        #expect(some.severity == .warning && some.message == "elm doesn't answer")
         let none = try #require(ReleasePortCheck.finding(["oak": .refused, "elm": .timedOut], port: 7374))
-        #expect(none.mark == .problem && none.found == "elm doesn't answer, oak refuses connections")
+        #expect(none.severity == .problem && none.message == "elm doesn't answer, oak refuses connections")
         #expect(none.advice?.contains("Open TCP port 7374 in the firewall of elm and oak") == true)
     }
 

@@ -34,19 +34,19 @@ struct ServiceUserTests {
         ] as [([(String, String)], String)])
     func names(files: [(String, String)], expected: String) throws {
         let user = try user(files)
-        #expect(user.owner == expected && user.finding.found.contains(expected))
+        #expect(user.owner == expected && user.finding.message.contains(expected))
     }
 
     @Test("a user that is not there is a problem")
     func missing() throws {
         let finding = try user([("usr/bramble.service", "User=nobody-of-this-name")]).finding
-        #expect(finding.mark == .problem && finding.found.contains("nobody-of-this-name"))
+        #expect(finding.severity == .problem && finding.message.contains("nobody-of-this-name"))
     }
 
     @Test("who may not look as the service says so")
     func ownRights() throws {
         let finding = try user([("usr/bramble.service", "User=nobody")], canChange: false).finding
-        #expect(finding.mark == .good && finding.found.contains("sudo bramble check"))
+        #expect(finding.severity == .good && finding.message.contains("sudo bramble check"))
     }
 
     @Test(
@@ -76,7 +76,7 @@ struct ServiceUserTests {
         chown(directory.file("data"), try #require(FileCredentials.User(service.owner)).uid, gid_t.max)
         func troubled() -> Set<String> {
             let report = PreflightCheck.run(ConfigurationFile(directory.file("bramble.toml")), as: service)
-            return Set(report.findings.filter { $0.mark == .problem }.map(\.subject))
+            return Set(report.findings.filter { $0.severity == .problem }.map(\.subject))
                 .intersection(["configuration", "site", "data", "files"])
         }
         #expect(troubled() == (isGood ? [] : ["configuration", "site", "data"]))
@@ -94,8 +94,8 @@ struct ServiceUserTests {
         let directory = try #require(directory)
         let service = try user([("usr/bramble.service", "User=daemon")])
         chmod(directory.path, 0o755)
-        #expect(service.withFilePermissions { DirectoryChecks.checkData(directory.path) }.mark == .problem)
+        #expect(service.withFilePermissions { DirectoryChecks.checkData(directory.path) }.severity == .problem)
         chmod(directory.path, 0o777)
-        #expect(service.withFilePermissions { DirectoryChecks.checkData(directory.path) }.mark == .good)
+        #expect(service.withFilePermissions { DirectoryChecks.checkData(directory.path) }.severity == .good)
     }
 }

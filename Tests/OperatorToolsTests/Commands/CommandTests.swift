@@ -86,7 +86,7 @@ struct CommandTests {
     func status(isHealthy: Bool) async throws {
         let path = try #require(directory).file("s")
         let report = isHealthy ? SampleReports.healthy : SampleReports.leaderless
-        let daemon = try OneAnswer.daemon(at: path, answering: [try ControlReply.report(report).line])
+        let daemon = try FakeDaemon.serveOnce(at: path, answering: [try ControlReply.report(report).line])
         let result = try Command.run(["status", "--socket", path])
         #expect(result.status == (isHealthy ? 0 : 1))
         #expect(result.output == StatusRenderer(report, terminal: TerminalInfo()).text)
@@ -98,7 +98,7 @@ struct CommandTests {
         let path = try #require(directory).file("s")
         let report = try JSONCoding.string(SampleReports.healthy)
         let received = "{\"a_later_field\":18446744073709551615," + report.dropFirst()
-        let daemon = try OneAnswer.daemon(at: path, answering: ["{\"ok\":true,\"status\":\(received)}"])
+        let daemon = try FakeDaemon.serveOnce(at: path, answering: ["{\"ok\":true,\"status\":\(received)}"])
         let result = try Command.run(["status", "--json", "--socket", path])
         #expect(result.output == received + "\n")
         _ = await daemon.value()
@@ -117,7 +117,7 @@ struct CommandTests {
             #expect(result.errors.contains("\(file):2") && result.errors.contains("usual place, /run/bramble/"))
             return
         }
-        let daemon = try OneAnswer.daemon(
+        let daemon = try FakeDaemon.serveOnce(
             at: path, answering: [try ControlReply.report(SampleReports.healthy).line])
         #expect(try Command.run(["status", "--config", file]).status == 0)
         _ = await daemon.value()
@@ -141,7 +141,7 @@ struct CommandTests {
     func identify(isKnown: Bool) async throws {
         let path = try #require(directory).file("s")
         let reply = isKnown ? ControlReply.success("pi-oak is blinking") : .failure("no node is called \"pi-oak\"")
-        let daemon = try OneAnswer.daemon(at: path, answering: [try reply.line])
+        let daemon = try FakeDaemon.serveOnce(at: path, answering: [try reply.line])
         let result = try Command.run(["identify", "pi-oak", "--socket", path])
         #expect(result.status == (isKnown ? 0 : 1))
         #expect((isKnown ? result.output : result.errors).contains("pi-oak"))
@@ -164,6 +164,6 @@ struct CommandTests {
         let result = try Command.run(["check", "--json", "--config", path])
         #expect(result.status == 1)
         let report = try JSONCoding.decode(CheckReport.self, from: result.output.utf8)
-        #expect(report.findings.first?.found == "\(path):2: [http] port = 0: must be a whole number from 1 to 65535")
+        #expect(report.findings.first?.message == "\(path):2: [http] port = 0: must be a whole number from 1 to 65535")
     }
 }

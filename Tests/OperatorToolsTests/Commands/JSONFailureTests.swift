@@ -18,7 +18,7 @@ struct JSONFailureTests {
         async throws -> (status: Int32, fields: FailureFields, value: Value)
     {
         let path = try #require(directory).file("s")
-        let result = try await OneAnswer.repeating(reply.line, at: path) {
+        let result = try await FakeDaemon.serveRepeatedly(reply.line, at: path) {
             try Command.run(arguments + ["--json", "--socket", path])
         }
         #expect(result.output.split(separator: "\n").count == 1)
@@ -66,7 +66,7 @@ struct JSONFailureTests {
         let result = try await run(
             ["key", command, "--timeout", "1"], reply: keyReply(stored: "new", lacking: ["pi-oak"]),
             printing: KeyRotationProgress.self)
-        #expect(result.status == 3 && result.fields.ok == false && result.value.awaited == ["pi-oak"])
+        #expect(result.status == 3 && result.fields.ok == false && result.value.pendingNodes == ["pi-oak"])
         #expect(result.fields.error?.hasPrefix("not done after 1 s: still waiting for pi-oak.") == true)
     }
 

@@ -11,15 +11,16 @@ struct ControlClientTests {
     @Test("the report comes over the socket")
     func reports() async throws {
         let path = try #require(directory).file("s")
-        let daemon = try OneAnswer.daemon(at: path, answering: [try ControlReply.report(SampleReports.spread).line])
-        #expect(try ControlClient(path: path).status() == SampleReports.spread)
+        let daemon = try FakeDaemon.serveOnce(
+            at: path, answering: [try ControlReply.report(SampleReports.withTwoHolders).line])
+        #expect(try ControlClient(path: path).status() == SampleReports.withTwoHolders)
         #expect(await daemon.value() == #"{"command":"status"}"#)
     }
 
     @Test("a refusal is told in the daemon's words")
     func refuses() async throws {
         let path = try #require(directory).file("s")
-        let daemon = try OneAnswer.daemon(at: path, answering: [try ControlReply.failure("no such node").line])
+        let daemon = try FakeDaemon.serveOnce(at: path, answering: [try ControlReply.failure("no such node").line])
         #expect {
             try ControlClient(path: path).send(.identify(node: "x"))
         } throws: { "\($0)" == "no such node" }
@@ -29,7 +30,7 @@ struct ControlClientTests {
     @Test("an answer that is no reply is told as such", arguments: ["", "garbage", "{\"ok\":true}"])
     func garbled(line: String) async throws {
         let path = try #require(directory).file("s")
-        let daemon = try OneAnswer.daemon(at: path, answering: [line])
+        let daemon = try FakeDaemon.serveOnce(at: path, answering: [line])
         #expect { try ControlClient(path: path).status() } throws: {
             "\($0)".contains("can't understand the answer from \(path)")
         }
@@ -42,7 +43,7 @@ struct ControlClientTests {
         #expect { try ControlClient(path: path).status() } throws: {
             "\($0)".contains(path) && "\($0)".contains("systemctl status bramble")
         }
-        let daemon = try OneAnswer.daemon(at: path, answering: [])
+        let daemon = try FakeDaemon.serveOnce(at: path, answering: [])
         #expect { try ControlClient(path: path).status() } throws: { "\($0)".contains("closed the connection") }
         _ = await daemon.value()
     }

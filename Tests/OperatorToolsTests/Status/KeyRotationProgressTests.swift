@@ -28,7 +28,9 @@ struct KeyRotationProgressTests {
         #expect(try progress(Self.report(newest: "old", older: [], isStoring: true)).isRotationComplete == false)
         #expect(try progress(Self.report(newest: "old", older: [])).hasFailed)
         let waiting = try progress(Self.report(lacking: [("pi-fir", .alive), ("pi-oak", .dead), ("pi-elm", .left)]))
-        #expect(!waiting.isRotationComplete && waiting.awaited == ["pi-fir"] && waiting.away == ["pi-oak", "pi-elm"])
+        #expect(
+            !waiting.isRotationComplete && waiting.pendingNodes == ["pi-fir"]
+                && waiting.offlineNodes == ["pi-oak", "pi-elm"])
         #expect(waiting.text(isDrop: false).contains("waiting for pi-fir"))
         #expect(try !progress(Self.report()).isRotationComplete, "it is everywhere, and not in use")
         let done = try progress(Self.report(phase: .sealing, lacking: [("pi-oak", .dead)]))

@@ -1,21 +1,22 @@
 import LinuxPlatform
 
 /// A fake daemon with one fixed response.
-enum OneAnswer {
+enum FakeDaemon {
     /// Listens at `path`, on a thread of its own, takes one request and answers it with these lines. Its value is the
     /// request.
-    static func daemon(at path: String, answering lines: [String]) throws -> NamedThread<String?> {
-        let handed = Handed(listener: try UnixListener(path: path))
-        return try NamedThread(name: "daemon") { handed.serveOne(lines) }
+    static func serveOnce(at path: String, answering lines: [String]) throws -> NamedThread<String?> {
+        let server = SingleThreadServer(listener: try UnixListener(path: path))
+        return try NamedThread(name: "daemon") { server.serveOne(lines) }
     }
 
     /// Answers every request at `path` with this line while `body` runs, for commands that poll.
-    static func repeating<Value>(_ line: String, at path: String, during body: () throws -> Value) async throws -> Value
+    static func serveRepeatedly<Value>(_ line: String, at path: String, during body: () throws -> Value) async throws
+        -> Value
     {
-        let handed = Handed(listener: try UnixListener(path: path))
+        let server = SingleThreadServer(listener: try UnixListener(path: path))
         let stopRequest = "stop"
         let daemon = try NamedThread<Void>(name: "daemon") {
-            while let request = handed.serveOne([line]), request != stopRequest {}
+            while let request = server.serveOne([line]), request != stopRequest {}
         }
         let result = Result { try body() }
         let client = try UnixClient(path: path)
@@ -27,7 +28,7 @@ enum OneAnswer {
 }
 
 /// A listener that is used by one thread only: the one that it is handed to.
-private final class Handed: @unchecked Sendable {  // proof: made here, then touched by the daemon's thread alone
+private final class SingleThreadServer: @unchecked Sendable {  // proof: made here, then touched by the daemon's thread alone
     private let listener: UnixListener
 
     init(listener: UnixListener) { self.listener = listener }
