@@ -8,7 +8,7 @@ struct CorpusTests {
         .appendingPathComponent("Corpus")
 
     /// The kept inputs of a target, by their names; none if it has no folder yet.
-    private static func kept(_ target: FuzzTarget) throws -> [(name: String, bytes: [UInt8])] {
+    private static func corpusInputs(_ target: FuzzTarget) throws -> [(name: String, bytes: [UInt8])] {
         let folder = corpus.appendingPathComponent(target.name)
         guard FileManager.default.fileExists(atPath: folder.path) else { return [] }
         return try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted().map { name in
@@ -18,7 +18,7 @@ struct CorpusTests {
 
     @Test("each kept input passes, those that once were findings too", arguments: FuzzTarget.all)
     func keptInputs(_ target: FuzzTarget) throws {
-        for input in try Self.kept(target) {
+        for input in try Self.corpusInputs(target) {
             #expect(throws: Never.self, "\(target.name)/\(input.name)") { try target.check(input.bytes) }
         }
     }
@@ -30,7 +30,7 @@ struct CorpusTests {
         let seeds = target.seeds()
         #expect(!seeds.isEmpty)
         for seed in seeds {
-            #expect(seed.count <= target.longest)
+            #expect(seed.count <= target.maxLength)
             #expect(throws: Never.self, "\(target.name): \(seed)") { try target.check(seed) }
             for _ in 0..<20 {
                 var input = seed
@@ -41,13 +41,13 @@ struct CorpusTests {
     }
 
     private static func mutate(_ bytes: inout [UInt8], _ random: inout SeededGenerator) {
-        let place = Int.random(in: 0...bytes.count, using: &random)
-        let end = min(bytes.count, place + Int.random(in: 1...8, using: &random))
+        let offset = Int.random(in: 0...bytes.count, using: &random)
+        let end = min(bytes.count, offset + Int.random(in: 1...8, using: &random))
         switch UInt8.random(in: 0..<4, using: &random) {
-        case 0 where place < bytes.count: bytes[place] ^= 1 << UInt8.random(in: 0..<8, using: &random)
-        case 1 where place < bytes.count: bytes[place] = UInt8.random(in: 0...255, using: &random)
-        case 2: bytes.removeSubrange(place..<end)
-        default: bytes.insert(contentsOf: bytes[place..<end], at: place)
+        case 0 where offset < bytes.count: bytes[offset] ^= 1 << UInt8.random(in: 0..<8, using: &random)
+        case 1 where offset < bytes.count: bytes[offset] = UInt8.random(in: 0...255, using: &random)
+        case 2: bytes.removeSubrange(offset..<end)
+        default: bytes.insert(contentsOf: bytes[offset..<end], at: offset)
         }
     }
 }

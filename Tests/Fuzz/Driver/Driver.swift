@@ -16,7 +16,7 @@ enum Driver {
     static func main() {
         let arguments = CommandLine.arguments
         if arguments.count == 2, arguments[1] == "list" {
-            for target in FuzzTarget.all { print(target.name, target.longest) }
+            for target in FuzzTarget.all { print(target.name, target.maxLength) }
         } else if arguments.count == 3, arguments[1] == "seeds" {
             for target in FuzzTarget.all { save(target.seeds(), in: "\(arguments[2])/\(target.name)") }
         } else {

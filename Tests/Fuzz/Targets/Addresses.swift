@@ -3,11 +3,11 @@ import Wire
 @testable import DHCP
 
 extension FuzzTarget {
-    private static let hardware: [UInt8] = [2, 0, 0, 0, 0, 9]
+    private static let clientMAC: [UInt8] = [2, 0, 0, 0, 0, 9]
     private static let server: UInt32 = 0x0A4D_0001
 
-    private static func answer(_ kind: DHCPMessage.MessageType, transaction: UInt32) -> DHCPMessage {
-        var message = DHCPMessage(.reply, kind, transactionID: transaction, hardwareAddress: hardware)
+    private static func reply(_ kind: DHCPMessage.MessageType, transactionID: UInt32) -> DHCPMessage {
+        var message = DHCPMessage(.reply, kind, transactionID: transactionID, hardwareAddress: clientMAC)
         message.yourAddress = 0x0A4D_00C8
         message.options.serverIdentifier = server
         message.options.subnetMask = 0xFFFF_FF00
@@ -19,110 +19,112 @@ extension FuzzTarget {
         return message
     }
 
-    static let dhcpMessage = FuzzTarget("dhcp-message", longest: 1500) {
-        var question = DHCPMessage(.request, .discover, transactionID: 7, hardwareAddress: hardware)
-        question.options.hostName = Array("bramble".utf8)
-        question.options.parameterRequestList = [1, 3, 51, 54, 58, 59]
-        question.options.clientIdentifier = [255, 1, 2, 3]
-        question.options.maxMessageSize = 1500
-        question.options.requestedAddress = 0x0A4D_00C8
+    static let dhcpMessage = FuzzTarget("dhcp-message", maxLength: 1500) {
+        var discover = DHCPMessage(.request, .discover, transactionID: 7, hardwareAddress: clientMAC)
+        discover.options.hostName = Array("bramble".utf8)
+        discover.options.parameterRequestList = [1, 3, 51, 54, 58, 59]
+        discover.options.clientIdentifier = [255, 1, 2, 3]
+        discover.options.maxMessageSize = 1500
+        discover.options.requestedAddress = 0x0A4D_00C8
         // The same once more with its options in the fields for names (RFC 2132 §9.3).
-        var overloaded = Array(answer(.offer, transaction: 7).encoded.prefix(240))
+        var overloaded = Array(reply(.offer, transactionID: 7).encoded.prefix(240))
         overloaded += [52, 1, 3, 255]
         overloaded.replaceSubrange(108..<111, with: [53, 1, 2])
         overloaded.replaceSubrange(44..<48, with: [12, 2, 97, 98])
-        return [question.encoded, answer(.offer, transaction: 7).encoded, answer(.nak, transaction: 7).encoded]
+        return [discover.encoded, reply(.offer, transactionID: 7).encoded, reply(.nak, transactionID: 7).encoded]
             + [overloaded]
-    } check: { bytes throws(Finding) in
+    } check: { bytes throws(Violation) in
         guard let message = try? DHCPMessage(decoding: bytes) else { return }
-        try demand(message.hardwareAddress.count == 6, "a hardware address of \(message.hardwareAddress.count) bytes")
-        let texts = [
+        try require(message.hardwareAddress.count == 6, "a hardware address of \(message.hardwareAddress.count) bytes")
+        let byteOptions = [
             message.options.hostName, message.options.parameterRequestList, message.options.errorMessage,
             message.options.clientIdentifier,
         ].compactMap { $0 }
-        try demand(texts.allSatisfy { $0.count <= bytes.count }, "an option longer than its message")
-        let again = message.encoded
-        guard let readAgain = try? DHCPMessage(decoding: again) else {
-            throw Finding(description: "a message that was read cannot be read again")
+        try require(byteOptions.allSatisfy { $0.count <= bytes.count }, "an option longer than its message")
+        let encoded = message.encoded
+        guard let decoded = try? DHCPMessage(decoding: encoded) else {
+            throw Violation(description: "a message that was read cannot be read again")
         }
-        try demand(readAgain.encoded == again, "a message changes on the way")
+        try require(decoded.encoded == encoded, "a message changes on the way")
         // One option of ours has 255 bytes at most, and one with none is left out.
-        if texts.allSatisfy({ (1...255).contains($0.count) }) {
-            try demand(readAgain == message, "a message changes on the way, beyond what is cut")
+        if byteOptions.allSatisfy({ (1...255).contains($0.count) }) {
+            try require(decoded == message, "a message changes on the way, beyond what is cut")
         }
     }
 
     /// A client that is answered by whoever is on the LAN. Each step: bits 0 and 1, what happens; then what it takes.
-    static let dhcpClient = FuzzTarget("dhcp-client", longest: 3000) {
+    static let dhcpClient = FuzzTarget("dhcp-client", maxLength: 3000) {
         let steps: [[UInt8]] = [.offer, .ack, .nak].map { kind in
-            [0] + Script.piece(answer(kind, transaction: 0).encoded)
+            [0] + InputReader.lengthPrefixed(reply(kind, transactionID: 0).encoded)
         }
-        let later: [UInt8] = [1, 200]
+        let wait: [UInt8] = [1, 200]
         let runs: [[[UInt8]]] = [
-            [steps[0], steps[1]], [steps[0], steps[2], later, steps[0], steps[1]], [later, later],
-            [steps[0], steps[1], later, later, steps[1], later, later, later, [2]],
+            [steps[0], steps[1]], [steps[0], steps[2], wait, steps[0], steps[1]], [wait, wait],
+            [steps[0], steps[1], wait, wait, steps[1], wait, wait, wait, [2]],
         ]
         return runs.map { Array($0.joined()) }
-    } check: { bytes throws(Finding) in
+    } check: { bytes throws(Violation) in
         var run = ClientRun()
-        try run.note(run.client.start(remembered: bytes.first == 1 ? 0x0A4D_00C8 : nil, at: run.now), answering: 0)
-        var script = Script(bytes)
-        for _ in 0..<64 where !script.isEmpty { try run.step(&script) }
+        try run.checkActions(
+            run.client.start(remembered: bytes.first == 1 ? 0x0A4D_00C8 : nil, at: run.now), answering: 0)
+        var input = InputReader(bytes)
+        for _ in 0..<64 where !input.isEmpty { try run.step(&input) }
     }
 
     private struct ClientRun {
         static let network = DHCPClient.Network(address: 0x0A4D_0000, prefix: 24)
-        static let taken: UInt32 = 0x0A4D_000B
+        static let nodeAddress: UInt32 = 0x0A4D_000B
         var now = Instant(nanoseconds: 1_000_000_000)
         var client = DHCPClient(
-            .init(clientIdentifier: [255, 0, 0, 0, 1], hardwareAddress: hardware, wantsBroadcast: true, hostName: "b"),
-            constraints: .init(networks: [network], nodeAddresses: [taken]), random: SeededGenerator(seed: 1))
+            .init(
+                clientIdentifier: [255, 0, 0, 0, 1], hardwareAddress: clientMAC, wantsBroadcast: true, hostName: "b"),
+            constraints: .init(networks: [network], nodeAddresses: [nodeAddress]), random: SeededGenerator(seed: 1))
 
-        mutating func step(_ script: inout Script) throws(Finding) {
-            switch script.byte() & 3 {
+        mutating func step(_ input: inout InputReader) throws(Violation) {
+            switch input.readByte() & 3 {
             case 0:
-                var message = script.piece()
+                var message = input.readLengthPrefixed()
                 // The number of the question, which a machine on the LAN reads off the wire.
                 if message.count >= 8 {
                     let number = client.transactionID
                     let bytes = (0..<4).map { UInt8(truncatingIfNeeded: number >> (24 - 8 * $0)) }
                     message.replaceSubrange(4..<8, with: bytes)
                 }
-                try note(client.receive(message, from: [2, 0, 0, 0, 0, 1], at: now), answering: message.count)
+                try checkActions(client.receive(message, from: [2, 0, 0, 0, 0, 1], at: now), answering: message.count)
             case 1:
-                let due = client.nextDeadline ?? now
-                now = max(now, due).advanced(by: .milliseconds(Int(script.byte())))
-                let before = client.nextDeadline
-                try note(client.deadlineReached(at: now), answering: nil)
-                if before.map({ $0 <= now }) == true {
-                    try demand(client.nextDeadline.map { $0 > now } ?? true, "time does not go on in \(client.state)")
+                let deadline = client.nextDeadline ?? now
+                now = max(now, deadline).advanced(by: .milliseconds(Int(input.readByte())))
+                let previousDeadline = client.nextDeadline
+                try checkActions(client.deadlineReached(at: now), answering: nil)
+                if previousDeadline.map({ $0 <= now }) == true {
+                    try require(client.nextDeadline.map { $0 > now } ?? true, "time does not go on in \(client.state)")
                 }
-            case 2: try note(client.decline(at: now), answering: nil)
+            case 2: try checkActions(client.decline(at: now), answering: nil)
             default: now = now.advanced(by: .seconds(1))
             }
         }
 
         /// What the client wants is within bounds; and one answer provokes no more than one message.
-        func note(_ actions: [DHCPClient.Action], answering count: Int?) throws(Finding) {
-            try demand(actions.count <= 4, "\(actions.count) actions at once")
+        func checkActions(_ actions: [DHCPClient.Action], answering count: Int?) throws(Violation) {
+            try require(actions.count <= 4, "\(actions.count) actions at once")
             var sent = 0
             for action in actions {
                 switch action {
                 case .send(let bytes, _):
                     sent += 1
-                    try demand(bytes.count <= 548, "a message of \(bytes.count) bytes")
-                    try demand((try? DHCPMessage(decoding: bytes)) != nil, "a message that nobody can read")
+                    try require(bytes.count <= 548, "a message of \(bytes.count) bytes")
+                    try require((try? DHCPMessage(decoding: bytes)) != nil, "a message that nobody can read")
                 case .bound(let lease):
-                    try demand(Self.network.contains(lease.address), "took an address of another network")
-                    try demand(lease.address != Self.taken, "took an address that a node has")
-                    try demand(
+                    try require(Self.network.contains(lease.address), "took an address of another network")
+                    try require(lease.address != Self.nodeAddress, "took an address that a node has")
+                    try require(
                         .zero < lease.renewalTime && lease.renewalTime <= lease.rebindingTime
                             && lease.rebindingTime <= lease.duration,
                         "times out of order: \(lease)")
                 default: break
                 }
             }
-            try demand(sent <= 1, "\(sent) messages at once")
+            try require(sent <= 1, "\(sent) messages at once")
         }
     }
 }

@@ -9,91 +9,94 @@ import Wire
 /// What stands between a visitor and an app: both must read the same in what is passed on.
 extension FuzzTarget {
     /// A visitor's request. The head that the app gets must ask for the same, and name the real visitor.
-    static let appRequest = FuzzTarget("app-request", longest: 1200) {
+    static let appRequest = FuzzTarget("app-request", maxLength: 1200) {
         [
             "GET /app/a%2Fb?c HTTP/1.1\r\nHost: a\r\nConnection: Upgrade, X-Mine\r\nUpgrade: websocket\r\nX-Mine: 1\r\n\r\n",
             "POST /app HTTP/1.1\r\nHost: a:80\r\nTransfer-Encoding: chunked\r\nTE: trailers\r\nX_Forwarded_For: 1\r\n\r\n",
             "PUT http://b/app/ HTTP/1.0\r\nContent-Length: 5\r\nKeep-Alive: 5\r\nForwarded: for=1.2.3.4\r\n\r\n",
         ].map { Array($0.utf8) }
-    } check: { bytes throws(Finding) in
+    } check: { bytes throws(Violation) in
         var parser = RequestParser(RequestLimits())
         guard case .request(let head) = parser.parse(bytes.span), head.targetForm == .path else { return }
         var route = AppRoute(name: "a", path: "/app", port: 1)
-        for strips in [false, true] {
-            route.stripsPrefix = strips
-            let proxies = ForwardedClientResolver(trusted: strips ? [IPNetwork(.v4(0x0102_0304), prefix: 32)] : [])
-            let visitor = proxies.resolve(head, in: bytes.span, over: ClientInfo(address: .v4(0x0102_0304)))
-            var lines = ForwardedHeaderCache()
-            let introduction = lines.headerLines(for: head, in: bytes.span, of: visitor, at: 80)
+        for stripsPrefix in [false, true] {
+            route.stripsPrefix = stripsPrefix
+            let resolver = ForwardedClientResolver(
+                trusted: stripsPrefix ? [IPNetwork(.v4(0x0102_0304), prefix: 32)] : [])
+            let client = resolver.resolve(head, in: bytes.span, over: ClientInfo(address: .v4(0x0102_0304)))
+            var headerCache = ForwardedHeaderCache()
+            let forwardedHeaders = headerCache.headerLines(for: head, in: bytes.span, of: client, at: 80)
             let app = ProxiedApp(
                 route, LoadBalancer(localNode: NodeID(high: 1, low: 0), policy: .nearest), [], backups: [],
                 SharedAppState())
-            var errand = ProxyTarget(app: app)
-            if strips { errand.strippedPrefix = PathPrefix("/app") }
+            var target = ProxyTarget(app: app)
+            if stripsPrefix { target.strippedPrefix = PathPrefix("/app") }
             let request = UpstreamRequest(
-                head, in: bytes.span, of: visitor, forwardedHeaders: introduction, for: errand)
-            var second = RequestParser(
+                head, in: bytes.span, of: client, forwardedHeaders: forwardedHeaders, for: target)
+            var upstreamParser = RequestParser(
                 RequestLimits(maxRequestLineLength: 1 << 20, maxHeadSize: 1 << 20, maxHeaderCount: 1000))
             let text = Array(request.head.readableBytesView)
-            guard case .request(let found) = second.parse(text.span) else {
-                throw Finding(description: "can't be read: \(String(decoding: text, as: UTF8.self))")
+            guard case .request(let forwarded) = upstreamParser.parse(text.span) else {
+                throw Violation(description: "can't be read: \(String(decoding: text, as: UTF8.self))")
             }
-            try demand(found.length == text.count, "something follows the head")
-            try demand(found.method == head.method && found.body == head.body, "another request: \(found)")
-            guard !strips else { continue }
-            let path = text.span.text(found.path)
-            try demand(path == (head.path.isEmpty ? "/" : bytes.span.text(head.path)), "another path: \(path)")
-            let said = HeaderLookup(found).joined("x-forwarded-for", in: text.span)
-            try demand(said == "1.2.3.4", "a forged visitor: \(said ?? "")")
+            try require(forwarded.length == text.count, "something follows the head")
+            try require(forwarded.method == head.method && forwarded.body == head.body, "another request: \(forwarded)")
+            guard !stripsPrefix else { continue }
+            let path = text.span.text(forwarded.path)
+            try require(path == (head.path.isEmpty ? "/" : bytes.span.text(head.path)), "another path: \(path)")
+            let forwardedFor = HeaderLookup(forwarded).joined("x-forwarded-for", in: text.span)
+            try require(forwardedFor == "1.2.3.4", "a forged visitor: \(forwardedFor ?? "")")
         }
     }
 
     /// An app's answer. The first byte says how the bytes arrive; nothing may depend on that.
-    static let appAnswer = FuzzTarget("app-answer", longest: 800) {
+    static let appAnswer = FuzzTarget("app-answer", maxLength: 800) {
         [
             "HTTP/1.1 200 OK\r\nContent-Length: 5\r\nX: y\r\n\r\nhello", "HTTP/1.0 404 No\nX:y\n\nbody",
             "HTTP/1.1 101 Yes\r\nUpgrade: a\r\n\r\n", "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
         ].enumerated().map { [UInt8($0.offset * 60)] + Array($0.element.utf8) }
-    } check: { bytes throws(Finding) in
+    } check: { bytes throws(Violation) in
         let text = Array(bytes.dropFirst())
-        let whole = read(text, step: max(1, text.count))
-        let pieces = read(text, step: 1 + Int(bytes.first ?? 0) % 9)
-        try demand(whole == pieces, "whole: \(whole), in pieces: \(pieces)")
+        let whole = parseResponse(text, fragmentSize: max(1, text.count))
+        let fragmented = parseResponse(text, fragmentSize: 1 + Int(bytes.first ?? 0) % 9)
+        try require(whole == fragmented, "whole: \(whole), in pieces: \(fragmented)")
         // Whatever it was, the visitor reads whole lines.
         for line in whole.fields.split(separator: "\r\n", omittingEmptySubsequences: false).dropLast().dropFirst() {
-            try demand(line.contains(":") && !line.contains("\n") && !line.contains("\r"), "a broken line: \(line)")
+            try require(line.contains(":") && !line.contains("\n") && !line.contains("\r"), "a broken line: \(line)")
         }
     }
 
     /// What another node says of its copies of the apps.
-    static let copyReports = FuzzTarget("copy-reports", longest: 1200) {
+    static let copyReports = FuzzTarget("copy-reports", maxLength: 1200) {
         [
             UpstreamReport.encodeMessage(of: [
                 UpstreamReport(app: "a"),
                 UpstreamReport(app: "book", problem: .badStatus(500), isDraining: true, load: 9),
             ])
         ]
-    } check: { bytes throws(Finding) in
+    } check: { bytes throws(Violation) in
         guard let reports = try? UpstreamReport.decode(bytes[...]) else { return }
-        let again = (try? UpstreamReport.decode(UpstreamReport.encodeMessage(of: reports)[...])) ?? []
-        try demand(again == Array(reports.prefix(UpstreamReport.maxPerMessage)), "\(reports) became \(again)")
+        let decoded = (try? UpstreamReport.decode(UpstreamReport.encodeMessage(of: reports)[...])) ?? []
+        try require(decoded == Array(reports.prefix(UpstreamReport.maxPerMessage)), "\(reports) became \(decoded)")
     }
 
     /// What another node says of its traffic and of its share in the floating addresses.
-    static let appNotes = FuzzTarget("app-notes", longest: 1200) {
+    static let appNotes = FuzzTarget("app-notes", maxLength: 1200) {
         var traffic = UpstreamTraffic(.queue(of: "book"))
         traffic.lastHour[.bytesSent] = 1 << 40
-        let place = ShareAddress(ipv4: .v4(0x0A00_0001), ipv6: nil)
+        let address = ShareAddress(ipv4: .v4(0x0A00_0001), ipv6: nil)
         return UpstreamTraffic.encodeMessages(of: [traffic]) + [
-            ShareAnnouncement(isSharing: true, weight: 2, address: place, services: [5432]).encoded
+            ShareAnnouncement(isSharing: true, weight: 2, address: address, services: [5432]).encoded
         ]
-    } check: { bytes throws(Finding) in
-        if let note = try? ShareAnnouncement.decode(bytes[...]) {
-            try demand((try? ShareAnnouncement.decode(note.encoded[...]))?.encoded == note.encoded, "\(note) changes")
+    } check: { bytes throws(Violation) in
+        if let announcement = try? ShareAnnouncement.decode(bytes[...]) {
+            try require(
+                (try? ShareAnnouncement.decode(announcement.encoded[...]))?.encoded == announcement.encoded,
+                "\(announcement) changes")
         }
         guard let traffic = try? UpstreamTraffic.decode(bytes[...]) else { return }
-        let again = try? UpstreamTraffic.encodeMessages(of: traffic).flatMap { try UpstreamTraffic.decode($0[...]) }
-        try demand(again == traffic, "\(traffic) changes")
+        let decoded = try? UpstreamTraffic.encodeMessages(of: traffic).flatMap { try UpstreamTraffic.decode($0[...]) }
+        try require(decoded == traffic, "\(traffic) changes")
         // No number is too large to be added up.
         var statistics = AppStatistics()
         for _ in 0..<2 {
@@ -102,27 +105,27 @@ extension FuzzTarget {
         }
     }
 
-    private struct FoundAnswer: Equatable {
+    private struct ParsedResponse: Equatable {
         var head = ""
         var fields = ""
         var length: Int?
-        var isRefused = false
+        var isInvalid = false
     }
 
-    private static func read(_ text: [UInt8], step: Int) -> FoundAnswer {
-        var (parser, found, end) = (UpstreamResponseParser(), FoundAnswer(), 0)
+    private static func parseResponse(_ text: [UInt8], fragmentSize: Int) -> ParsedResponse {
+        var (parser, response, end) = (UpstreamResponseParser(), ParsedResponse(), 0)
         while end < text.count {
-            end = min(text.count, end + step)
+            end = min(text.count, end + fragmentSize)
             let part = Array(text[..<end])
             switch parser.parse(part.span, isHeadRequest: false) {
             case .incomplete: continue
-            case .invalid: found.isRefused = true
+            case .invalid: response.isInvalid = true
             case .head(let head, let length):
-                found.head = "\(head.status) \(head.body) \(head.keepAlive)"
-                (found.fields, found.length) = (String(buffer: head.lines), length)
+                response.head = "\(head.status) \(head.body) \(head.keepAlive)"
+                (response.fields, response.length) = (String(buffer: head.lines), length)
             }
-            return found
+            return response
         }
-        return found
+        return response
     }
 }

@@ -5,13 +5,13 @@ import Wire
 
 extension FuzzTarget {
     /// A file that the settings name as certificate and as key. It's either usable, or there is a reason why not.
-    static let certificateFile = FuzzTarget("certificate-file", longest: 3000) {
+    static let certificateFile = FuzzTarget("certificate-file", maxLength: 3000) {
         let issued = try? CertificateAuthority(from: 1_700_000_000).issue(
             for: ["a.local"], [], during: 1_700_000_000..<1_800_000_000)
         let both = ServerCertificate(chain: issued?.chain ?? [], key: issued?.key ?? [])
         return [both.chain + both.key, both.leaf ?? [], Array("-----BEGIN ENCRYPTED PRIVATE KEY-----END ".utf8)]
-    } check: { bytes throws(Finding) in
+    } check: { bytes throws(Violation) in
         let certificate = ServerCertificate(chain: bytes, key: bytes)
-        try demand(certificate.leaf != nil || certificate.problem != nil, "neither a certificate nor a reason")
+        try require(certificate.leaf != nil || certificate.problem != nil, "neither a certificate nor a reason")
     }
 }

@@ -5,7 +5,7 @@ import NIOCore
 
 extension FuzzTarget {
     /// A connection that speaks HTTP/2, after its preface. The first byte says how the bytes arrive; nothing may depend on that.
-    static let frames = FuzzTarget("frames", longest: 800) {
+    static let frames = FuzzTarget("frames", maxLength: 800) {
         let request: [(name: String, value: String)] = [
             (":method", "GET"), (":scheme", "https"), (":path", "/a%2eb?q"), (":authority", "a"), ("cookie", "b=c"),
             ("cookie", "d=e"), ("range", "bytes=1-2"),
@@ -20,58 +20,60 @@ extension FuzzTarget {
                 + frame(3, 0, 1, [0, 0, 0, 8]),
             frame(8, 0, 0, [0x7F, 0xFF, 0, 0]) + frame(7, 0, 0, Array(repeating: 0, count: 8)) + frame(99, 1, 1, [1]),
         ].enumerated().map { [UInt8($0.offset * 40)] + settings + $0.element }
-    } check: { bytes throws(Finding) in
+    } check: { bytes throws(Violation) in
         let rest = Array(bytes.dropFirst())
-        let whole = try talk(rest, step: max(1, rest.count))
-        let pieces = try talk(rest, step: 1 + Int(bytes.first ?? 0))
-        try demand(whole.events == pieces.events, "whole: \(whole.events), in pieces: \(pieces.events)")
-        try demand(whole.output == pieces.output, "whole: \(whole.output), in pieces: \(pieces.output)")
+        let whole = try runSession(rest, fragmentSize: max(1, rest.count))
+        let fragmented = try runSession(rest, fragmentSize: 1 + Int(bytes.first ?? 0))
+        try require(whole.events == fragmented.events, "whole: \(whole.events), in pieces: \(fragmented.events)")
+        try require(whole.output == fragmented.output, "whole: \(whole.output), in pieces: \(fragmented.output)")
         var output = whole.output
         while output.readableBytes > 0 {
-            let head = try demand(HTTP2FrameHeader(output), "the beginning of a frame is left")
-            try demand(head.length <= HTTP2FrameHeader.maxPayloadLength, "a frame of \(head.length) bytes")
-            try demand(output.readSlice(length: HTTP2FrameHeader.size + head.length) != nil, "a frame that breaks off")
+            let head = try require(HTTP2FrameHeader(output), "the beginning of a frame is left")
+            try require(head.length <= HTTP2FrameHeader.maxPayloadLength, "a frame of \(head.length) bytes")
+            try require(output.readSlice(length: HTTP2FrameHeader.size + head.length) != nil, "a frame that breaks off")
         }
     }
 
-    private static func frame(_ kind: UInt8, _ flags: UInt8, _ stream: UInt8, _ payload: [UInt8]) -> [UInt8] {
-        [0, 0, UInt8(payload.count), kind, flags, 0, 0, 0, stream] + payload
+    private static func frame(_ type: UInt8, _ flags: UInt8, _ stream: UInt8, _ payload: [UInt8]) -> [UInt8] {
+        [0, 0, UInt8(payload.count), type, flags, 0, 0, 0, stream] + payload
     }
 
     /// Hands these bytes over and answers what they ask for.
-    private static func talk(_ bytes: [UInt8], step: Int) throws(Finding) -> (events: [String], output: ByteBuffer) {
+    private static func runSession(_ bytes: [UInt8], fragmentSize: Int) throws(Violation) -> (
+        events: [String], output: ByteBuffer
+    ) {
         var session = HTTP2Session(HTTP2Session.Limits(maxHeaderListSize: 300, maxConcurrentStreams: 3))
         var input = ByteBuffer(string: "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
         var (events, start): ([String], Int) = ([], 0)
         while start < bytes.count {
-            input.writeBytes(bytes[start..<min(bytes.count, start + step)])
-            start += step
+            input.writeBytes(bytes[start..<min(bytes.count, start + fragmentSize)])
+            start += fragmentSize
             while let event = session.nextEvent(&input) {
                 events.append("\(event)")
-                try demand(session.streams.count <= 3, "\(session.streams.count) requests at once")
+                try require(session.streams.count <= 3, "\(session.streams.count) requests at once")
                 guard case .request(let stream, let headers, _) = event else { continue }
                 guard let text = HTTP2RequestTranslator.translate(headers) else {
                     session.reset(stream, .protocolError)
                     continue
                 }
-                try check(text)
+                try checkIsOneRequest(text)
                 session.sendHeaders(
                     (HPACKResponseEncoder.encode([(":status", "200")]), ByteBuffer()), on: stream, endStream: false)
-                let room = min(40, session.sendCapacity(on: stream))
-                session.sendData(ByteBuffer(repeating: 65, count: room), on: stream, isLast: room == 40)
+                let length = min(40, session.sendCapacity(on: stream))
+                session.sendData(ByteBuffer(repeating: 65, count: length), on: stream, isLast: length == 40)
             }
         }
         return (events, session.output)
     }
 
     /// It must be one request and nothing more, or the next one would be somebody's invention.
-    private static func check(_ text: ByteBuffer) throws(Finding) {
+    private static func checkIsOneRequest(_ text: ByteBuffer) throws(Violation) {
         var parser = RequestParser(RequestLimits())
         switch parser.parse(text.readableBytesUInt8Span) {
-        case .incomplete: throw Finding(description: "a request without an end: \(text)")
+        case .incomplete: throw Violation(description: "a request without an end: \(text)")
         case .rejected: break
         case .request(let head):
-            try demand(head.length == text.readableBytes, "a request of \(head.length) bytes in \(text)")
+            try require(head.length == text.readableBytes, "a request of \(head.length) bytes in \(text)")
         }
     }
 }

@@ -11,31 +11,31 @@ import Wire
 /// The proxy between two parsers: its own, and llhttp, which Node.js uses. They must agree on where each message ends.
 extension FuzzTarget {
     /// What a visitor sends. In what is passed on, llhttp must find one request with the same body, and an end only if it had one.
-    static let requestFraming = FuzzTarget("request-framing", longest: 800) {
+    static let requestFraming = FuzzTarget("request-framing", maxLength: 800) {
         [
             "GET /a HTTP/1.1\r\nHost: a\r\n\r\n",
             "POST /a HTTP/1.1\r\nHost: a\r\nConnection: content-length\r\nContent-Length: 18\r\n\r\nGET / HTTP/1.1\r\n\r\n",
             "PUT /a HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n3;x=y\r\nabc\r\n0\r\nX: y\r\n\r\n",
         ].map { Array(($0 + "GET /next HTTP/1.1\r\nHost: a\r\n\r\n").utf8) }
-    } check: { bytes throws(Finding) in
+    } check: { bytes throws(Violation) in
         var parser = RequestParser(RequestLimits())
         guard case .request(let head) = parser.parse(bytes.span), head.targetForm == .path else { return }
         let ours = Message(head.body, Array(bytes[head.length...]))
         let decoder = ByteToMessageHandler(HTTPRequestDecoder())
-        let theirs = Message.all(
-            HTTPRequestHead.self, in: passOn(head, in: bytes, ours), EmbeddedChannel(handler: decoder))
+        let theirs = Message.decodeAll(
+            HTTPRequestHead.self, in: forwardedBytes(head, in: bytes, ours), EmbeddedChannel(handler: decoder))
         // An app may refuse a method or a path that it doesn't know. It has no reason to refuse these.
         let isPlain = ["GET /a ", "POST /a ", "PUT /a "].contains { bytes.starts(with: $0.utf8) }
-        try demand(theirs == [ours] || theirs.isEmpty && !isPlain, "we read \(ours), and the app reads \(theirs)")
+        try require(theirs == [ours] || theirs.isEmpty && !isPlain, "we read \(ours), and the app reads \(theirs)")
     }
 
     /// What an app sends. Where both find a whole answer, it has the same body: what is left over would be the next visitor's.
-    static let answerFraming = FuzzTarget("answer-framing", longest: 800) {
+    static let answerFraming = FuzzTarget("answer-framing", maxLength: 800) {
         [
             "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello", "HTTP/1.1 304 Same\r\nContent-Length: 5\r\n\r\n",
             "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3;x=y\r\nabc\r\n0\r\nX: y\r\n\r\n",
         ].map { Array(($0 + "HTTP/1.1").utf8) }
-    } check: { bytes throws(Finding) in
+    } check: { bytes throws(Violation) in
         var parser = UpstreamResponseParser()
         guard case .head(let head, let length) = parser.parse(bytes.span, isHeadRequest: false), head.status >= 200
         else {
@@ -44,25 +44,25 @@ extension FuzzTarget {
         let ours = Message(head.body, Array(bytes[length...]))
         let channel = EmbeddedChannel(handler: ByteToMessageHandler(HTTPResponseDecoder()))
         _ = try? channel.writeOutbound(HTTPClientRequestPart.head(.init(version: .http1_1, method: .GET, uri: "/")))
-        guard let theirs = Message.all(HTTPResponseHead.self, in: ByteBuffer(bytes: bytes), channel).first,
-            theirs.isWhole, ours.isWhole
+        guard let theirs = Message.decodeAll(HTTPResponseHead.self, in: ByteBuffer(bytes: bytes), channel).first,
+            theirs.isComplete, ours.isComplete
         else { return }
-        try demand(theirs == ours, "we read \(ours), and llhttp reads \(theirs)")
+        try require(theirs == ours, "we read \(ours), and llhttp reads \(theirs)")
     }
 
     /// The bytes that a connection to an app writes for this request.
-    private static func passOn(_ head: RequestHead, in bytes: [UInt8], _ message: Message) -> ByteBuffer {
-        let copies = LoadBalancer(localNode: NodeID(high: 1, low: 0), policy: .nearest)
-        let app = ProxiedApp(AppRoute(name: "a", path: "/", port: 1), copies, [], backups: [], SharedAppState())
+    private static func forwardedBytes(_ head: RequestHead, in bytes: [UInt8], _ message: Message) -> ByteBuffer {
+        let balancer = LoadBalancer(localNode: NodeID(high: 1, low: 0), policy: .nearest)
+        let app = ProxiedApp(AppRoute(name: "a", path: "/", port: 1), balancer, [], backups: [], SharedAppState())
         let request = UpstreamRequest(
             head, in: bytes.span, of: ClientInfo(address: nil), forwardedHeaders: ByteBuffer(),
             for: ProxyTarget(app: app))
         let connection = UpstreamConnection(to: Upstream(node: nil, address: .local(port: 1)))
         let channel = EmbeddedChannel(handler: connection)
         defer { _ = try? channel.finish() }
-        connection.startRequest(request, for: Nobody())
+        connection.startRequest(request, for: NoOpDelegate())
         connection.sendBody(ByteBuffer(bytes: message.body))
-        if message.isWhole { connection.endRequest() } else { connection.flush() }
+        if message.isComplete { connection.endRequest() } else { connection.flush() }
         var written = ByteBuffer()
         while let part = try? channel.readOutbound(as: ByteBuffer.self) { written.writeImmutableBuffer(part) }
         return written
@@ -72,7 +72,7 @@ extension FuzzTarget {
 /// A request or an answer, as far as framing goes.
 private struct Message: Equatable {
     var body: [UInt8] = []
-    var isWhole = false
+    var isComplete = false
 
     init() {}
 
@@ -85,27 +85,28 @@ private struct Message: Equatable {
             rest.removeFirst(range.upperBound)
             step = reader.decode(rest.span)
         }
-        if case .ended = step { isWhole = true }
+        if case .ended = step { isComplete = true }
     }
 
     /// All that the channel's decoder finds.
-    static func all<Head: Equatable>(_: Head.Type, in bytes: ByteBuffer, _ channel: EmbeddedChannel) -> [Message] {
+    static func decodeAll<Head: Equatable>(_: Head.Type, in bytes: ByteBuffer, _ channel: EmbeddedChannel) -> [Message]
+    {
         defer { _ = try? channel.finish() }
         _ = try? channel.writeInbound(bytes)
-        var found: [Message] = []
+        var messages: [Message] = []
         while let part = try? channel.readInbound(as: HTTPPart<Head, ByteBuffer>.self) {
             switch part {
-            case .head: found.append(Message())
-            case .body(let content): found[found.count - 1].body += content.readableBytesView
-            case .end: found[found.count - 1].isWhole = true
+            case .head: messages.append(Message())
+            case .body(let content): messages[messages.count - 1].body += content.readableBytesView
+            case .end: messages[messages.count - 1].isComplete = true
             }
         }
-        return found
+        return messages
     }
 }
 
 /// Waits for no answer.
-private final class Nobody: UpstreamConnectionDelegate {
+private final class NoOpDelegate: UpstreamConnectionDelegate {
     let isDownstreamWritable = true
     let isRetryable = false
 

@@ -1,5 +1,5 @@
 /// What did not hold for some input.
-struct Finding: Error, CustomStringConvertible {
+struct Violation: Error, CustomStringConvertible {
     let description: String
 }
 
@@ -9,18 +9,18 @@ struct Finding: Error, CustomStringConvertible {
 struct FuzzTarget: Sendable, CustomStringConvertible {
     let name: String
     /// The longest input that makes sense, in bytes.
-    let longest: Int
+    let maxLength: Int
     /// Valid inputs to begin with: made as nodes and servers make them.
     let seeds: @Sendable () -> [[UInt8]]
     /// Throws what did not hold.
-    let check: @Sendable ([UInt8]) throws(Finding) -> Void
+    let check: @Sendable ([UInt8]) throws(Violation) -> Void
 
     init(
-        _ name: String, longest: Int, seeds: @escaping @Sendable () -> [[UInt8]],
-        check: @escaping @Sendable ([UInt8]) throws(Finding) -> Void
+        _ name: String, maxLength: Int, seeds: @escaping @Sendable () -> [[UInt8]],
+        check: @escaping @Sendable ([UInt8]) throws(Violation) -> Void
     ) {
         self.name = name
-        self.longest = longest
+        self.maxLength = maxLength
         self.seeds = seeds
         self.check = check
     }
@@ -37,43 +37,43 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
 }
 
 /// Fails the input unless the condition holds.
-func demand(_ holds: Bool, _ what: @autoclosure () -> String) throws(Finding) {
-    guard holds else { throw Finding(description: what()) }
+func require(_ condition: Bool, _ message: @autoclosure () -> String) throws(Violation) {
+    guard condition else { throw Violation(description: message()) }
 }
 
 /// The value, or a failed input.
-func demand<Value>(_ value: Value?, _ what: @autoclosure () -> String) throws(Finding) -> Value {
-    guard let value else { throw Finding(description: what()) }
+func require<Value>(_ value: Value?, _ message: @autoclosure () -> String) throws(Violation) -> Value {
+    guard let value else { throw Violation(description: message()) }
     return value
 }
 
 /// An input that says what is to be done: choices, numbers and pieces of bytes. Where it ends, everything is zero.
-struct Script {
+struct InputReader {
     private var rest: ArraySlice<UInt8>
 
     init(_ bytes: [UInt8]) { rest = bytes[...] }
 
     var isEmpty: Bool { rest.isEmpty }
 
-    mutating func byte() -> UInt8 { rest.popFirst() ?? 0 }
+    mutating func readByte() -> UInt8 { rest.popFirst() ?? 0 }
 
-    mutating func number(below limit: Int) -> Int { Int(byte()) % limit }
+    mutating func readNumber(below limit: Int) -> Int { Int(readByte()) % limit }
 
     /// As many bytes as the next two say, or as there are.
-    mutating func piece() -> [UInt8] {
-        let count = Int(byte()) << 8 | Int(byte())
-        return bytes(count)
+    mutating func readLengthPrefixed() -> [UInt8] {
+        let count = Int(readByte()) << 8 | Int(readByte())
+        return readBytes(count)
     }
 
-    mutating func bytes(_ count: Int) -> [UInt8] {
+    mutating func readBytes(_ count: Int) -> [UInt8] {
         defer { rest = rest.dropFirst(count) }
         return Array(rest.prefix(count))
     }
 
-    mutating func remainder() -> [UInt8] { bytes(rest.count) }
+    mutating func readRemainder() -> [UInt8] { readBytes(rest.count) }
 
     /// A piece as `piece()` reads it.
-    static func piece(_ bytes: [UInt8]) -> [UInt8] {
+    static func lengthPrefixed(_ bytes: [UInt8]) -> [UInt8] {
         [UInt8(truncatingIfNeeded: bytes.count >> 8), UInt8(truncatingIfNeeded: bytes.count)] + bytes
     }
 }

@@ -10,19 +10,19 @@ extension FuzzTarget {
     }
 
     private static func record(_ node: UInt64, _ state: Member.State) -> MemberRecord {
-        var record = MemberRecord(session: Parties.session(node), counter: 3, state: state, info: info("node\(node)"))
-        if node != 1 { record.address = Parties.address(node) }
+        var record = MemberRecord(session: TestNodes.session(node), counter: 3, state: state, info: info("node\(node)"))
+        if node != 1 { record.address = TestNodes.address(node) }
         if node == 4 { record.address = SocketAddress(ip: .v6(0xFE80 << 48, 4), port: 7373) }
-        if state == .suspect { record.suspectedBy = [Parties.session(2).node, Parties.session(9).node] }
+        if state == .suspect { record.suspectedBy = [TestNodes.session(2).node, TestNodes.session(9).node] }
         record.info.unknownFields = node == 3 ? [1, 2, 3] : []
         return record
     }
 
     private static let gossipSeeds: [[UInt8]] = {
-        let target = Parties.session(0).node
+        let target = TestNodes.session(0).node
         let bodies: [Message.Body] = [
             .ping(sequence: 7, target: target), .ack(sequence: 7), .nack(sequence: 7), .gossip,
-            .pingRequest(sequence: 8, target: Parties.session(2).node, timeoutMilliseconds: 80),
+            .pingRequest(sequence: 8, target: TestNodes.session(2).node, timeoutMilliseconds: 80),
             .sync(wantsReply: true),
             .sync(wantsReply: false), .hello, .mtuProbe(sequence: 9),
         ]
@@ -37,111 +37,114 @@ extension FuzzTarget {
         }
     }()
 
-    static let gossip = FuzzTarget("gossip", longest: 1134) {
+    static let gossip = FuzzTarget("gossip", maxLength: 1134) {
         gossipSeeds
-    } check: { bytes throws(Finding) in
+    } check: { bytes throws(Violation) in
         guard case .message(let message) = Message.decode(bytes, versions: 1...1) else { return }
-        try demand(message.records.count <= 64, "\(message.records.count) records in one datagram")
+        try require(message.records.count <= 64, "\(message.records.count) records in one datagram")
         for record in message.records {
-            try demand(record.suspectedBy.count <= MemberRecord.maxSuspecters, "\(record.suspectedBy.count) accusers")
-            try demand(record.info.name.utf8.count <= 255, "a name of \(record.info.name.utf8.count) bytes")
+            try require(record.suspectedBy.count <= MemberRecord.maxSuspecters, "\(record.suspectedBy.count) accusers")
+            try require(record.info.name.utf8.count <= 255, "a name of \(record.info.name.utf8.count) bytes")
             let encoded = record.encoded
-            try demand(encoded.count <= 256, "a record of \(encoded.count) bytes")
+            try require(encoded.count <= 256, "a record of \(encoded.count) bytes")
             var reader = ByteReader(encoded)
-            let again = try demand(try? MemberRecord(from: &reader), "a record cannot be read again")
-            try demand(reader.readableBytes == 0, "bytes are left of a record")
-            try demand(again.encoded == encoded, "a record changes on the way")
-            let isWhole =
+            let decoded = try require(try? MemberRecord(from: &reader), "a record cannot be read again")
+            try require(reader.readableBytes == 0, "bytes are left of a record")
+            try require(decoded.encoded == encoded, "a record changes on the way")
+            let isWithinLimits =
                 record.suspectedBy.count <= 4 && record.info.name.utf8.count <= 63
                 && record.info.unknownFields.count <= 32
             // Nothing but what is cut may differ.
-            if isWhole { try demand(again == record, "a record changes on the way, beyond what is cut") }
+            if isWithinLimits { try require(decoded == record, "a record changes on the way, beyond what is cut") }
         }
         var packet = PacketBuilder(message.body, version: 1, maxSize: 1 << 16)
-        for record in message.records { try demand(packet.add(record.encoded), "a record does not fit again") }
-        guard case .message(let again) = Message.decode(packet.bytes, versions: 1...1) else {
-            throw Finding(description: "a message cannot be read again")
+        for record in message.records { try require(packet.add(record.encoded), "a record does not fit again") }
+        guard case .message(let decoded) = Message.decode(packet.bytes, versions: 1...1) else {
+            throw Violation(description: "a message cannot be read again")
         }
-        try demand(again.body == message.body, "a message changes on the way")
-        try demand(again.records.count == message.records.count, "records get lost on the way")
+        try require(decoded.body == message.body, "a message changes on the way")
+        try require(decoded.records.count == message.records.count, "records get lost on the way")
     }
 
     /// A whole membership that is told things by peers with the key. Each step: who speaks, then what.
-    static let membership = FuzzTarget("membership", longest: 3000) {
-        let told = gossipSeeds.map { [UInt8(1)] + Script.piece($0) }
+    static let membership = FuzzTarget("membership", maxLength: 3000) {
+        let messageSteps = gossipSeeds.map { [UInt8(1)] + InputReader.lengthPrefixed($0) }
         let wait: [UInt8] = [0x80, 50]
         let runs: [[[UInt8]]] = [
-            [told[7], told[5], wait, told[0]], [told[5], wait, wait, told[3], told[4], wait],
-            [told[6], told[1], told[2], wait, [0x40], wait, told[3]], [[0xC0], told[7], wait, [0xC0], wait],
+            [messageSteps[7], messageSteps[5], wait, messageSteps[0]],
+            [messageSteps[5], wait, wait, messageSteps[3], messageSteps[4], wait],
+            [messageSteps[6], messageSteps[1], messageSteps[2], wait, [0x40], wait, messageSteps[3]],
+            [[0xC0], messageSteps[7], wait, [0xC0], wait],
         ]
         return runs.map { Array($0.joined()) }
-    } check: { bytes throws(Finding) in
-        var script = Script(bytes)
+    } check: { bytes throws(Violation) in
+        var input = InputReader(bytes)
         var run = MembershipRun()
-        for _ in 0..<40 where !script.isEmpty { try run.step(&script) }
+        for _ in 0..<40 where !input.isEmpty { try run.step(&input) }
     }
 
     private struct MembershipRun {
-        static let memberLimit = 6
-        var now = Parties.start
+        static let maxMembers = 6
+        var now = TestNodes.start
         var swim: SWIM
 
         init() {
             var configuration = SWIM.Configuration.lan
-            configuration.maxMembers = Self.memberLimit
+            configuration.maxMembers = Self.maxMembers
             swim = SWIM(
-                session: Parties.session(0), info: info("here"), configuration: configuration,
-                known: [KnownPeer(id: Parties.session(5).node, lastAddress: Parties.address(5), name: "old")],
-                seeds: [Parties.address(6)], random: SeededGenerator(seed: 1), at: now)
+                session: TestNodes.session(0), info: info("here"), configuration: configuration,
+                known: [KnownPeer(id: TestNodes.session(5).node, lastAddress: TestNodes.address(5), name: "old")],
+                seeds: [TestNodes.address(6)], random: SeededGenerator(seed: 1), at: now)
         }
 
-        mutating func step(_ script: inout Script) throws(Finding) {
-            let choice = script.byte()
-            let peer = UInt64(choice & 7)
-            let source = choice & 8 == 0 ? Parties.address(peer) : Parties.address(peer + 50)
-            switch choice & 0xC0 {
+        mutating func step(_ input: inout InputReader) throws(Violation) {
+            let opcode = input.readByte()
+            let peer = UInt64(opcode & 7)
+            let source = opcode & 8 == 0 ? TestNodes.address(peer) : TestNodes.address(peer + 50)
+            switch opcode & 0xC0 {
             case 0x00:
-                try note(swim.receive(script.piece(), from: source, sender: Parties.session(peer), at: now))
-            case 0x40: try note(swim.handleVerifiedPeer(Parties.session(peer), from: source, at: now))
-            case 0x80: try wait(.milliseconds(Int(script.byte()) * 10))
+                try checkActions(
+                    swim.receive(input.readLengthPrefixed(), from: source, sender: TestNodes.session(peer), at: now))
+            case 0x40: try checkActions(swim.handleVerifiedPeer(TestNodes.session(peer), from: source, at: now))
+            case 0x80: try advanceTime(by: .milliseconds(Int(input.readByte()) * 10))
             default:
-                if choice & 0x20 != 0 { return try note(swim.leave(at: now)) }
-                try note(swim.update(info("renamed\(choice)"), at: now))
+                if opcode & 0x20 != 0 { return try checkActions(swim.leave(at: now)) }
+                try checkActions(swim.update(info("renamed\(opcode)"), at: now))
             }
         }
 
         /// Lets time pass, as a node does: each deadline is met.
-        private mutating func wait(_ duration: Duration) throws(Finding) {
+        private mutating func advanceTime(by duration: Duration) throws(Violation) {
             let end = now.advanced(by: duration)
-            var inPlace = 0
+            var stalledDeadlines = 0
             while swim.nextDeadline <= end {
-                inPlace = swim.nextDeadline > now ? 0 : inPlace + 1
-                try demand(inPlace < 100, "a hundred deadlines, and no time passes")
+                stalledDeadlines = swim.nextDeadline > now ? 0 : stalledDeadlines + 1
+                try require(stalledDeadlines < 100, "a hundred deadlines, and no time passes")
                 now = max(now, swim.nextDeadline)
-                try note(swim.deadlineReached(at: now))
+                try checkActions(swim.deadlineReached(at: now))
             }
             now = end
         }
 
-        private func note(_ actions: [SWIM.Action]) throws(Finding) {
+        private func checkActions(_ actions: [SWIM.Action]) throws(Violation) {
             var sent = 0
             for action in actions {
                 switch action {
                 case .send(let payload, _), .broadcast(let payload):
                     sent += 1
-                    try demand(payload.count <= 1134, "a payload of \(payload.count) bytes")
+                    try require(payload.count <= 1134, "a payload of \(payload.count) bytes")
                     guard case .message = Message.decode(payload, versions: 1...1) else {
-                        throw Finding(description: "a payload that nobody can read")
+                        throw Violation(description: "a payload that nobody can read")
                     }
-                case .store(let peers): try demand(peers.count <= Self.memberLimit, "\(peers.count) peers are stored")
+                case .store(let peers): try require(peers.count <= Self.maxMembers, "\(peers.count) peers are stored")
                 case .changed, .ignored: break
                 }
             }
-            try demand(sent <= 48, "\(sent) datagrams at once")
+            try require(sent <= 48, "\(sent) datagrams at once")
             let members = swim.members
-            try demand(members.count <= Self.memberLimit, "\(members.count) members")
-            try demand(Set(members.map(\.id)).count == members.count, "a member is there twice")
-            try demand(members.contains { $0.session == swim.session }, "we are no member of our own cluster")
+            try require(members.count <= Self.maxMembers, "\(members.count) members")
+            try require(Set(members.map(\.id)).count == members.count, "a member is there twice")
+            try require(members.contains { $0.session == swim.session }, "we are no member of our own cluster")
         }
     }
 }

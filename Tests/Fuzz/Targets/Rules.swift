@@ -4,15 +4,15 @@ extension FuzzTarget {
     private static let paths = ["/", "/a", "/a/", "/a/b/c", "/%2F", "/x%20y", "/index.html"]
 
     /// A site's `_redirects`, with requests for a few paths.
-    static let redirects = FuzzTarget("redirects", longest: 400) {
+    static let redirects = FuzzTarget("redirects", maxLength: 400) {
         [
             "/a/* /b/:splat 301!\n/c id=:id /d/:id#top 302 Language=de,en",
             "https://a.example/x* https://b.example:8080/:splat?q=1",
             "\u{FEFF}/:year/:name.html\t/:name-:year 200 # remark\r\n/* /404.html 404",
         ].map { Array($0.utf8) }
-    } check: { bytes throws(Finding) in
+    } check: { bytes throws(Violation) in
         let rules = RedirectRules(bytes)
-        try demand(rules.problems.allSatisfy { $0.line > 0 && !$0.reason.isEmpty }, "a problem without a place")
+        try require(rules.problems.allSatisfy { $0.line > 0 && !$0.reason.isEmpty }, "a problem without a place")
         for path in paths {
             let request = RuleRequest(
                 path: path, query: "id=%2F%2Fevil.example&x", host: "a.example", acceptLanguage: "de")
@@ -20,35 +20,35 @@ extension FuzzTarget {
                 switch rules.decision(for: request, onlyForced: onlyForced) {
                 case nil: break
                 case .redirect(let location, let status):
-                    try demand((300..<400).contains(status), "a redirect with \(status)")
-                    try demand(!location.hasPrefix("//"), "a redirect to another site: \(location)")
-                    try demand(location.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }, "no field can have \(location)")
+                    try require((300..<400).contains(status), "a redirect with \(status)")
+                    try require(!location.hasPrefix("//"), "a redirect to another site: \(location)")
+                    try require(location.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }, "no field can have \(location)")
                 case .proxy(_, let path):
-                    let isWhole = path.utf8.first == 0x2F && path.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
-                    try demand(isWhole, "a broken request: \(path)")
+                    let isValid = path.utf8.first == 0x2F && path.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
+                    try require(isValid, "a broken request: \(path)")
                 case .rewrite(let path, _):
-                    try demand(RulePath.canonical(path.utf8) == path, "another spelling of a path: \(path)")
+                    try require(RulePath.canonical(path.utf8) == path, "another spelling of a path: \(path)")
                 }
             }
         }
     }
 
     /// A site's `_headers`, with requests for a few paths.
-    static let headers = FuzzTarget("headers", longest: 400) {
+    static let headers = FuzzTarget("headers", maxLength: 400) {
         [
             "/*\n  X-A: 1\n  ! X-B\n/a/*.css\n  X-C: :splat\n  Basic-Auth: a:b c:d",
             "https://:x.a.example/:y\nX-D: :x :y",
         ].map { Array($0.utf8) }
-    } check: { bytes throws(Finding) in
+    } check: { bytes throws(Violation) in
         let rules = HeaderRules(bytes)
         for path in paths {
             for field in rules.changes(for: path, host: "x.a.example").fields {
-                try demand(HeaderField.isValidName(field.name), "no field has the name \(field.name)")
-                try demand(
+                try require(HeaderField.isValidName(field.name), "no field has the name \(field.name)")
+                try require(
                     !field.value.utf8.contains { $0 < 0x20 && $0 != 9 || $0 == 0x7F }, "a control character in a value")
             }
             if let credentials = rules.credentials(for: path, path: path) {
-                try demand(!credentials.accepts([]) && !credentials.accepts([UInt8(ascii: ":")]), "nobody is let in")
+                try require(!credentials.accepts([]) && !credentials.accepts([UInt8(ascii: ":")]), "nobody is let in")
             }
         }
     }
