@@ -63,7 +63,7 @@ struct DaemonOptions: ParsableArguments {
         return loadResult.controlSocket
     }
 
-    /// Sends a request and prints the reply, or `defaultMessage` if the reply has no message.
+    /// Sends a request and prints the reply, or `defaultMessage` if the reply has no message. `isQuiet` prints nothing.
     func execute(_ request: ControlRequest, json: Bool, defaultMessage: String, isQuiet: Bool = false) throws {
         let reply = try send(request)
         if isQuiet { return }

@@ -53,6 +53,7 @@ public struct AppDetailsTable: Sendable {
         return ([title] + tables).map { $0 + "\n" }.joined()
     }
 
+    /// The state of each upstream. One with an empty `node` is a backup origin outside the cluster.
     private var stateTable: TextTable {
         var table = TextTable(header: ["copy", "for", "state"])
         for upstream in app.copies {
@@ -65,6 +66,7 @@ public struct AppDetailsTable: Sendable {
         return table
     }
 
+    /// The traffic of the last 10 seconds, then that of the last hour.
     private var statisticsTable: TextTable {
         let columnTitles = ["all"] + app.copies.map { $0.node.isEmpty ? "backup" : TerminalText.escape($0.name) }
         var table = TextTable(header: ["now (last 10 seconds)"] + columnTitles)
@@ -86,10 +88,12 @@ public struct AppDetailsTable: Sendable {
         return table
     }
 
+    /// A row that shows a counter.
     private static func countRow(_ label: String, _ value: @escaping @Sendable (AppTrafficStats) -> UInt64) -> Row {
         (label, { "\(value($0))" })
     }
 
+    /// A row that shows a duration, which `value` returns in milliseconds.
     private static func durationRow(_ label: String, _ value: @escaping @Sendable (AppTrafficStats) -> Double?) -> Row {
         (label, { value($0).map(AppStatusTable.formatDuration) })
     }

@@ -2,9 +2,9 @@ public import ControlAPI
 internal import Settings
 
 extension AppStatus {
-    /// Whether the program on the drained node with this ID can be stopped, as a user-facing message.
+    /// The user-facing message that says whether the program can be stopped on a node where the app is drained.
     ///
-    /// Without an instance in service, the load balancer falls back to all healthy drained ones, ahead of any backup.
+    /// Without an upstream in service, the load balancer falls back to all healthy drained ones, ahead of any backup.
     public func drainAdvice(for nodeID: String) -> String {
         let otherUpstreams = copies.filter { $0.node != nodeID }
         if otherUpstreams.contains(where: { $0.state == .up }) {

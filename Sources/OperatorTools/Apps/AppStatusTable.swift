@@ -12,6 +12,7 @@ struct AppStatusTable {
             header: ["  app", "node", "state", "for", "running", "last hour", "failed", "answers in", "sent", "at"])
         for app in apps {
             let title = StyledText("  " + TerminalText.escape(app.name))
+            // Backup origins have no node, and go into the footnotes.
             let upstreams = app.copies.filter { !$0.node.isEmpty }
             if upstreams.isEmpty { table.add([title] + ["-", "not checked yet"].map { StyledText($0) }) }
             for (index, upstream) in upstreams.enumerated() {
@@ -75,6 +76,7 @@ struct AppStatusTable {
         return "\(formatDuration(median)), 95 %: \(formatDuration(p95))"
     }
 
+    /// Formats a latency as `<1 ms`, `12 ms` or `1.2 s`.
     static func formatDuration(_ milliseconds: Double) -> String {
         switch milliseconds {
         case ..<1: "<1 ms"

@@ -7,9 +7,9 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
     public enum State: String, Codable, Sendable {
         /// The nodes are still switching to the release.
         case inProgress = "changing"
-        /// All nodes run the release, except those on which it doesn't respond.
+        /// All nodes run the release, except those on which it failed its health check.
         case live
-        /// The release doesn't respond, so the nodes keep their previous one.
+        /// The release failed its health check, so the nodes keep their previous one.
         case failed = "refused"
         /// A newer release has superseded this one.
         case superseded = "overtaken"
@@ -25,9 +25,9 @@ public struct RolloutProgress: Codable, Hashable, Sendable {
     public let updatedNodes: [String]
     /// The nodes that have not switched yet.
     public let pendingNodes: [String]
-    /// The nodes on which the release doesn't respond.
+    /// The nodes on which the release failed its health check.
     public let failedNodes: [String]
-    /// The refusing nodes on which a program that wasn't published answers on the app's port.
+    /// The failed nodes on which a program that Bramble doesn't manage already listens on the app's port.
     public let portConflictNodes: [String]
     /// The app's port; 0 if the report lacks the app.
     private let port: UInt16

@@ -38,7 +38,7 @@ struct AuthorizedKeys: Hashable, Sendable {
         guard hasKey else { throw FileEditError("\(file) has no public SSH key in it.") }
     }
 
-    /// Counts the keys in `text` that are not among these, ignoring options and comments.
+    /// The number of keys that are lost if these replace the `authorized_keys` in `text`. Ignores options and comments.
     func droppedKeyCount(replacing text: String) -> Int {
         let keptKeys = lines.map(Self.keyIdentity)
         let lines = text.split(whereSeparator: \.isNewline).map(\.trimmed).filter { !$0.isEmpty && !$0.hasPrefix("#") }
@@ -54,7 +54,7 @@ struct AuthorizedKeys: Hashable, Sendable {
         return fields(of: Array(blob)).map { $0.count > 1 && $0[0] == Array(key.type.utf8) } ?? false
     }
 
-    /// A line's key type and base64 blob, which may be preceded by options.
+    /// A line's key type and base64 blob, which may be preceded by options; nil if the line has no key.
     private static func encodedKey(_ line: String) -> (type: String, base64: String)? {
         let words = words(of: line)
         guard let typeIndex = words.firstIndex(where: { keyTypes.contains($0) }), typeIndex <= 1,

@@ -3,9 +3,9 @@ internal import LinuxPlatform
 internal import Settings
 internal import SystemPackage
 
-/// Access to the files on a card's boot partition (the first, FAT one), mounted or not.
+/// Access to the files on an SD card's boot partition (the first, FAT one), mounted or not.
 protocol BootPartition {
-    /// The path of the image, device or mount point. Messages use it as the partition's name.
+    /// The path of the image, device or mount point, as the user gave it.
     var path: String { get }
     /// Whether this is an image, a device or a mount point.
     var kind: CardReport.Kind { get }

@@ -3,7 +3,7 @@ internal import LinuxPlatform
 internal import Settings
 internal import SystemPackage
 
-/// Opens a card's boot partition, and turns file errors into user-facing messages.
+/// Opens an SD card's boot partition, and turns file errors into user-facing messages.
 enum CardAccess {
     /// Opens the boot partition at `path`, which is an image, a block device or a mount point.
     static func openBootPartition(_ path: String) throws(FileEditError) -> any BootPartition {
@@ -53,6 +53,7 @@ enum CardAccess {
         return FileEditError("can't \(verb) \(path): \(Errno(rawValue: code)).\(advice)")
     }
 
+    /// The error for a card that another run of the command has locked.
     static func lockedError(_ path: String) -> FileEditError {
         FileEditError(
             "another `bramble image customize` is writing to \(path). Wait until it has finished, then try again.")

@@ -3,7 +3,8 @@ internal import Wire
 
 /// Editing the cluster key in the card's `bramble.toml`.
 extension CardCustomization {
-    /// Sets or removes the cluster key. `before` is the parsed configuration before the edit.
+    /// Sets or removes the cluster key, and records the change in `report`. `original` is the configuration before the
+    /// edit.
     func updateKey(
         _ editor: inout SettingEditor, _ original: Configuration.LoadResult, _ report: inout CardReport
     ) throws(FileEditError) {

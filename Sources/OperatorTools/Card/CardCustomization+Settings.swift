@@ -4,7 +4,7 @@ internal import Settings
 extension CardCustomization {
     static let settingsFileName = "bramble.toml"
 
-    /// The advertisement interval for Wi-Fi, where access points delay broadcasts by 100 ms or a few times that.
+    /// The VRRP advertisement interval for Wi-Fi, where access points delay broadcasts by 100 ms or a few times that.
     private static let wifiInterval = "200ms"
 
     /// The new content of the card's `bramble.toml`; nil if the file needs no write.
@@ -64,6 +64,7 @@ extension CardCustomization {
         }
     }
 
+    /// Formats strings as a TOML array.
     static func tomlArray(_ texts: [String]) -> String {
         "[\(texts.map { TOMLNode.quoted($0, limit: .max) }.joined(separator: ", "))]"
     }

@@ -1,7 +1,7 @@
 internal import Glibc
 public import Settings
 
-/// The changes that `bramble image customize` makes to the boot partition of a card or card image.
+/// The changes that `bramble image customize` makes to the boot partition of an SD card or its image.
 ///
 /// These are the cluster key, Wi-Fi credentials, SSH keys, time zone and floating addresses. One customized image
 /// serves all cards.
@@ -29,7 +29,7 @@ public struct CardCustomization: Sendable {
 
     /// Sets the Wi-Fi network.
     ///
-    /// `passphrase` is called only once the name and country are valid. Only the derived WPA key is stored.
+    /// `passphrase` is called only once the SSID and country are valid. Only the derived WPA key is stored.
     public mutating func setWiFi(
         ssid: String, country: String, passphrase: () throws(FileEditError) -> String
     ) throws(FileEditError) {

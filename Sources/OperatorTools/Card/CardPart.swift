@@ -1,4 +1,4 @@
-/// A part of a card's customization that `--remove` can delete.
+/// A part of an SD card's customization that `bramble image customize --remove` can delete.
 public enum CardPart: String, Hashable, Sendable, Codable, CaseIterable {
     /// The cluster key, in `bramble.toml`.
     case key

@@ -1,6 +1,6 @@
 internal import Settings
 
-/// The result of customizing a card or image. Contains no secrets.
+/// The result of customizing an SD card or its image. Contains no secrets.
 public struct CardReport: Hashable, Sendable, Codable {
     /// The kinds of target.
     public enum Kind: String, Hashable, Sendable, Codable {
@@ -30,11 +30,11 @@ public struct CardReport: Hashable, Sendable, Codable {
     public var replacedKeyFingerprint: String?
     /// The floating addresses; nil if unchanged.
     public var addresses: [String]?
-    /// The advertisement interval; nil if unchanged.
+    /// The VRRP advertisement interval; nil if unchanged.
     public var interval: String?
     /// Whether the interval was removed along with the Wi-Fi network.
     public var didRemoveInterval = false
-    /// The Wi-Fi network's name (SSID); nil if unchanged.
+    /// The Wi-Fi network's name; nil if unchanged.
     public var ssid: String?
     /// The Wi-Fi country code, which determines the allowed channels.
     public var country: String?
@@ -53,6 +53,7 @@ public struct CardReport: Hashable, Sendable, Codable {
 
     init(_ target: String, _ kind: Kind) { (self.target, self.kind) = (target, kind) }
 
+    /// What the user must do for the changes to reach a Pi.
     private var nextStep: String {
         switch kind {
         case .image:

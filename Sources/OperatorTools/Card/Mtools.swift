@@ -3,7 +3,8 @@ internal import LinuxPlatform
 internal import Settings
 internal import Subprocess
 
-/// Runs mtools programs on one FAT partition, with a scratch directory for the files copied in and out.
+/// Runs mtools programs, which access a FAT partition without mounting it. Owns a scratch directory for the files
+/// copied in and out.
 final class Mtools {
     private let scratch: TemporaryFolder
     /// The partition's offset on the disk, in bytes.

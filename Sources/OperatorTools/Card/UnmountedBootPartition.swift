@@ -7,6 +7,7 @@ internal import SystemPackage
 final class UnmountedBootPartition: BootPartition {
     let path: String
     let kind: CardReport.Kind
+    /// The absolute path, without symbolic links.
     private let resolvedPath: String
     private let mtools: Mtools
     /// Held open until all writes are done. On a device this is an exclusive open (open(2), O_EXCL): a desktop
@@ -113,7 +114,7 @@ final class UnmountedBootPartition: BootPartition {
         throw FileEditError("\(path): \(TerminalText.escape(folder)) isn't a file. Remove or rename it.")
     }
 
-    /// Deletes leftover `.new` files. Returns a warning if some may remain.
+    /// Deletes leftover `.new` files. Returns a warning if some may remain, and nil otherwise.
     @discardableResult
     private func removeTemporaryFiles() async -> String? {
         let temporaryNames = CardFile.allNames.map { "\($0).new" }

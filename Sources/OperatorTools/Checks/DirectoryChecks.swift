@@ -10,8 +10,7 @@ enum DirectoryChecks {
     /// Checks that the site directory exists, is readable and has an index page, and reports files that a release would
     /// skip.
     ///
-    /// `data` is the node's data directory. An unreadable file that its active release contains is an error, not
-    /// skipped.
+    /// An unreadable file is an error, not skipped, if the active release in `dataDirectory` contains it.
     static func checkSite(_ path: String, dataDirectory: String? = nil) -> Finding {
         let hasRelease = dataDirectory.map { hasActiveRelease(in: $0) } ?? false
         let scan: SiteScan
@@ -61,6 +60,7 @@ enum DirectoryChecks {
             advice: "Nothing, unless you want to edit the site on this node. Then run `sudo bramble checkout` first.")
     }
 
+    /// The finding for a site directory that can't be scanned.
     private static func importErrorFinding(_ error: ImportError, _ site: String, hasRelease: Bool) -> Finding {
         switch error {
         case .missing, .notADirectory:
@@ -103,6 +103,7 @@ enum DirectoryChecks {
         return nil
     }
 
+    /// What still works if the site directory can't be used.
     private static func unaffectedWithoutSite(hasRelease: Bool) -> String {
         hasRelease
             ? "the site: this node has a release, and serves that"
@@ -123,6 +124,7 @@ enum DirectoryChecks {
     static func checkData(_ path: String, owner: String = "root", freeBytes: (String) -> UInt64? = Directory.freeBytes)
         -> Finding
     {
+        // If the directory doesn't exist yet, check its nearest ancestor that does.
         var existingPath = path
         while access(existingPath, F_OK) != 0, errno == ENOENT, existingPath != "/" {
             existingPath = existingPath.parentDirectory

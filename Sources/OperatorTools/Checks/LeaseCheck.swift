@@ -18,7 +18,7 @@ enum LeaseCheck {
         case noResponse(on: String)
         /// No interface is suitable for the probe.
         case noInterface
-        /// The configured interface doesn't exist. `present` describes those that do.
+        /// The configured interface doesn't exist. `available` describes those that do.
         case interfaceNotFound(String, available: String)
         /// A system call failed, for example for lack of permission.
         case systemError(String)

@@ -1,6 +1,6 @@
 internal import Settings
 
-/// Checks that the hardware for the status lights is present.
+/// Checks that the hardware for the status LEDs is present: GPIO lines, or the board's activity (ACT) LED.
 enum LightChecks {
     /// Checks the configured output against the entries of /dev (`devices`) and /sys/class/leds (`leds`).
     static func finding(

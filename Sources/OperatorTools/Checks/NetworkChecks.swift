@@ -89,6 +89,7 @@ enum NetworkChecks {
         return .good(subject, "on \(interfaceName), in its network (/\(prefix))")
     }
 
+    /// The finding for a floating address that is already this machine's static address.
     private static func ownAddressProblem(_ subject: String, _ interface: Interface) -> Finding {
         .problem(
             subject, "it's this machine's own permanent address on \(interface.name)",
@@ -99,6 +100,7 @@ enum NetworkChecks {
     private static let unusedAddressAdvice =
         "Choose an address that no other device has, outside the router's DHCP range."
 
+    /// The finding for a floating address that is its subnet's network or broadcast address.
     private static func reservedAddressProblem(_ subject: String, _ interface: Interface) -> Finding {
         .problem(
             subject, "it's the network address or the broadcast address on \(interface.name)",

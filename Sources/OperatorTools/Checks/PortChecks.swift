@@ -7,6 +7,7 @@ enum PortChecks {
     /// The result of binding a port.
     enum BindResult: Hashable {
         case free
+        /// Binding failed with this `errno`.
         case failed(Int32)
     }
 
@@ -19,7 +20,8 @@ enum PortChecks {
             bindErrorAdvice: "Set [cluster] port to 1024 or more on every node, or use sudo.")
     }
 
-    /// Checks the TCP port for lifelines. A node works without them, so this is at most a warning.
+    /// Checks the TCP port for lifelines: idle connections whose closing tells peers at once that the daemon has died.
+    /// A node works without them, so this is at most a warning.
     static func checkLifeline(_ port: UInt16, isDaemonRunning: Bool, outcome: BindResult) -> Finding {
         var finding = finding(
             "tcp port \(port)", isDaemonRunning, outcome,

@@ -16,6 +16,7 @@ public enum PreflightCheck {
         run(file, as: ServiceUser(), onProgress: onProgress)
     }
 
+    /// Runs all checks. Those that access files use the permissions of `serviceUser`.
     static func run(
         _ file: ConfigurationFile, as serviceUser: ServiceUser, onProgress: (String) -> Void = { _ in }
     ) -> CheckReport {
@@ -104,7 +105,7 @@ public enum PreflightCheck {
         return .good("cluster key", "\(sealingKeys.newest.fingerprint)\(text)")
     }
 
-    /// Checks the pairing state of a node that has no key in its configuration.
+    /// Checks a node that has no key in its configuration. Such nodes agree on a key among themselves (pairing).
     private static func checkPairing(_ configuration: Configuration) -> Finding {
         do throws(NodeFilesError) {
             let files = NodeFiles(directory: configuration.node.dataDirectory)
@@ -125,6 +126,7 @@ public enum PreflightCheck {
         }
     }
 
+    /// The finding for key files in the data directory that can't be read.
     private static func unreadableKeysFinding(_ error: NodeFilesError) -> Finding {
         let permissionError = NodeFilePermissionError(error)
         return .warning(

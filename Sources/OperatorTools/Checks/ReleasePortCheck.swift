@@ -3,7 +3,7 @@ internal import NodeCore
 internal import Settings
 internal import Wire
 
-/// Checks whether this node can connect to its peers' release port.
+/// Checks whether this node can connect to the TCP port from which it downloads its peers' releases.
 enum ReleasePortCheck {
     /// Summarizes the TCP probe results, which are keyed by node name; nil if there are none.
     static func finding(_ results: [String: RemotePortProber.Outcome], port: UInt16) -> Finding? {

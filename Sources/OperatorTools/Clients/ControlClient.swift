@@ -81,6 +81,7 @@ public struct ControlClient: Sendable {
         "The daemon is running, but it hangs or is very busy. The other nodes carry on without it. If it hangs, "
         + "systemd restarts it; if you run bramble without systemd, stop it and start it again."
 
+    /// Connects, sends `request`, and returns the undecoded line of the reply.
     private func responseLine(for request: ControlRequest) throws(Failure) -> String {
         do {
             let client = try UnixClient(path: path, timeout: timeout)

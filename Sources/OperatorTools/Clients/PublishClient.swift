@@ -105,6 +105,7 @@ private final class PublishConnection {
         self.onProgress = onProgress
     }
 
+    /// Sends the request line, with the descriptor of the folder or archive to publish.
     func sendRequest(_ request: PublishRequest, with source: Int32) {
         send(try? JSONCoding.string(request), with: source)
     }

@@ -29,7 +29,8 @@ public struct ReleaseClient: Sendable {
         return difference
     }
 
-    /// Updates a folder to the current release. `onProgress` gets the number of files received so far.
+    /// Updates a folder to the current release. `isForced` also overwrites files that were changed in the folder.
+    /// `onProgress` gets the number of files received so far.
     public func checkOut(
         to folder: String, of host: HostName? = nil, isForced: Bool, onProgress: (Int) -> Void
     ) throws(PublishClient.Failure) -> CheckoutReport {
@@ -74,6 +75,7 @@ public struct ReleaseClient: Sendable {
 
 /// The client side of one comparison request: a header, then a line for each file.
 private struct ComparisonStream {
+    /// A file's content hash in the older and the newer release; nil where that release lacks the file.
     struct Entry {
         let path: String
         let before: ObjectID?
@@ -110,6 +112,7 @@ private struct ComparisonStream {
         }
     }
 
+    /// Like `next()`, but stores an error and returns nil, for use in a `do` block that throws another type.
     func next(storingErrorIn failure: inout PublishClient.Failure?) -> Entry? {
         do throws(PublishClient.Failure) { return try next() } catch {
             failure = error

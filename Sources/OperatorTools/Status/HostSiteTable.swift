@@ -1,7 +1,7 @@
 public import ControlAPI
 internal import Settings
 
-/// Renders the hosts that have their own site, for `bramble sites`.
+/// Renders the virtual hosts that have their own site, for `bramble sites`.
 public struct HostSiteTable: Sendable {
     private let hosts: [HostSiteStatus]
     private let terminal: TerminalInfo

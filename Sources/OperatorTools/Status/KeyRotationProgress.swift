@@ -5,7 +5,7 @@ internal import Settings
 public struct KeyRotationProgress: Codable, Hashable, Sendable {
     /// The fingerprint of the key that all nodes should use.
     public var targetFingerprint: String
-    /// The fingerprint of the newest key. It differs from `key` if a concurrent rotation won.
+    /// The fingerprint of the newest key. It differs from `targetFingerprint` if a concurrent rotation won.
     public var newestFingerprint: String
     /// The number of running nodes.
     public var runningNodeCount: Int
@@ -22,7 +22,8 @@ public struct KeyRotationProgress: Codable, Hashable, Sendable {
     /// The fingerprints of the older keys that are still accepted.
     public var olderFingerprints: [String]
 
-    /// Reads the progress towards the key with this fingerprint; nil if the report has no key status.
+    /// Reads the progress towards the key with this fingerprint; nil if the report has no key status. `isDrop` is true
+    /// for `bramble key drop`, and false for `bramble key rotate`.
     public init?(of fingerprint: String, isDrop: Bool, in report: StatusReport) {
         guard let keys = report.cluster.keys else { return nil }
         targetFingerprint = fingerprint

@@ -32,6 +32,7 @@ public struct ReleaseTable: Sendable {
         return table.lines(width: terminal.width, useColour: terminal.hasColour).map { $0 + "\n" }.joined()
     }
 
+    /// The nodes that store the release, and those that have no disk space for it.
     private static func nodesText(_ release: ReleaseStatus) -> String {
         let outOfSpace = release.full.map { ["no space on " + HumanFormat.list($0)] } ?? []
         let nodes = release.nodes.isEmpty ? [] : [release.nodes.joined(separator: ", ")]

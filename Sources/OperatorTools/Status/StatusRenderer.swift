@@ -29,6 +29,7 @@ public struct StatusRenderer: Sendable {
     /// Whether the daemon is blocked at startup and has not loaded its node ID yet.
     private var isStartupBlocked: Bool { report.node.id.isEmpty }
 
+    /// Says which node holds which floating address, and how many nodes are alive.
     private var headline: [String] {
         if isStartupBlocked { return wrapped("this node can't start, so it isn't in a cluster", .error) }
         let alive = report.cluster.members.count { $0.state == .alive }
@@ -55,6 +56,7 @@ public struct StatusRenderer: Sendable {
         return wrapped("\(title): \(parts.joined(separator: "; ")), \(aliveText)", isHeld ? .bold : .error)
     }
 
+    /// The name and IP address of the node with the ID `holder`, which holds the floating addresses in `held`.
     private func holderLabel(of holder: String, _ held: [FloatingStatus]) -> String {
         if let member = report.cluster.members.first(where: { $0.id == holder }) {
             // A lone node has no peer from which to learn its own address.
@@ -142,6 +144,7 @@ public struct StatusRenderer: Sendable {
         "\(HumanFormat.duration(seconds: transition.agoSeconds)) ago: \(transition.reason)"
     }
 
+    /// The label and value rows about this node, below the tables.
     private var detailLines: [String] {
         let node = report.node
         let summary = "\(node.short), bramble \(node.version), up \(HumanFormat.duration(seconds: node.uptimeSeconds))"
@@ -179,6 +182,7 @@ public struct StatusRenderer: Sendable {
         }
     }
 
+    /// What the status LEDs show, and the quiet hours during which they are off.
     private var lightsText: String {
         let signal = report.node.signal.split(separator: "_").joined(separator: " ")
         let text = "\(signal) (\(report.lights.problem ?? report.lights.output))"

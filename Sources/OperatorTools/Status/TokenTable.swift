@@ -1,7 +1,7 @@
 public import ControlAPI
 internal import Settings
 
-/// Renders the tokens for `bramble token list`.
+/// Renders the access tokens for publishing over HTTP, for `bramble token list`.
 public struct TokenTable: Sendable {
     private let tokens: [TokenStatus]
     private let terminal: TerminalInfo

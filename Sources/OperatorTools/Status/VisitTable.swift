@@ -8,7 +8,8 @@ public struct VisitTable: Sendable {
 
     /// The number of entries shown per list.
     private static let maxRows = 10
-    /// The counting time that qualifies as a full day. It is 23 hours, because the first hourly bucket may be partial.
+    /// How long a node must have counted visits to cover the whole day. It is 23 hours, because the first hourly bucket
+    /// may be partial.
     private static let fullDaySeconds: UInt64 = 23 * 3600
 
     /// Creates a table of `report` that fits `terminal`.
@@ -40,6 +41,7 @@ public struct VisitTable: Sendable {
             + (report.opened == 1 ? "was" : "were") + " opened\(visitors)."
     }
 
+    /// The reasons why the numbers may be too low.
     private var caveats: [String] {
         var caveats: [String] = []
         let unreportedNodes = report.nodes.filter { $0.seconds == nil }.map { TerminalText.escape($0.name) }
@@ -62,6 +64,7 @@ public struct VisitTable: Sendable {
         return caveats
     }
 
+    /// A table of the top entries and their counts; nil if there are none.
     private func renderList(_ entries: [VisitCounts.Entry], _ countHeader: String, _ nameHeader: String) -> String? {
         guard !entries.isEmpty else { return nil }
         var table = TextTable(header: [countHeader, nameHeader])

@@ -77,6 +77,7 @@ public struct TerminalInfo: Hashable, Sendable {
         }.joined(separator: "\n")
     }
 
+    /// Whether the environment variables allow colours.
     static func wantsColour(_ environment: (String) -> String?) -> Bool {
         (environment("NO_COLOR") ?? "").isEmpty && environment("TERM") != "dumb"
     }

@@ -21,7 +21,8 @@ struct App: ParsableCommand {
             """,
         subcommands: [Publish.self, Status.self, Releases.self, Rollback.self, Remove.self])
 
-    /// Validates an app's name and returns the pseudo-host under which its program is published.
+    /// Validates an app's name and returns its pseudo-host. An app's program is replicated as the site of that host
+    /// name.
     static func pseudoHost(for name: String) throws -> HostName {
         guard let host = AppSite.host(of: name), AppSite.app(of: host) == name else {
             throw ValidationError("Write the name of an app from your settings, such as guestbook.")

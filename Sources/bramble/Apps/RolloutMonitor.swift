@@ -5,11 +5,13 @@ import OperatorTools
 
 /// Polls the daemon while the nodes switch, one at a time, to another release of an app's program.
 struct RolloutMonitor {
+    /// The app's name.
     let name: String
     /// The release before the rollout, if any.
     let previousRelease: String?
     /// The time limit, in seconds.
     let timeout: Int
+    /// Whether to print the result as JSON.
     let json: Bool
     let client: ControlClient
 

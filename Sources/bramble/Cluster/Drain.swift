@@ -216,7 +216,10 @@ struct ChangeMonitor {
         }
     }
 
-    /// Polls the status until `evaluate` reports completion or the timeout expires. Returns the last value.
+    /// Polls the status until `evaluate` reports completion or the timeout expires.
+    ///
+    /// `evaluate` returns whether the change is complete, and a value for the caller. The result has the last such
+    /// value, and `isDone` is false after a timeout.
     func poll<Value>(_ evaluate: (StatusReport) -> (Bool, Value?)) throws -> (isDone: Bool, value: Value?) {
         // Use a monotonic clock: a Pi's wall clock can jump by years when it is first synchronized.
         let deadline = ContinuousClock.now + .seconds(waitOptions.timeout)

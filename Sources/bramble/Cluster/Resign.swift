@@ -30,7 +30,9 @@ struct Resign: ParsableCommand {
     /// A floating address and the node that holds it now.
     private struct AddressHolder: Codable {
         var address: String
+        /// The holder's node ID; nil if no node holds the address.
         var holder: String?
+        /// The holder's node name.
         var name: String?
     }
 

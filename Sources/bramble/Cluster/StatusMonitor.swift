@@ -19,6 +19,7 @@ struct StatusMonitor {
         }
     }
 
+    /// Fetches the status and prints it once.
     private func refresh(isFullScreen: Bool) {
         let terminal = TerminalInfo.detect(descriptor: STDOUT_FILENO)
         do throws(ControlClient.Failure) {

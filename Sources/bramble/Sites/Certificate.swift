@@ -14,6 +14,7 @@ struct Certificate: ParsableCommand {
             """,
         subcommands: [Show.self, Renew.self], defaultSubcommand: Show.self)
 
+    /// Sends a request and returns the certificate report in the daemon's reply.
     static func fetchReport(_ request: ControlRequest, _ options: DaemonOptions) throws -> CertificateReport {
         guard let report = try options.send(request).certificate else {
             throw Output.report(ValidationError("The daemon hasn't said which certificate it has."))

@@ -137,7 +137,8 @@ struct Rollback: ParsableCommand {
 extension ChangeMonitor {
     /// Activates a release or draft, and waits until it is live. Nil selects the release before the current one.
     fileprivate func activate(_ release: String?, of host: HostName?) throws {
-        // A host's release is numbered only once the nodes have it, so the reply has no number to wait for.
+        // The release of a virtual host's site is numbered only once the nodes have it, so the reply has no number to
+        // wait for.
         var previousStatus: HostSiteStatus?
         if let host, !waitOptions.noWait {
             previousStatus = try send(.status).status?.site.hosts?.first { $0.name == host.description }
@@ -160,7 +161,7 @@ extension ChangeMonitor {
         }
     }
 
-    /// Waits until a host's current release has a higher number than in `before`.
+    /// Waits until a host's current release has a higher number than in `previousStatus`.
     private func waitForRelease(after previousStatus: HostSiteStatus, reply: ControlReply) throws {
         let previousNumber: UInt64 = previousStatus.releases.first { $0.isCurrent }?.number ?? 0
         let result = try poll { report -> (Bool, ReleaseStatus?) in

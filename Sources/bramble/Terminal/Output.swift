@@ -27,6 +27,8 @@ enum Output {
     }
 
     /// Prints the error to standard error, and returns the exit code for the caller to throw.
+    ///
+    /// By convention, 1 is a failure, 2 an unreachable daemon, and 3 a timeout.
     static func report(_ error: some Error, code: Int32 = 1) -> ExitCode {
         writeDiagnostic("bramble: \(error)")
         return ExitCode(code)

@@ -10,6 +10,7 @@ final class ProgressLine {
     /// The minimum time between updates; faster ones would be unreadable.
     private static let updateInterval = Duration.milliseconds(100)
 
+    /// Replaces the line, unless the last update was less than `updateInterval` ago.
     func show(_ text: @autoclosure () -> String) {
         guard isTerminal, ContinuousClock.now >= nextUpdate else { return }
         nextUpdate = ContinuousClock.now + Self.updateInterval
