@@ -1,14 +1,15 @@
 import Glibc
 
-/// Runs the built program.
+/// Runs the built `bramble` executable.
 enum Command {
     struct Result: Hashable {
+        /// The exit code, or the negated signal number.
         var status: Int32
         var output: String
         var errors: String
     }
 
-    /// The program beside the test runner.
+    /// The executable's path, in the test runner's directory.
     static let path: String = {
         guard let runner = realpath("/proc/self/exe", nil) else { return "" }
         defer { free(runner) }
@@ -17,7 +18,7 @@ enum Command {
 
     static var isBuilt: Bool { access(path, X_OK) == 0 }
 
-    /// Runs it to its end; output goes through files, so that no pipe can fill.
+    /// Runs the program and waits for it to exit. Its output goes to files, because a full pipe would block it.
     static func run(_ arguments: [String], asUser user: String? = nil, program: String = path) throws -> Result {
         let directory = try TemporaryDirectory()
         let (output, errors) = (directory.file("out"), directory.file("err"))

@@ -2,8 +2,7 @@ import LinuxPlatform
 
 /// A fake daemon with one fixed response.
 enum FakeDaemon {
-    /// Listens at `path`, on a thread of its own, takes one request and answers it with these lines. Its value is the
-    /// request.
+    /// Listens at `path` on a new thread, and answers one request with these lines. The thread's value is the request.
     static func serveOnce(at path: String, answering lines: [String]) throws -> NamedThread<String?> {
         let server = SingleThreadServer(listener: try UnixListener(path: path))
         return try NamedThread(name: "daemon") { server.serveOne(lines) }
@@ -27,12 +26,13 @@ enum FakeDaemon {
     }
 }
 
-/// A listener that is used by one thread only: the one that it is handed to.
+/// Owns a listener that only the daemon thread uses.
 private final class SingleThreadServer: @unchecked Sendable {  // proof: made here, then touched by the daemon's thread alone
     private let listener: UnixListener
 
     init(listener: UnixListener) { self.listener = listener }
 
+    /// Accepts one connection, sends `lines`, and returns the request; nil if none could be read.
     func serveOne(_ lines: [String]) -> String? {
         guard let poller = try? Poller() else { return nil }
         try? poller.add(listener.descriptor, token: .init(1))

@@ -3,7 +3,7 @@ import Wire
 
 @testable import ControlAPI
 
-/// Reports for tests.
+/// Status reports for tests. `oak`, `elm` and `ash` are the IDs of their nodes.
 enum SampleReports {
     static let oak = "3f2a91bc00000000000000000000000a"
     static let elm = "7c11d0e200000000000000000000000b"
@@ -17,7 +17,7 @@ enum SampleReports {
             isDraining: false, release: "a1b2c3d4e5f60718", isSelf: isSelf)
     }
 
-    /// Three nodes; the first leads, the second answers.
+    /// Three healthy nodes. pi-oak is the leader, and the report comes from pi-elm.
     static var healthy: StatusReport {
         StatusReport(
             node: NodeStatus(
@@ -58,7 +58,7 @@ enum SampleReports {
         return report
     }
 
-    /// By night.
+    /// The status LEDs are off for the night.
     static var duringQuietHours: StatusReport {
         var report = healthy
         (report.lights.quiet, report.lights.clock) = ("22:00-07:00", "23:14 CET")
@@ -66,14 +66,14 @@ enum SampleReports {
         return report
     }
 
-    /// Before the night.
+    /// Quiet hours are configured, but have not begun.
     static var beforeQuietHours: StatusReport {
         var report = healthy
         (report.lights.quiet, report.lights.clock) = ("22:00-07:00", "21:14 UTC")
         return report
     }
 
-    /// By night, but nobody knows.
+    /// Quiet hours are configured, but the clock is not synchronized yet.
     static var withoutClock: StatusReport {
         var report = healthy
         report.lights.quiet = "22:00-07:00"
@@ -81,7 +81,7 @@ enum SampleReports {
         return report
     }
 
-    /// A stranger has the cluster's name.
+    /// Another device has the cluster's mDNS name.
     static var withMDNSConflict: StatusReport {
         var report = healthy
         let name = MDNSReport(
@@ -94,7 +94,7 @@ enum SampleReports {
         return report
     }
 
-    /// Four nodes, of which two were given the name that every Pi has.
+    /// Four nodes, two of which have Raspberry Pi OS's default host name.
     static var withDuplicateNames: StatusReport {
         var report = healthy
         report.cluster.members[0].name = "raspberrypi"
@@ -105,7 +105,7 @@ enum SampleReports {
         return report
     }
 
-    /// In standard mode, behind a machine that is none of the cluster's.
+    /// In standard VRRP mode, a router outside the cluster holds the floating address.
     static var withForeignHolder: StatusReport {
         var report = healthy
         report.floating[0].holderID = nil
@@ -160,7 +160,7 @@ enum SampleReports {
             realTime: false, warnings: [])
     }
 
-    /// A node alone, without key, address and site, and with a name that means mischief.
+    /// A lone node without a key, floating address or site. Its name contains a terminal escape sequence.
     static var unconfigured: StatusReport {
         var report = healthy
         report.cluster = ClusterStatus(

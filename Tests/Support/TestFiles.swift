@@ -1,10 +1,10 @@
 import Glibc
 
-/// Files for tests.
+/// File helpers for tests.
 enum TestFiles {
     struct Failure: Error { let call: String }
 
-    /// Whether expectations are to be written instead of compared.
+    /// Whether snapshot files are rewritten instead of compared.
     static var isRecording: Bool { getenv("BRAMBLE_RECORD") != nil }
 
     /// The names in a directory, hidden ones too, sorted.
@@ -33,14 +33,15 @@ enum TestFiles {
     static func write(_ text: String, to path: String) throws { try write(Array(text.utf8), to: path) }
 
     static func write(_ bytes: [UInt8], to path: String) throws {
-        // Closed in programs that other tests start: none can be run that is open for writing.
+        // "e" is O_CLOEXEC. If another test's child process inherited the descriptor, executing this file would fail
+        // with ETXTBSY.
         guard let file = fopen(path, "we") else { throw Failure(call: "write \(path)") }
         defer { fclose(file) }
         guard fwrite(bytes, 1, bytes.count, file) == bytes.count else { throw Failure(call: "write \(path)") }
     }
 }
 
-/// A directory that goes away with the value that owns it.
+/// A temporary directory that is deleted when this object is deinitialized.
 final class TemporaryDirectory {
     let path: String
 

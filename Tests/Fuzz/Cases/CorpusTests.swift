@@ -7,7 +7,7 @@ struct CorpusTests {
     private static let corpus = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .appendingPathComponent("Corpus")
 
-    /// The kept inputs of a target, by their names; none if it has no folder yet.
+    /// The files in a target's corpus folder, sorted by name; empty if it has no folder yet.
     private static func corpusInputs(_ target: FuzzTarget) throws -> [(name: String, bytes: [UInt8])] {
         let folder = corpus.appendingPathComponent(target.name)
         guard FileManager.default.fileExists(atPath: folder.path) else { return [] }
@@ -40,6 +40,7 @@ struct CorpusTests {
         }
     }
 
+    /// Flips a bit, replaces a byte, or deletes or duplicates a few bytes.
     private static func mutate(_ bytes: inout [UInt8], _ random: inout SeededGenerator) {
         let offset = Int.random(in: 0...bytes.count, using: &random)
         let end = min(bytes.count, offset + Int.random(in: 1...8, using: &random))

@@ -1,8 +1,9 @@
 import CFuzzer
 import Glibc
 
-/// The program that libFuzzer drives: FUZZ_TARGET names the target, the arguments are libFuzzer's. With `seeds
-/// DIRECTORY` as arguments it writes the seeds of all targets, with `list` it prints their names.
+/// The libFuzzer entry point. `FUZZ_TARGET` selects the target, and the arguments go to libFuzzer.
+///
+/// `seeds DIRECTORY` writes the seeds of all targets instead, and `list` prints their names and maximum input lengths.
 @main
 enum Driver {
     private static let target: FuzzTarget = {

@@ -6,6 +6,7 @@ extension FuzzTarget {
     private static let clientMAC: [UInt8] = [2, 0, 0, 0, 0, 9]
     private static let server: UInt32 = 0x0A4D_0001
 
+    /// A DHCP server's reply, with typical options.
     private static func reply(_ kind: DHCPMessage.MessageType, transactionID: UInt32) -> DHCPMessage {
         var message = DHCPMessage(.reply, kind, transactionID: transactionID, hardwareAddress: clientMAC)
         message.yourAddress = 0x0A4D_00C8
@@ -19,6 +20,7 @@ extension FuzzTarget {
         return message
     }
 
+    /// A DHCP message must survive an encode and decode round trip.
     static let dhcpMessage = FuzzTarget("dhcp-message", maxLength: 1500) {
         var discover = DHCPMessage(.request, .discover, transactionID: 7, hardwareAddress: clientMAC)
         discover.options.hostName = Array("bramble".utf8)
@@ -26,7 +28,7 @@ extension FuzzTarget {
         discover.options.clientIdentifier = [255, 1, 2, 3]
         discover.options.maxMessageSize = 1500
         discover.options.requestedAddress = 0x0A4D_00C8
-        // The same once more with its options in the fields for names (RFC 2132 §9.3).
+        // An offer with option overload: more options in the `sname` and `file` fields (RFC 2132 §9.3).
         var overloaded = Array(reply(.offer, transactionID: 7).encoded.prefix(240))
         overloaded += [52, 1, 3, 255]
         overloaded.replaceSubrange(108..<111, with: [53, 1, 2])
@@ -46,13 +48,13 @@ extension FuzzTarget {
             throw Violation(description: "a message that was read cannot be read again")
         }
         try require(decoded.encoded == encoded, "a message changes on the way")
-        // One option of ours has 255 bytes at most, and one with none is left out.
+        // The encoder truncates options to 255 bytes and omits empty ones.
         if byteOptions.allSatisfy({ (1...255).contains($0.count) }) {
             try require(decoded == message, "a message changes on the way, beyond what is cut")
         }
     }
 
-    /// A client that is answered by whoever is on the LAN. Each step: bits 0 and 1, what happens; then what it takes.
+    /// The DHCP client against arbitrary replies. Bits 0 and 1 of each opcode select the event; its arguments follow.
     static let dhcpClient = FuzzTarget("dhcp-client", maxLength: 3000) {
         let steps: [[UInt8]] = [.offer, .ack, .nak].map { kind in
             [0] + InputReader.lengthPrefixed(reply(kind, transactionID: 0).encoded)
@@ -71,8 +73,10 @@ extension FuzzTarget {
         for _ in 0..<64 where !input.isEmpty { try run.step(&input) }
     }
 
+    /// A DHCP client and its virtual clock, driven by the fuzz input.
     private struct ClientRun {
         static let network = DHCPClient.Network(address: 0x0A4D_0000, prefix: 24)
+        /// A node's own address, which the client must never lease.
         static let nodeAddress: UInt32 = 0x0A4D_000B
         var now = Instant(nanoseconds: 1_000_000_000)
         var client = DHCPClient(
@@ -84,7 +88,7 @@ extension FuzzTarget {
             switch input.readByte() & 3 {
             case 0:
                 var message = input.readLengthPrefixed()
-                // The number of the question, which a machine on the LAN reads off the wire.
+                // Patch in the client's transaction ID, which any machine on the LAN can observe.
                 if message.count >= 8 {
                     let number = client.transactionID
                     let bytes = (0..<4).map { UInt8(truncatingIfNeeded: number >> (24 - 8 * $0)) }
@@ -104,7 +108,7 @@ extension FuzzTarget {
             }
         }
 
-        /// What the client wants is within bounds; and one answer provokes no more than one message.
+        /// Checks that leases and messages are valid, and that one event causes at most one message.
         func checkActions(_ actions: [DHCPClient.Action], answering count: Int?) throws(Violation) {
             try require(actions.count <= 4, "\(actions.count) actions at once")
             var sent = 0

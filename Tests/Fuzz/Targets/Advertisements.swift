@@ -3,8 +3,10 @@ import Wire
 @testable import VRRP
 
 extension FuzzTarget {
-    /// The first byte: bit 0, the family; bits 1 and 2, the checksum as it comes, or made in either way; bit 3, whether
-    /// the hop limit is wrong. Then comes the source, then the message.
+    /// A VRRP advertisement. The input is a flags byte, the source address and the message.
+    ///
+    /// Bit 0 selects IPv4. Bit 1 fixes the checksum without the pseudo-header, and bit 2 with it. Bit 3 makes the hop
+    /// limit wrong.
     static let advertisement = FuzzTarget("advertisement", maxLength: 1100) {
         var seeds: [[UInt8]] = []
         for (source, isIPv4) in [(IPAddress.v4(0x0A4D_000B), true), (.v6(0xFE80_0000_0000_0000, 1), false)] {
@@ -42,6 +44,7 @@ extension FuzzTarget {
         try require(decoded == received, "an advertisement changes on the way")
     }
 
+    /// A VRRP advertisement as the payload of an encrypted datagram, where it has no checksum.
     static let sealedAdvertisement = FuzzTarget("sealed-advertisement", maxLength: 1100) {
         [[IPAddress.v4(0x0A4D_00FA)], [.v6(0xFE80_0000_0000_0000, 1), .v6(0x2001_0DB8 << 32, 7)]].map { addresses in
             Advertisement(virtualRouterID: 51, priority: 100, interval: 1, addresses: addresses)
@@ -74,7 +77,7 @@ extension FuzzTarget {
         .packet(source: source, destination: destination(of: source), coverage: coverage)
     }
 
-    /// The message, cut behind its last address, with the checksum put right.
+    /// The message with a correct checksum over its header and addresses; unchanged if it is truncated.
     private static func withValidChecksum(_ message: [UInt8], _ source: IPAddress, _ coverage: IPv4ChecksumCoverage)
         -> [UInt8]
     {

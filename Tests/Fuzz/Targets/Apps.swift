@@ -6,9 +6,9 @@ import Wire
 @testable import ReverseProxy
 @testable import WebServer
 
-/// What stands between a visitor and an app: both must read the same in what is passed on.
+/// Targets for the reverse proxy, and for the messages that nodes exchange about apps.
 extension FuzzTarget {
-    /// A visitor's request. The head that the app gets must ask for the same, and name the real visitor.
+    /// A client's request head. The forwarded head must be equivalent, and `X-Forwarded-For` must name the real client.
     static let appRequest = FuzzTarget("app-request", maxLength: 1200) {
         [
             "GET /app/a%2Fb?c HTTP/1.1\r\nHost: a\r\nConnection: Upgrade, X-Mine\r\nUpgrade: websocket\r\nX-Mine: 1\r\n\r\n",
@@ -49,7 +49,7 @@ extension FuzzTarget {
         }
     }
 
-    /// An app's answer. The first byte says how the bytes arrive; nothing may depend on that.
+    /// An upstream's response head. The first byte sets the fragment size, which must not affect the result.
     static let appAnswer = FuzzTarget("app-answer", maxLength: 800) {
         [
             "HTTP/1.1 200 OK\r\nContent-Length: 5\r\nX: y\r\n\r\nhello", "HTTP/1.0 404 No\nX:y\n\nbody",
@@ -60,13 +60,13 @@ extension FuzzTarget {
         let whole = parseResponse(text, fragmentSize: max(1, text.count))
         let fragmented = parseResponse(text, fragmentSize: 1 + Int(bytes.first ?? 0) % 9)
         try require(whole == fragmented, "whole: \(whole), in pieces: \(fragmented)")
-        // Whatever it was, the visitor reads whole lines.
+        // Every header line that goes to the client must be well-formed.
         for line in whole.fields.split(separator: "\r\n", omittingEmptySubsequences: false).dropLast().dropFirst() {
             try require(line.contains(":") && !line.contains("\n") && !line.contains("\r"), "a broken line: \(line)")
         }
     }
 
-    /// What another node says of its copies of the apps.
+    /// A peer's health reports on its upstreams must survive a round trip.
     static let copyReports = FuzzTarget("copy-reports", maxLength: 1200) {
         [
             UpstreamReport.encodeMessage(of: [
@@ -80,7 +80,7 @@ extension FuzzTarget {
         try require(decoded == Array(reports.prefix(UpstreamReport.maxPerMessage)), "\(reports) became \(decoded)")
     }
 
-    /// What another node says of its traffic and of its share in the floating addresses.
+    /// A peer's traffic statistics and load-sharing announcement must survive a round trip.
     static let appNotes = FuzzTarget("app-notes", maxLength: 1200) {
         var traffic = UpstreamTraffic(.queue(of: "book"))
         traffic.lastHour[.bytesSent] = 1 << 40
@@ -97,7 +97,7 @@ extension FuzzTarget {
         guard let traffic = try? UpstreamTraffic.decode(bytes[...]) else { return }
         let decoded = try? UpstreamTraffic.encodeMessages(of: traffic).flatMap { try UpstreamTraffic.decode($0[...]) }
         try require(decoded == traffic, "\(traffic) changes")
-        // No number is too large to be added up.
+        // Summing the counters must not overflow.
         var statistics = AppStatistics()
         for _ in 0..<2 {
             statistics.receive(traffic, from: NodeID(high: 1, low: 0), at: .zero)
@@ -112,6 +112,7 @@ extension FuzzTarget {
         var isInvalid = false
     }
 
+    /// Parses a response head that arrives `fragmentSize` bytes at a time.
     private static func parseResponse(_ text: [UInt8], fragmentSize: Int) -> ParsedResponse {
         var (parser, response, end) = (UpstreamResponseParser(), ParsedResponse(), 0)
         while end < text.count {

@@ -4,7 +4,7 @@ import Wire
 @testable import WebServer
 
 extension FuzzTarget {
-    /// A file that the settings name as certificate and as key. It's either usable, or there is a reason why not.
+    /// A configured certificate and key file. Loading it must yield either a certificate or an error.
     static let certificateFile = FuzzTarget("certificate-file", maxLength: 3000) {
         let issued = try? CertificateAuthority(from: 1_700_000_000).issue(
             for: ["a.local"], [], during: 1_700_000_000..<1_800_000_000)

@@ -3,7 +3,7 @@
 @testable import LinuxPlatform
 
 extension FuzzTarget {
-    /// What comes by the control socket. The first byte says how it arrives; what it says must not depend on that.
+    /// Request lines on the control socket. The first byte sets the fragment size, which must not affect the result.
     static let control = FuzzTarget("control", maxLength: 2000) {
         let lines = [
             "{\"command\":\"status\"}\n",
@@ -31,6 +31,7 @@ extension FuzzTarget {
         for line in whole ?? [] { try check(line: line) }
     }
 
+    /// Checks that a line round-trips as a request and as JSON, or is rejected with a printable error.
     private static func check(line: String) throws(Violation) {
         do {
             let request = try ControlRequest(line: line)
@@ -46,18 +47,19 @@ extension FuzzTarget {
         try require((try? JSONCoding.decode(JSONValue.self, from: text.utf8)) == value, "a value changes on the way")
     }
 
+    /// Checks that an error message is short and has no control characters.
     private static func checkErrorMessage(_ message: String) throws(Violation) {
         try require(
             !message.unicodeScalars.contains { $0.value < 32 || $0.value == 127 }, "a terminal obeys \(message)")
         try require(message.utf8.count < 500, "a refusal of \(message.utf8.count) bytes")
     }
 
-    /// A packet as a raw IPv4 socket hands it over: with its header.
+    /// A packet from a raw IPv4 socket, which includes the IP header.
     static let rawPacket = FuzzTarget("raw-packet", maxLength: 200) {
         [[0x45] + [UInt8](repeating: 0, count: 27), [0x4F] + [UInt8](repeating: 1, count: 60), [0x60, 0], []]
     } check: { bytes throws(Violation) in
         let packet = [0, 0] + bytes
-        // A slice that does not begin at zero.
+        // Pass a slice with a non-zero start index, to catch indexing mistakes.
         guard let payload = AdvertisementSocket.payload(of: packet[2...], isIPv4: true) else { return }
         try require(payload.count <= bytes.count - 20, "a payload that overlaps its header")
         try require(payload.elementsEqual(bytes.suffix(payload.count)), "a payload that is not the packet's end")

@@ -1,6 +1,6 @@
 @testable import Wire
 
-/// Nodes as sealing sees them, for the targets below.
+/// Deterministic keys, sessions, addresses and encrypted links for numbered nodes.
 enum TestNodes {
     static let key = key(1)
     static let start = Instant(nanoseconds: 1_000_000_000_000)
@@ -23,7 +23,8 @@ enum TestNodes {
             session: session(node), sealingKeys: SealingKeys(key), secret: [UInt8](repeating: UInt8(node), count: 32))
     }
 
-    /// What two nodes say that meet: a message, a challenge, an answer with a challenge, an answer, and messages.
+    /// The datagrams of a handshake between two nodes: a message, a challenge, a response with a challenge, and a
+    /// response. Messages of several sizes follow.
     static let handshakeDatagrams: [[UInt8]] = {
         var (alice, bob) = (link(1), link(2))
         var datagrams: [[UInt8]] = []
@@ -42,7 +43,7 @@ enum TestNodes {
         return datagrams
     }()
 
-    /// Whoever has the key can seal anything, in any session, with any number.
+    /// Encrypts `plaintext` with the cluster key, for any session and sequence number.
     static func sealed(_ plaintext: [UInt8], by session: Session, sequence: UInt64) -> [UInt8] {
         let header = DatagramHeader(hint: key.hint, session: session, sequence: sequence).bytes
         return header + (SessionKey(key, session).seal(plaintext, header: header, sequence: sequence) ?? [])
@@ -50,7 +51,7 @@ enum TestNodes {
 }
 
 extension SealedLink.ReceiveResult {
-    /// What is to be sent back, if anything.
+    /// The datagram to send in reply, if any.
     var replyDatagram: [UInt8]? {
         switch self {
         case .reply(let reply): reply
@@ -61,8 +62,8 @@ extension SealedLink.ReceiveResult {
 }
 
 extension FuzzTarget {
-    /// One datagram to a node that knows nobody: as it comes, with a right clear part, and as the content of one that
-    /// somebody with the key has sealed.
+    /// One datagram to a node without verified peers. The input is tried as it is, behind a valid cleartext header, and
+    /// as the plaintext of a correctly encrypted datagram.
     static let datagram = FuzzTarget("datagram", maxLength: 1300) {
         TestNodes.handshakeDatagrams + [PaddedPayload.wrap([0x10, 1, 2, 3])]
             + TestNodes.handshakeDatagrams.prefix(4).compactMap { datagram in
@@ -95,7 +96,7 @@ extension FuzzTarget {
         }
     }
 
-    /// Nobody is known, so nothing may get through; and no answer is longer than what provoked it.
+    /// Checks that no payload from an unverified sender is accepted, and that no reply is longer than its request.
     private static func checkFromUnknownSender(_ bytes: [UInt8]) throws(Violation) {
         var link = TestNodes.link(2)
         let received = link.receive(bytes, from: TestNodes.address(1), at: TestNodes.start)
@@ -109,7 +110,8 @@ extension FuzzTarget {
         }
     }
 
-    /// Two nodes and what a third can do with what they say: each step sends, delays, copies, cuts, redirects.
+    /// Two nodes on a hostile network. Each step sends, delivers, replays, delays, truncates or corrupts a datagram, or
+    /// spoofs its source.
     static let conversation = FuzzTarget("conversation", maxLength: 600) {
         let handshake: [UInt8] = [0, 0, 1, 0, 1, 1, 1, 2, 1, 3]
         let continuations: [[UInt8]] = [
@@ -123,14 +125,15 @@ extension FuzzTarget {
         for _ in 0..<200 where !input.isEmpty { try run.step(&input) }
     }
 
+    /// Two nodes' links and their virtual clock, driven by the fuzz input.
     private struct ConversationRun {
         var links = [TestNodes.link(0), TestNodes.link(1)]
         var now = TestNodes.start
-        /// All that was ever sent, with the sender's number.
+        /// Every datagram sent so far, with its sender's index.
         var sentDatagrams: [(from: Int, bytes: [UInt8])] = []
-        /// Bytes to and from addresses where nobody is.
+        /// The bytes sent to each spoofed address, minus those received from it. Must never be positive.
         var amplificationBytes: [SocketAddress: Int] = [:]
-        /// What each has been told, which must never come twice.
+        /// The payloads that each node has accepted, to detect a successful replay.
         var receivedPayloads: [Set<[UInt8]>] = [[], []]
         var messageCount: UInt32 = 0
 

@@ -4,7 +4,8 @@ import NIOCore
 @testable import WebServer
 
 extension FuzzTarget {
-    /// A connection that speaks HTTP/2, after its preface. The first byte says how the bytes arrive; nothing may depend on that.
+    /// The HTTP/2 frames after the connection preface. The first byte sets the fragment size, which must not affect the
+    /// result.
     static let frames = FuzzTarget("frames", maxLength: 800) {
         let request: [(name: String, value: String)] = [
             (":method", "GET"), (":scheme", "https"), (":path", "/a%2eb?q"), (":authority", "a"), ("cookie", "b=c"),
@@ -38,7 +39,7 @@ extension FuzzTarget {
         [0, 0, UInt8(payload.count), type, flags, 0, 0, 0, stream] + payload
     }
 
-    /// Hands these bytes over and answers what they ask for.
+    /// Feeds `bytes` to an HTTP/2 session, `fragmentSize` at a time, and responds to each request.
     private static func runSession(_ bytes: [UInt8], fragmentSize: Int) throws(Violation) -> (
         events: [String], output: ByteBuffer
     ) {
@@ -66,7 +67,7 @@ extension FuzzTarget {
         return (events, session.output)
     }
 
-    /// It must be one request and nothing more, or the next one would be somebody's invention.
+    /// Checks that the HTTP/1.1 translation is exactly one request. Anything more would be request smuggling.
     private static func checkIsOneRequest(_ text: ByteBuffer) throws(Violation) {
         var parser = RequestParser(RequestLimits())
         switch parser.parse(text.readableBytesUInt8Span) {

@@ -8,9 +8,11 @@ import Wire
 @testable import ReverseProxy
 @testable import WebServer
 
-/// The proxy between two parsers: its own, and llhttp, which Node.js uses. They must agree on where each message ends.
+/// Differential tests of the proxy's parsers against llhttp, which Node.js uses. They must agree on where each message
+/// ends.
 extension FuzzTarget {
-    /// What a visitor sends. In what is passed on, llhttp must find one request with the same body, and an end only if it had one.
+    /// A client's request. In the forwarded bytes, llhttp must find one request with the same body, complete only if
+    /// the original was.
     static let requestFraming = FuzzTarget("request-framing", maxLength: 800) {
         [
             "GET /a HTTP/1.1\r\nHost: a\r\n\r\n",
@@ -24,12 +26,13 @@ extension FuzzTarget {
         let decoder = ByteToMessageHandler(HTTPRequestDecoder())
         let theirs = Message.decodeAll(
             HTTPRequestHead.self, in: forwardedBytes(head, in: bytes, ours), EmbeddedChannel(handler: decoder))
-        // An app may refuse a method or a path that it doesn't know. It has no reason to refuse these.
+        // llhttp may reject an unusual method or path, but never these.
         let isPlain = ["GET /a ", "POST /a ", "PUT /a "].contains { bytes.starts(with: $0.utf8) }
         try require(theirs == [ours] || theirs.isEmpty && !isPlain, "we read \(ours), and the app reads \(theirs)")
     }
 
-    /// What an app sends. Where both find a whole answer, it has the same body: what is left over would be the next visitor's.
+    /// An upstream's response. If both parsers find a complete one, the bodies must match: leftover bytes would reach
+    /// the next client.
     static let answerFraming = FuzzTarget("answer-framing", maxLength: 800) {
         [
             "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello", "HTTP/1.1 304 Same\r\nContent-Length: 5\r\n\r\n",
@@ -50,7 +53,7 @@ extension FuzzTarget {
         try require(theirs == ours, "we read \(ours), and llhttp reads \(theirs)")
     }
 
-    /// The bytes that a connection to an app writes for this request.
+    /// The bytes that the proxy writes to the upstream for this request.
     private static func forwardedBytes(_ head: RequestHead, in bytes: [UInt8], _ message: Message) -> ByteBuffer {
         let balancer = LoadBalancer(localNode: NodeID(high: 1, low: 0), policy: .nearest)
         let app = ProxiedApp(AppRoute(name: "a", path: "/", port: 1), balancer, [], backups: [], SharedAppState())
@@ -69,14 +72,14 @@ extension FuzzTarget {
     }
 }
 
-/// A request or an answer, as far as framing goes.
+/// The body of a request or response, and whether its end was found.
 private struct Message: Equatable {
     var body: [UInt8] = []
     var isComplete = false
 
     init() {}
 
-    /// As we read it from what follows its head.
+    /// Decodes the bytes after a head with Bramble's own decoder.
     init(_ framing: BodyFraming, _ bytes: [UInt8]) {
         var (reader, rest) = (BodyDecoder(framing), bytes)
         var step = reader.decode(rest.span)
@@ -88,7 +91,7 @@ private struct Message: Equatable {
         if case .ended = step { isComplete = true }
     }
 
-    /// All that the channel's decoder finds.
+    /// The messages that the channel's decoder finds in `bytes`.
     static func decodeAll<Head: Equatable>(_: Head.Type, in bytes: ByteBuffer, _ channel: EmbeddedChannel) -> [Message]
     {
         defer { _ = try? channel.finish() }
@@ -105,7 +108,7 @@ private struct Message: Equatable {
     }
 }
 
-/// Waits for no answer.
+/// Ignores the response.
 private final class NoOpDelegate: UpstreamConnectionDelegate {
     let isDownstreamWritable = true
     let isRetryable = false

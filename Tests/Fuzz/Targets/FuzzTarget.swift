@@ -1,18 +1,18 @@
-/// What did not hold for some input.
+/// An invariant that an input violated.
 struct Violation: Error, CustomStringConvertible {
     let description: String
 }
 
-/// One decoder, and what must hold whatever bytes it is handed.
+/// A decoder or state machine, and the invariants that must hold for any input.
 ///
-/// The same check runs under libFuzzer (`make fuzz`), which looks for inputs, and in the tests, on those that are kept.
+/// The same check runs under libFuzzer (`make fuzz`), and in the unit tests on the saved corpus.
 struct FuzzTarget: Sendable, CustomStringConvertible {
     let name: String
-    /// The longest input that makes sense, in bytes.
+    /// The maximum input length in bytes, for libFuzzer's `-max_len`.
     let maxLength: Int
-    /// Valid inputs to begin with: made as nodes and servers make them.
+    /// Valid inputs from which fuzzing starts.
     let seeds: @Sendable () -> [[UInt8]]
-    /// Throws what did not hold.
+    /// Runs one input, and throws if it violates an invariant.
     let check: @Sendable ([UInt8]) throws(Violation) -> Void
 
     init(
@@ -36,18 +36,20 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
     ]
 }
 
-/// Fails the input unless the condition holds.
+/// Throws a violation unless `condition` is true.
 func require(_ condition: Bool, _ message: @autoclosure () -> String) throws(Violation) {
     guard condition else { throw Violation(description: message()) }
 }
 
-/// The value, or a failed input.
+/// Unwraps `value`, and throws a violation if it is nil.
 func require<Value>(_ value: Value?, _ message: @autoclosure () -> String) throws(Violation) -> Value {
     guard let value else { throw Violation(description: message()) }
     return value
 }
 
-/// An input that says what is to be done: choices, numbers and pieces of bytes. Where it ends, everything is zero.
+/// Reads a fuzz input as a sequence of opcodes and their arguments, like libFuzzer's `FuzzedDataProvider`.
+///
+/// Past the end, numbers are zero and byte strings are empty.
 struct InputReader {
     private var rest: ArraySlice<UInt8>
 
@@ -59,7 +61,7 @@ struct InputReader {
 
     mutating func readNumber(below limit: Int) -> Int { Int(readByte()) % limit }
 
-    /// As many bytes as the next two say, or as there are.
+    /// Reads a 16-bit big-endian length and that many bytes, or all that are left.
     mutating func readLengthPrefixed() -> [UInt8] {
         let count = Int(readByte()) << 8 | Int(readByte())
         return readBytes(count)
@@ -72,7 +74,7 @@ struct InputReader {
 
     mutating func readRemainder() -> [UInt8] { readBytes(rest.count) }
 
-    /// A piece as `piece()` reads it.
+    /// Encodes `bytes` for `readLengthPrefixed()`.
     static func lengthPrefixed(_ bytes: [UInt8]) -> [UInt8] {
         [UInt8(truncatingIfNeeded: bytes.count >> 8), UInt8(truncatingIfNeeded: bytes.count)] + bytes
     }

@@ -37,6 +37,7 @@ extension FuzzTarget {
         }
     }()
 
+    /// A SWIM message must respect its size limits and survive a round trip.
     static let gossip = FuzzTarget("gossip", maxLength: 1134) {
         gossipSeeds
     } check: { bytes throws(Violation) in
@@ -54,7 +55,7 @@ extension FuzzTarget {
             let isWithinLimits =
                 record.suspectedBy.count <= 4 && record.info.name.utf8.count <= 63
                 && record.info.unknownFields.count <= 32
-            // Nothing but what is cut may differ.
+            // Only fields that the encoder truncates may differ.
             if isWithinLimits { try require(decoded == record, "a record changes on the way, beyond what is cut") }
         }
         var packet = PacketBuilder(message.body, version: 1, maxSize: 1 << 16)
@@ -66,7 +67,8 @@ extension FuzzTarget {
         try require(decoded.records.count == message.records.count, "records get lost on the way")
     }
 
-    /// A whole membership that is told things by peers with the key. Each step: who speaks, then what.
+    /// The SWIM state machine against arbitrary messages from authenticated peers. Each opcode selects the peer and the
+    /// event.
     static let membership = FuzzTarget("membership", maxLength: 3000) {
         let messageSteps = gossipSeeds.map { [UInt8(1)] + InputReader.lengthPrefixed($0) }
         let wait: [UInt8] = [0x80, 50]
@@ -83,6 +85,7 @@ extension FuzzTarget {
         for _ in 0..<40 where !input.isEmpty { try run.step(&input) }
     }
 
+    /// A SWIM instance and its virtual clock, driven by the fuzz input.
     private struct MembershipRun {
         static let maxMembers = 6
         var now = TestNodes.start
@@ -113,7 +116,7 @@ extension FuzzTarget {
             }
         }
 
-        /// Lets time pass, as a node does: each deadline is met.
+        /// Advances the clock, firing each deadline on the way.
         private mutating func advanceTime(by duration: Duration) throws(Violation) {
             let end = now.advanced(by: duration)
             var stalledDeadlines = 0
@@ -126,6 +129,7 @@ extension FuzzTarget {
             now = end
         }
 
+        /// Checks that the output is decodable and bounded, and that the member list is consistent.
         private func checkActions(_ actions: [SWIM.Action]) throws(Violation) {
             var sent = 0
             for action in actions {

@@ -25,7 +25,7 @@ extension FuzzTarget {
         while let length = input.readInteger(as: UInt8.self), var block = input.readSlice(length: Int(length)) {
             guard let fields = try? decoder.decode(block) else { return }
             try checkRoundTrip(fields)
-            // The other one replaces what isn't UTF-8, and its table then counts other sizes.
+            // The reference decoder replaces invalid UTF-8, which changes the entry sizes in its dynamic table.
             let texts = fields.compactMap { field in
                 String(validating: field.name, as: UTF8.self).flatMap { name in
                     String(validating: field.value, as: UTF8.self).map { [name, $0] }
@@ -38,6 +38,7 @@ extension FuzzTarget {
         }
     }
 
+    /// Checks that each field's value survives Huffman encoding and decoding.
     private static func checkRoundTrip(_ fields: [HPACKField]) throws(Violation) {
         for field in fields {
             var encoded = ByteBuffer()

@@ -44,6 +44,7 @@ extension FuzzTarget {
         ] + [rotatedRing].compactMap { $0 }.map { KeyMessage($0).encoded }
     }()
 
+    /// The messages between nodes must survive a round trip. The first byte is the message kind.
     static let messages = FuzzTarget("messages", maxLength: 300) {
         messageSeeds
     } check: { bytes throws(Violation) in
@@ -78,7 +79,8 @@ extension FuzzTarget {
         }
     }
 
-    /// A whole node. Peers with the key tell it anything, strangers send anything, and time passes.
+    /// The node's state machine against arbitrary messages from authenticated peers, arbitrary datagrams from unknown
+    /// senders, and the passing of time.
     static let node = FuzzTarget("node", maxLength: 3000) {
         let messageSteps = messageSeeds.map { [UInt8(0)] + InputReader.lengthPrefixed($0) }
         let wait: [UInt8] = [4, 100]
@@ -97,10 +99,11 @@ extension FuzzTarget {
         for _ in 0..<40 where !input.isEmpty { try run.step(&input) }
     }
 
+    /// A node and its virtual clock, driven by the fuzz input.
     private struct NodeRun {
         var now = FuzzTarget.now
         var node: Node
-        /// What strangers may still be sent: the bytes that came from them.
+        /// The bytes that may still be sent to each unknown sender: no more than it sent, to rule out amplification.
         var sendBudget: [SocketAddress: Int] = [:]
 
         init() {
@@ -118,7 +121,7 @@ extension FuzzTarget {
             let opcode = UInt64(input.readByte())
             switch opcode & 7 {
             case 0...2:
-                // As if the sender had proven itself.
+                // Bypass the handshake, as for an authenticated peer.
                 var actions: [Action] = []
                 let sender = 1 + (opcode & 3)
                 node.dispatch(
@@ -140,6 +143,7 @@ extension FuzzTarget {
             }
         }
 
+        /// Advances the clock, firing each deadline on the way.
         private mutating func advanceTime(by duration: Duration) throws(Violation) {
             let end = now.advanced(by: duration)
             var stalledDeadlines = 0
@@ -152,6 +156,7 @@ extension FuzzTarget {
             now = end
         }
 
+        /// Checks that the output is bounded and stays within `sendBudget`.
         private mutating func checkActions(_ actions: [Action]) throws(Violation) {
             try require(actions.count <= 200, "\(actions.count) actions at once")
             for case .send(let bytes, let destination) in actions {

@@ -2,11 +2,10 @@ import Wire
 
 @testable import LinuxPlatform
 
-/// Frames of the LAN, which anybody on it can make: ARP, neighbour discovery, DHCP in UDP.
+/// Targets for the frames that any machine on the LAN can send: ARP, IPv6 neighbour discovery and DHCP.
 extension FuzzTarget {
     private static let mac = MACAddress(bytes: [2, 0, 0, 0, 0, 1]) ?? .zero
     private static let address = IPAddress.v6(0xFE80_0000_0000_0000, 0x0200_00FF_FE00_0001)
-    /// Where a packet begins in an Ethernet frame.
     private static let ethernetHeaderSize = 14
 
     static let arp = FuzzTarget("arp", maxLength: 64) {
@@ -21,7 +20,8 @@ extension FuzzTarget {
         try require((try? ARPPacket(decoding: packet.encoded)) == packet, "an ARP packet changes on the way")
     }
 
-    /// The first byte says whether length and checksum are put right before it is read: few inputs are right by chance.
+    /// An IPv6 neighbour discovery packet. If the first byte is 1, its length and checksum are fixed first, because
+    /// random ones are rarely valid.
     static let neighbour = FuzzTarget("neighbour", maxLength: 400) {
         let frames = [
             NeighbourAdvertisement.frame(for: address, at: mac),
@@ -48,7 +48,7 @@ extension FuzzTarget {
         try require(announced?.ip == claim.ip && announced?.mac == mac, "an advertisement changes on the way")
     }
 
-    /// An IPv6 packet with its length and the checksum of its message put right.
+    /// The IPv6 packet with a correct payload length and ICMPv6 checksum.
     private static func withValidLengthAndChecksum(_ packet: [UInt8]) -> [UInt8] {
         guard packet.count >= 44, let from = IPAddress(bytes: Array(packet[8..<24])),
             let to = IPAddress(bytes: Array(packet[24..<40]))
@@ -63,7 +63,8 @@ extension FuzzTarget {
         return packet
     }
 
-    /// The first byte: bit 0, whether the checksums are put right; bit 1, whether the frame is from this machine.
+    /// An Ethernet frame with a DHCP message. Bit 0 of the first byte fixes the checksums. Bit 1 marks the checksum as
+    /// not yet computed, as in a frame from this machine.
     static let dhcpFrame = FuzzTarget("dhcp-frame", maxLength: 800) {
         let frame = withSwappedPorts(DHCPFrame.request([1, 2, 3, 4, 5, 6, 7, 8, 9], from: mac))
         return [[0] + frame, [1] + frame, [2] + frame, [1] + frame + [0, 0, 0]]
@@ -79,7 +80,7 @@ extension FuzzTarget {
             (try? DHCPFrame(decoding: reencoded, isChecksumPending: false)) == decoded, "a frame changes on the way")
     }
 
-    /// A frame with its UDP ports exchanged: as a server would send it.
+    /// The frame with its UDP ports swapped, which turns a client's frame into a server's.
     private static func withSwappedPorts(_ frame: [UInt8]) -> [UInt8] {
         var frame = frame
         frame.swapAt(34, 36)
@@ -87,6 +88,7 @@ extension FuzzTarget {
         return frame
     }
 
+    /// The frame with a correct IPv4 header checksum and no UDP checksum.
     private static func withValidChecksums(_ frame: [UInt8]) -> [UInt8] {
         guard frame.count > ethernetHeaderSize else { return frame }
         var frame = frame
@@ -97,7 +99,7 @@ extension FuzzTarget {
         let sum = InternetChecksum.compute(Array(frame[ethernetHeaderSize..<ethernetHeaderSize + size]))
         frame[ethernetHeaderSize + 10] = UInt8(sum >> 8)
         frame[ethernetHeaderSize + 11] = UInt8(sum & 0xFF)
-        // UDP does without a checksum where the field is zero.
+        // A zero UDP checksum means that there is none.
         frame[ethernetHeaderSize + size + 6] = 0
         frame[ethernetHeaderSize + size + 7] = 0
         return frame

@@ -1,6 +1,7 @@
 import Wire
 
-/// What anybody on the network can say to a node that has no key, or lets others in.
+/// The target for pairing, in which nodes without a cluster key agree on one. Anyone on the network can send these
+/// messages.
 extension FuzzTarget {
     private static let localIdentity = PairingIdentity(bytes: Array(repeating: 1, count: 32))
     private static let peerIdentity = PairingIdentity(bytes: Array(repeating: 2, count: 32))
@@ -31,7 +32,7 @@ extension FuzzTarget {
         switch message.body {
         case .announce(let announcement): try require(announcement.name.utf8.count <= 63, "a long name")
         case .offer(_, _, let sealed):
-            // Only what the other has sealed for this nonce opens.
+            // Only an offer that the peer encrypted for this nonce may decrypt.
             let offer = localIdentity.openOffer(
                 sealed, from: message.sender, nonce: message.nonce, announcedNonce: nonce(2))
             try require(offer == nil || message.sender == peerIdentity?.publicKey, "a stranger's offer opens")

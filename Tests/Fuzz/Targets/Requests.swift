@@ -2,7 +2,7 @@
 @testable import WebServer
 
 extension FuzzTarget {
-    /// The first byte says how the bytes arrive; what they say must not depend on that.
+    /// An HTTP/1.1 request head. The first byte sets the fragment size, which must not affect the result.
     static let request = FuzzTarget("request", maxLength: 1000) {
         let requests = [
             "GET / HTTP/1.1\r\nHost: a\r\n\r\n",
@@ -36,6 +36,7 @@ extension FuzzTarget {
         }
     }
 
+    /// Checks that the parsed ranges lie within the head, and that the path, query and byte range decode safely.
     private static func check(_ request: RequestHead, of head: [UInt8], _ limits: RequestLimits) throws(Violation) {
         try require(request.length <= min(head.count, limits.maxHeadSize), "a head of \(request.length) bytes")
         try require(head[..<request.length].suffix(4) == [13, 10, 13, 10], "a head that does not end")

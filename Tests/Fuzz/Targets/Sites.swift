@@ -12,7 +12,7 @@ extension FuzzTarget {
         Edition(number: 0, publisher: TestNodes.session(1).node, release: ReleaseID(Digest256(hashing: [1]))), time: 1,
         files: 2, bytes: 3, origin: "folder public on oak")
 
-    /// A node that knows another one, and has published.
+    /// The replication state of a node with one peer, after it has published a release and a draft.
     private static func makePublisher() -> (replication: SiteReplication, actions: [SiteReplication.Action]) {
         var replication = SiteReplication(TestNodes.session(1), keyFingerprints: [7], persisted: nil, active: nil)
         let other = SiteMember(TestNodes.session(2), isAlive: true)
@@ -24,7 +24,7 @@ extension FuzzTarget {
         return (replication, actions)
     }
 
-    /// What it says, and what it keeps.
+    /// The messages that the publisher sends and the state files that it persists, for use as seeds.
     private static func publisherOutput() -> (messages: [[UInt8]], files: [[UInt8]]) {
         var (messages, files): ([[UInt8]], [[UInt8]]) = ([], [])
         for action in makePublisher().actions {
@@ -37,7 +37,7 @@ extension FuzzTarget {
         return (messages, files)
     }
 
-    /// What nodes say of their sites and of what they share.
+    /// A replication message about releases or shared records must survive a round trip.
     static let siteMessage = FuzzTarget("site-message", maxLength: 1200) {
         publisherOutput().messages
     } check: { bytes throws(Violation) in
@@ -45,7 +45,7 @@ extension FuzzTarget {
         try require((try? SiteMessage(decoding: message.encoded[...])) == message, "a message changes on the way")
     }
 
-    /// What a node keeps of its site. The first line and the sum are put around it.
+    /// The body of the persisted replication state. The check adds the header line and a valid checksum.
     static let keptSite = FuzzTarget("kept-site", maxLength: 2000) {
         publisherOutput().files.map { Array($0.dropFirst("bramble-shared 1\n".utf8.count).dropLast(8)) }
     } check: { bytes throws(Violation) in
@@ -61,7 +61,8 @@ extension FuzzTarget {
         try require(PersistedSiteState(decoding: replication.encodedState) != nil, "a node can't read what it has kept")
     }
 
-    /// A node hears others, time passes, and people publish: each step is a byte, and for a message its bytes.
+    /// The replication state machine. Each opcode receives a message, advances the clock, publishes, or completes an
+    /// I/O operation.
     static let siteAgreement = FuzzTarget("site-agreement", maxLength: 4000) {
         var steps: [UInt8] = []
         for message in publisherOutput().messages {
@@ -94,7 +95,7 @@ extension FuzzTarget {
         try require(replication.report.releases == replication.releaseList.releases, "people see another list")
     }
 
-    /// What nodes ask each other for releases, and the answers: one kind for each value of the first byte.
+    /// The requests and manifest deltas of a release transfer. The first byte selects the kind.
     static let exchange = FuzzTarget("exchange", maxLength: 2000) {
         let chunk = FetchChunk(object: ObjectID(hashing: [1]), size: 10, offset: 2, count: 8)
         let manifest = ManifestRequest(release: release.edition.release, known: [release.edition.release])
@@ -120,21 +121,22 @@ extension FuzzTarget {
         }
     }
 
-    /// Inputs whose first byte says of which kind they are.
+    /// Flattens groups of inputs, prefixing each input with its group's index.
     private static func prefixedWithKind(_ inputs: [[[UInt8]]]) -> [[UInt8]] {
         inputs.enumerated().flatMap { kind, inputs in inputs.map { [UInt8(kind)] + $0 } }
     }
 
     private static func makeManifest(_ paths: [String]) -> Manifest {
         let entries = paths.map { Manifest.Entry(path: $0, object: ObjectID(hashing: Array($0.utf8)), size: 1) }
-        // There is one of no files at all.
+        // Fall back to an empty manifest, whose initializer can't fail.
         return (try? Manifest(entries: entries)) ?? Manifest(Manifest.Entries(text: [], lineOffsets: []))
     }
 
     private static let oldSite = makeManifest(["404.html", "about.html", "index.html"])
     private static let newSite = makeManifest(["about.html", "index.html", "new.html"])
 
-    /// What commands say of a site's files, and the names in archives: one kind for each value of the first byte.
+    /// The lines of a folder upload or a release comparison, and the paths in archives. The first byte selects the
+    /// kind.
     static let sitePaths = FuzzTarget("site-paths", maxLength: 500) {
         let object = ObjectID(hashing: [1])
         let folder: [FolderUploadLine] = [

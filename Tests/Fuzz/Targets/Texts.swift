@@ -7,6 +7,7 @@ import Wire
 @testable import Releases
 
 extension FuzzTarget {
+    /// A release's file list must have a canonical encoding, and no path may escape the site.
     static let manifest = FuzzTarget("manifest", maxLength: 4000) {
         let paths = ["index.html", "css/site.css", "a b/é\n.txt", "back\\slash", "\u{202E}evil"]
         let entries = paths.map { path in
@@ -68,6 +69,7 @@ extension FuzzTarget {
 
         """
 
+    /// A `bramble.toml`. Its error messages must have valid line numbers, and neither control characters nor the key.
     static let configuration = FuzzTarget("configuration", maxLength: 4000) {
         let others = [
             "[other.'quoted'.\"x\"]\na.b = { c = [1.5e3, 0x1F, -inf, nan, 1_000], e = { } }\nn = [ [1, 2], [\"a\"] ]\n",
@@ -76,7 +78,7 @@ extension FuzzTarget {
         ]
         return ([fullConfiguration] + others).map { Array($0.utf8) }
     } check: { bytes throws(Violation) in
-        // What is no UTF-8 is refused before anything reads it.
+        // Invalid UTF-8 is rejected before parsing.
         guard let text = String(validating: bytes, as: UTF8.self) else { return }
         let loadResult = Configuration.parse(text, file: "f", hostName: "pi")
         let hasErrors = loadResult.problems.contains { $0.severity == .error }
@@ -94,7 +96,7 @@ extension FuzzTarget {
         try require(again.partial?.cluster.sealingKeys?.newest == TestNodes.key, "a key that was put in is not there")
     }
 
-    /// Texts that nodes keep on disk or that people type: one kind for each value of the first byte.
+    /// Small text formats from state files, user input and HTML pages. The first byte selects the format.
     static let texts = FuzzTarget("texts", maxLength: 500) {
         let identity = LANIdentity(of: TestNodes.key)
         let digits = identity.seed.map(\.hexadecimal).joined()

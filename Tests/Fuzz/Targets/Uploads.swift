@@ -2,7 +2,8 @@
 @testable import HTTPCore
 
 extension FuzzTarget {
-    /// The first byte says how the bytes arrive, and whether the body has a length; what is found must not depend on the first.
+    /// An HTTP/1.1 body. The first byte selects chunked or fixed-length framing, and the fragment size, which must not
+    /// affect the result.
     static let body = FuzzTarget("body", maxLength: 600) {
         let bodies = [
             "5\r\nhello\r\n0\r\n\r\n", "a;x=\"y\"\r\n0123456789\r\n0\r\nX: y\r\n\r\nGET /", "2\r\n\r\n\r\n00\r\n\r\n",
@@ -24,11 +25,12 @@ extension FuzzTarget {
 
     private struct DecodedBody: Equatable {
         var content: [UInt8] = []
-        /// How long the body is; nil while it has no end.
+        /// The number of input bytes that the body took up; nil if it hasn't ended.
         var length: Int?
         var isMalformed = false
     }
 
+    /// Decodes a body that arrives `fragmentSize` bytes at a time.
     private static func decodeBody(_ bytes: [UInt8], _ framing: BodyFraming, fragmentSize: Int) -> DecodedBody {
         var (decoder, result, offset) = (BodyDecoder(framing), DecodedBody(), 0)
         while true {
@@ -49,7 +51,8 @@ extension FuzzTarget {
         }
     }
 
-    /// A line of a list that a client sends: what is taken is a path that a line can hold.
+    /// A line of the `sha256sum` file list that an uploading client sends. An accepted path must be valid and come from
+    /// that line.
     static let listLine = FuzzTarget("list-line", maxLength: 400) {
         let hash = String(repeating: "0a", count: 32)
         return ["\(hash)  ./index.html", "\(hash) *a b", "\\\(hash)  a\\\\b\\nc\\rd"].map { Array($0.utf8) }
