@@ -80,8 +80,7 @@ struct DaemonOptions: ParsableArguments {
                     "bramble: the running Bramble is older than this command. Run `sudo systemctl restart bramble`.")
                 throw ExitCode(1)
             }
-            if case .rejected = error { throw Output.report(error) }
-            throw Output.report(error, code: 2)
+            throw error.report()
         }
     }
 

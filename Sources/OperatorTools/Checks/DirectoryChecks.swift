@@ -87,9 +87,7 @@ enum DirectoryChecks {
     }
 
     /// The first unreadable file or directory below `directory`. Symbolic links are not followed.
-    private static func firstUnreadable(
-        in directory: String, _ tryOpen: (String) -> Int32
-    ) -> (file: String, code: Int32)? {
+    private static func firstUnreadable(in directory: String) -> (file: String, code: Int32)? {
         for name in Directory.names(in: directory).sorted() {
             let path = "\(directory)/\(name)"
             let kind = try? Stat(path, followTargetSymlink: false).type
@@ -98,7 +96,7 @@ enum DirectoryChecks {
             // A running daemon has just replaced the file.
             if code == ENOENT { continue }
             if code != 0 { return (path, code) }
-            if kind == .directory, let unreadable = firstUnreadable(in: path, tryOpen) { return unreadable }
+            if kind == .directory, let unreadable = firstUnreadable(in: path) { return unreadable }
         }
         return nil
     }
@@ -143,7 +141,7 @@ enum DirectoryChecks {
                     "Run this check with sudo or as the service's user. If that doesn't help, check who owns "
                     + "\(existingPath) and how it's mounted.")
         }
-        if existingPath == path, let (file, code) = firstUnreadable(in: path, tryOpen) {
+        if existingPath == path, let (file, code) = firstUnreadable(in: path) {
             return .problem(
                 "data", "\(file): \(errorText(code))", unaffected: "maybe nothing: the daemon might not start",
                 advice: "sudo chown -R \(owner) \(path)")

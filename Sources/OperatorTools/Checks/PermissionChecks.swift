@@ -6,7 +6,6 @@ enum PermissionChecks {
     /// A capability and its bit number (linux/capability.h).
     enum Capability: UInt64 {
         case netAdmin = 12
-        case netRaw = 13
         case sysNice = 23
     }
 

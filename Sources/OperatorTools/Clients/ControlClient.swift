@@ -37,7 +37,10 @@ public struct ControlClient: Sendable {
 
     /// Sends one request and waits for its reply. An error reply is thrown as `Failure.rejected`.
     public func send(_ request: ControlRequest) throws(Failure) -> ControlReply {
-        let line = try responseLine(for: request)
+        try decodeReply(responseLine(for: request))
+    }
+
+    private func decodeReply(_ line: String) throws(Failure) -> ControlReply {
         guard let reply = try? JSONCoding.decode(ControlReply.self, from: line.utf8) else {
             throw .malformedResponse(path: path)
         }
@@ -65,12 +68,7 @@ public struct ControlClient: Sendable {
     /// Fetches the status report, both decoded and as one line of JSON that keeps the unknown fields of newer daemons.
     public func statusWithJSON() throws(Failure) -> (report: StatusReport, json: String) {
         let line = try responseLine(for: .status)
-        guard let reply = try? JSONCoding.decode(ControlReply.self, from: line.utf8) else {
-            throw .malformedResponse(path: path)
-        }
-        guard reply.ok else {
-            throw .rejected(TerminalText.escape(reply.error ?? "the daemon refused and gave no reason"))
-        }
+        let reply = try decodeReply(line)
         guard let report = reply.status, let fields = try? JSONCoding.decode([String: JSONValue].self, from: line.utf8),
             let json = try? JSONCoding.string(fields["status"])
         else { throw .malformedResponse(path: path) }

@@ -18,6 +18,10 @@ public struct PublishClient: Sendable {
         /// The request can't be carried out, for example because the site is unreadable.
         case failed(String)
 
+        static let malformedResponse = Failure.unreachable(
+            "can't understand the daemon's answer. If you have just updated bramble, restart it: "
+                + "`sudo systemctl restart bramble`.")
+
         /// The user-facing message, with advice.
         public var description: String {
             switch self {
@@ -144,9 +148,7 @@ private final class PublishConnection {
                 }
             }
         } catch {
-            throw .unreachable(
-                "can't understand the daemon's answer. If you have just updated bramble, restart it: "
-                    + "`sudo systemctl restart bramble`.")
+            throw PublishClient.Failure.malformedResponse
         }
         throw .unreachable(
             "the daemon ended before it said whether the site is published. `bramble status` shows which site is served."

@@ -85,25 +85,21 @@ private struct ComparisonStream {
     let channel: UnixChannel
     let header: ComparisonHeader
 
-    private static let malformedResponse = PublishClient.Failure.unreachable(
-        "can't understand the daemon's answer. If you have just updated bramble, restart it: `sudo systemctl restart bramble`."
-    )
-
     init(_ path: String, _ request: ComparisonRequest) throws(PublishClient.Failure) {
         channel = try PublishClient.connect(to: path)
         guard let requestLine = try? JSONCoding.string(request), (try? channel.send(line: requestLine)) != nil,
             let line = try? channel.receiveLine(),
             let header = try? JSONCoding.decode(ComparisonHeader.self, from: line.utf8)
-        else { throw Self.malformedResponse }
+        else { throw PublishClient.Failure.malformedResponse }
         if let refusal = header.refusal { throw .failed(refusal) }
-        guard header.new != nil else { throw Self.malformedResponse }
+        guard header.new != nil else { throw PublishClient.Failure.malformedResponse }
         self.header = header
     }
 
     /// The next file; nil after the last.
     func next() throws(PublishClient.Failure) -> Entry? {
         guard let text = try? channel.receiveLine(), let line = ComparisonLine(text) else {
-            throw Self.malformedResponse
+            throw PublishClient.Failure.malformedResponse
         }
         switch line {
         case .file(let path, let before, let new): return Entry(path: path, before: before, new: new)

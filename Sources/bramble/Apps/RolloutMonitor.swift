@@ -17,10 +17,7 @@ struct RolloutMonitor {
 
     /// Fetches an app's status from the local daemon. The command exits with 1 if there is no such app.
     static func fetchApp(_ name: String, from client: ControlClient) throws -> AppStatus {
-        let apps: [AppStatus]
-        do throws(ControlClient.Failure) { apps = try client.status().apps ?? [] } catch {
-            throw Output.report(error, code: 2)
-        }
+        let apps = try client.requireStatus().apps ?? []
         if let app = apps.first(where: { $0.name == name }) { return app }
         Output.writeDiagnostic("bramble: \(AppPackage.unknownAppMessage(name, among: apps))")
         throw ExitCode(1)

@@ -145,8 +145,7 @@ struct ChangeMonitor {
         do throws(ControlClient.Failure) {
             return try client.send(request)
         } catch {
-            if case .rejected = error { throw Output.report(error) }
-            throw Output.report(error, code: 2)
+            throw error.report()
         }
     }
 
@@ -224,17 +223,11 @@ struct ChangeMonitor {
         // Use a monotonic clock: a Pi's wall clock can jump by years when it is first synchronized.
         let deadline = ContinuousClock.now + .seconds(waitOptions.timeout)
         var confirmations = 0
-        var lastValue: Value?
         while true {
-            do throws(ControlClient.Failure) {
-                let (isDone, value) = evaluate(try client.status())
-                lastValue = value
-                confirmations = isDone ? confirmations + 1 : 0
-                if confirmations == Self.requiredConfirmations { return (true, lastValue) }
-            } catch {
-                throw Output.report(error, code: 2)
-            }
-            if ContinuousClock.now > deadline { return (false, lastValue) }
+            let (isDone, value) = evaluate(try client.requireStatus())
+            confirmations = isDone ? confirmations + 1 : 0
+            if confirmations == Self.requiredConfirmations { return (true, value) }
+            if ContinuousClock.now > deadline { return (false, value) }
             usleep(Self.pollIntervalMicroseconds)
         }
     }

@@ -67,8 +67,7 @@ struct Identify: ParsableCommand {
                 Output.writeMessage(reply.message ?? "\(node) is blinking")
             }
         } catch {
-            if case .rejected = error { throw Output.report(error) }
-            throw Output.report(error, code: 2)
+            throw error.report()
         }
     }
 }

@@ -106,8 +106,7 @@ struct PairingOptions: ParsableArguments {
         do throws(ControlClient.Failure) {
             reply = try options.client.send(request)
         } catch {
-            if case .rejected = error { throw Output.report(error) }
-            throw Output.report(error, code: 2)
+            throw error.report()
         }
         if json { Output.writeLine(try JSONCoding.string(reply)) } else { Output.writeMessage(reply.message ?? "done") }
     }

@@ -38,7 +38,7 @@ struct Resign: ParsableCommand {
 
     func run() throws {
         let monitor = ChangeMonitor(waitOptions, options)
-        let addresses = try addressesToResign(monitor)
+        let addresses = try addressesToResign()
         let reply = try monitor.send(.resign(address: address))
         if !waitOptions.json, let message = reply.message { Output.writeMessage(message) }
         guard !waitOptions.noWait else {
@@ -62,13 +62,8 @@ struct Resign: ParsableCommand {
     }
 
     /// The floating addresses that this node holds and is asked to give up.
-    private func addressesToResign(_ monitor: ChangeMonitor) throws -> [String] {
-        let report: StatusReport
-        do throws(ControlClient.Failure) {
-            report = try options.client.status()
-        } catch {
-            throw Output.report(error, code: 2)
-        }
+    private func addressesToResign() throws -> [String] {
+        let report = try options.client.requireStatus()
         return report.floating.filter { floating in
             floating.state == .active && (address.map { floating.hasAddress($0) } ?? true)
         }.map(\.address)

@@ -51,8 +51,7 @@ struct Status: ParsableCommand {
     private func showVisits() throws {
         let report: VisitReport
         do throws(ControlClient.Failure) { report = try options.client.visits() } catch {
-            if case .rejected = error { throw Output.report(error) }
-            throw Output.report(error, code: 2)
+            throw error.report()
         }
         if json { return Output.writeLine(try JSONCoding.string(report)) }
         Output.write(VisitTable(report, terminal: .detect(descriptor: STDOUT_FILENO)).text)

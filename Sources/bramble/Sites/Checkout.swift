@@ -92,11 +92,3 @@ struct Checkout: ParsableCommand {
         for line in report.lines { Output.writeMessage(line) }
     }
 }
-
-extension PublishClient.Failure {
-    /// Prints the error and returns the exit code: 2 if the daemon can't be reached, 1 otherwise.
-    func report() -> ExitCode {
-        if case .unreachable = self { return Output.report(self, code: 2) }
-        return Output.report(self)
-    }
-}

@@ -32,10 +32,7 @@ struct Releases: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let report: StatusReport
-            do throws(ControlClient.Failure) { report = try options.client.status() } catch {
-                throw Output.report(error, code: 2)
-            }
+            let report = try options.client.requireStatus()
             let releases = try releases(in: report)
             if json { return Output.writeLine(try JSONCoding.string(releases)) }
             Output.write(ReleaseTable(releases, terminal: .detect(descriptor: STDOUT_FILENO)).text)

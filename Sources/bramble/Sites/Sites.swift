@@ -26,10 +26,7 @@ struct Sites: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let report: StatusReport
-            do throws(ControlClient.Failure) { report = try options.client.status() } catch {
-                throw Output.report(error, code: 2)
-            }
+            let report = try options.client.requireStatus()
             let hosts = report.site.hosts ?? []
             if json { return Output.writeLine(try JSONCoding.string(hosts)) }
             Output.write(HostSiteTable(hosts, terminal: .detect(descriptor: STDOUT_FILENO)).text)

@@ -87,9 +87,7 @@ struct Token: ParsableCommand {
         @OptionGroup var options: DaemonOptions
 
         func run() throws {
-            let reply = try options.send(.revokeToken(name: name))
-            if json { return Output.writeLine(try JSONCoding.string(reply)) }
-            Output.writeMessage(reply.message ?? "revoked")
+            try options.execute(.revokeToken(name: name), json: json, defaultMessage: "revoked")
         }
     }
 }

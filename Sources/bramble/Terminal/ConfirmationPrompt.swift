@@ -1,4 +1,5 @@
 import Glibc
+import Settings
 
 /// A yes/no prompt on the terminal.
 enum ConfirmationPrompt {
@@ -11,12 +12,6 @@ enum ConfirmationPrompt {
     static func confirm(_ warning: String, _ question: String) -> Bool {
         Output.writeDiagnostic(warning)
         Output.write("\(question) [y/N] ", to: STDERR_FILENO)
-        return ["y", "yes"].contains(readLine()?.lowercased().trimmingBlanks ?? "")
-    }
-}
-
-extension String {
-    fileprivate var trimmingBlanks: String {
-        String(drop { $0.isWhitespace }.reversed().drop { $0.isWhitespace }.reversed())
+        return ["y", "yes"].contains(readLine()?.lowercased().trimmed ?? "")
     }
 }
