@@ -27,7 +27,7 @@ enum FakeDaemon {
 }
 
 /// Owns a listener that only the daemon thread uses.
-private final class SingleThreadServer: @unchecked Sendable {  // proof: made here, then touched by the daemon's thread alone
+private final class SingleThreadServer: @unchecked Sendable {  // proof: only the daemon's thread uses it
     private let listener: UnixListener
 
     init(listener: UnixListener) { self.listener = listener }
