@@ -51,9 +51,9 @@ package struct BodyDecoder {
         while true {
             if case .ended = state { return .ended(index) }
             guard index < bytes.count else { return .incomplete }
-            if case .content(let left, let isChunk) = state {
-                let count = Int(min(left, UInt64(bytes.count - index)))
-                let rest = left - UInt64(count)
+            if case .content(let remaining, let isChunk) = state {
+                let count = Int(min(remaining, UInt64(bytes.count - index)))
+                let rest = remaining - UInt64(count)
                 state = rest > 0 ? .content(rest, isChunk: isChunk) : isChunk ? .chunkEnd(hasCR: false) : .ended
                 return .content(index..<index + count)
             }

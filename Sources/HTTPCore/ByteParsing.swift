@@ -42,8 +42,8 @@ extension Span<UInt8> {
     /// Whether the bytes in `range` equal `text`.
     @inlinable package func matches(_ range: Range<Int>, _ text: StaticString) -> Bool {
         guard range.count == text.utf8CodeUnitCount else { return false }
-        return text.withUTF8Buffer { letters in
-            for offset in 0..<letters.count where self[range.lowerBound + offset] != letters[offset] { return false }
+        return text.withUTF8Buffer { expected in
+            for offset in 0..<expected.count where self[range.lowerBound + offset] != expected[offset] { return false }
             return true
         }
     }
@@ -51,9 +51,9 @@ extension Span<UInt8> {
     /// Whether the bytes in `range` equal `text`, ignoring ASCII case. `text` must be lowercase.
     @inlinable package func matchesIgnoringCase(_ range: Range<Int>, _ text: StaticString) -> Bool {
         guard range.count == text.utf8CodeUnitCount else { return false }
-        return text.withUTF8Buffer { letters in
-            for offset in 0..<letters.count
-            where self[range.lowerBound + offset].lowercased != letters[offset] { return false }
+        return text.withUTF8Buffer { expected in
+            for offset in 0..<expected.count
+            where self[range.lowerBound + offset].lowercased != expected[offset] { return false }
             return true
         }
     }

@@ -79,7 +79,7 @@ struct HTTP2SessionTests {
             Response(ResponseHead(.ok), .memory(ByteBuffer(repeating: 0, count: 100_000))), on: 1)
         let (start, limit) = (NIODeadline.now(), TimeAmount.seconds(30))
         let isStalled = { (second: Int64, isPaused: Bool) in
-            body.checkStall(at: start + .seconds(second), timeout: limit, isBlocked: isPaused)
+            body.checkForStall(at: start + .seconds(second), timeout: limit, isBlocked: isPaused)
         }
         let waiting = stride(from: 0, through: 120, by: 10).map { isStalled($0, false) }
         #expect(!waiting.contains(true))

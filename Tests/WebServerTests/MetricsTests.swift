@@ -49,7 +49,7 @@ struct MetricsTests {
     @Test("a protocol switch counts as 1xx, not as a server error")
     func switchingProtocols() {
         let loop = EventLoopCounters()
-        loop.countResponse(101, bytes: 0, over: .http, isThisNode: false)
+        loop.recordResponse(101, bytes: 0, over: .http, isThisNode: false)
         let counters = ServerCounters(loops: [loop])
         #expect(counters.requests == 1)
         let samples = Self.samples(counters.prometheusText)

@@ -5,8 +5,8 @@ import Testing
 /// What `Content-Type` says about the encoding of a text.
 @Suite("Encodings of texts")
 struct TextEncodingTests {
-    private func charset(_ type: String, _ text: [UInt8], isWhole: Bool = true) -> String? {
-        let value = TextEncoding.contentType("\(type); charset=utf-8", prefixBytes: text, isWhole: isWhole)
+    private func charset(_ type: String, _ text: [UInt8], isWholeFile: Bool = true) -> String? {
+        let value = TextEncoding.contentType("\(type); charset=utf-8", prefixBytes: text, isWholeFile: isWholeFile)
         guard value != type else { return nil }
         #expect(value.hasPrefix(type + "; charset="))
         return String(value.dropFirst(type.count + 10))
@@ -82,16 +82,16 @@ struct TextEncodingTests {
     func cutOff() {
         let text = Array("漢字".utf8)
         for length in 1...text.count {
-            let isWhole = length % 3 == 0
-            #expect(charset("text/plain", Array(text.prefix(length)), isWhole: false) == "utf-8")
-            #expect(charset("text/plain", Array(text.prefix(length))) == (isWhole ? "utf-8" : nil))
+            let isWholeFile = length % 3 == 0
+            #expect(charset("text/plain", Array(text.prefix(length)), isWholeFile: false) == "utf-8")
+            #expect(charset("text/plain", Array(text.prefix(length))) == (isWholeFile ? "utf-8" : nil))
         }
-        #expect(charset("text/plain", [0x61, 0xE4], isWhole: false) == "utf-8")
-        #expect(charset("text/plain", [0xE4, 0x61], isWhole: false) == nil)
+        #expect(charset("text/plain", [0x61, 0xE4], isWholeFile: false) == "utf-8")
+        #expect(charset("text/plain", [0xE4, 0x61], isWholeFile: false) == nil)
     }
 
     @Test("what is no text has no encoding")
     func binary() {
-        #expect(TextEncoding.contentType("image/png", prefixBytes: Self.german, isWhole: true) == "image/png")
+        #expect(TextEncoding.contentType("image/png", prefixBytes: Self.german, isWholeFile: true) == "image/png")
     }
 }

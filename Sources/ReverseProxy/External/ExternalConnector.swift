@@ -13,13 +13,13 @@ enum ExternalConnector {
     private static let cachedTLSContext = Mutex<NIOSSLContext?>(nil)
 
     private static func tlsContext() throws -> NIOSSLContext {
-        try cachedTLSContext.withLock { known in
-            if let known { return known }
+        try cachedTLSContext.withLock { cached in
+            if let cached { return cached }
             var configuration = TLSConfiguration.makeClientConfiguration()
             configuration.minimumTLSVersion = .tlsv12
             configuration.applicationProtocols = ["http/1.1"]
             let context = try NIOSSLContext(configuration: configuration)
-            known = context
+            cached = context
             return context
         }
     }

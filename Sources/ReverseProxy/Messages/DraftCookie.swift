@@ -6,7 +6,7 @@ package enum DraftCookie {
 
     /// The `Cookie` value without the draft cookie, whose secret key must not leave this node; nil if the cookie is
     /// absent.
-    static func removed(from value: Range<Int>, of bytes: Span<UInt8>) -> [UInt8]? {
+    static func otherCookies(in value: Range<Int>, of bytes: Span<UInt8>) -> [UInt8]? {
         guard bytes.text(value).contains(name) else { return nil }
         let cookies = bytes.withUnsafeBufferPointer { Array($0[value]) }.split(separator: UInt8(ascii: ";"))
         let others = cookies.filter { !$0.drop(while: \.isBlank).starts(with: (name + "=").utf8) }

@@ -44,15 +44,16 @@ package struct ForwardedHeaderCache {
         let defaultPort = scheme == "https" ? "443" : "80"
         // A proxy that sets one of these headers may pass the other through from the client unchecked.
         let chain = trustedValue("x-forwarded-for")
-        let origin = isTrusted ? client.forwardedAddress?.description : nil
+        let originalAddress = isTrusted ? client.forwardedAddress?.description : nil
         let publicHost = (isTrusted ? client.forwardedHost : nil) ?? host
-        let earlier = (chain == nil ? trustedValue("forwarded") : nil) ?? origin.map { "for=" + quoted($0) }
-        let elements: String = (earlier.map { $0 + ", " } ?? "") + "for=" + quoted(address)
+        let earlierElements =
+            (chain == nil ? trustedValue("forwarded") : nil) ?? originalAddress.map { "for=" + quoted($0) }
+        let elements: String = (earlierElements.map { $0 + ", " } ?? "") + "for=" + quoted(address)
         let forwarded = addingHostAndScheme(elements, host: publicHost, scheme: scheme)
         let forwardedPort = isTrusted ? client.forwardedPort ?? Self.port(of: publicHost) ?? defaultPort : nil
         var text = ByteBuffer()
         let fields: [(String, String)] = [
-            ("X-Forwarded-For", ((chain ?? origin).map { $0 + ", " } ?? "") + address),
+            ("X-Forwarded-For", ((chain ?? originalAddress).map { $0 + ", " } ?? "") + address),
             ("X-Real-IP", client.forwardedAddress?.description ?? address), ("X-Forwarded-Proto", scheme),
             ("X-Forwarded-Host", publicHost),
             ("X-Forwarded-Port", forwardedPort ?? port.map(String.init) ?? defaultPort),

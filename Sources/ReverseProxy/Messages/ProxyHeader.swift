@@ -45,8 +45,8 @@ enum ProxyHeader {
     /// Nil for an ordinary header.
     init?(_ name: Range<Int>, in bytes: Span<UInt8>) {
         guard Self.isCandidate(name, in: bytes) else { return nil }
-        let written = bytes.text(name).lowercased()
-        let name = written.utf8.contains(UInt8(ascii: "_")) ? written.replacing("_", with: "-") : written
+        let originalName = bytes.text(name).lowercased()
+        let name = originalName.utf8.contains(UInt8(ascii: "_")) ? originalName.replacing("_", with: "-") : originalName
         if Self.rewrittenNames.contains(name) {
             self = .rewritten
         } else if name.hasPrefix("x-forwarded-") {
@@ -59,12 +59,12 @@ enum ProxyHeader {
         } else if Self.identityPrefixes.contains(where: name.hasPrefix) {
             self = .allowed(from: .signIn)
         } else if Self.genericIdentityNames.contains(name) {
-            self = .genericIdentity(isUnderscoreVariant: name != written)
+            self = .genericIdentity(isUnderscoreVariant: name != originalName)
             return
         } else {
             return nil
         }
-        if name != written { self = .underscoreVariant }
+        if name != originalName { self = .underscoreVariant }
     }
 
     /// A fast path that rules out common browser headers without allocating a string.

@@ -45,35 +45,35 @@ package struct UpstreamRequest {
         let method = start..<(bytes.firstIndex(of: UInt8(ascii: " "), in: start..<head.length) ?? start)
         upgrade = head.minorVersion > 0 && head.body == .none ? filter.upgrade : nil
         (body, isHeadRequest) = (head.body, head.method == .head)
-        let isSafeMethod = Self.isOne(of: ["GET", "HEAD", "OPTIONS"], method, in: bytes)
-        isIdempotent = isSafeMethod || Self.isOne(of: ["PUT", "DELETE"], method, in: bytes)
+        let isSafeMethod = Self.isMethod(method, oneOf: ["GET", "HEAD", "OPTIONS"], in: bytes)
+        isIdempotent = isSafeMethod || Self.isMethod(method, oneOf: ["PUT", "DELETE"], in: bytes)
         self.affinityKey = app.policy == .sticky ? Self.addressHash(client.forwardedAddress ?? client.address) : 0
-        var text = ByteBuffer()
-        text.reserveCapacity(head.length + forwardedHeaders.readableBytes + 128)
-        text.write(method, of: bytes)
-        text.writeStaticString(" ")
-        targetRange = Self.rangeWritten(to: &text) { text in
+        var buffer = ByteBuffer()
+        buffer.reserveCapacity(head.length + forwardedHeaders.readableBytes + 128)
+        buffer.write(method, of: bytes)
+        buffer.writeStaticString(" ")
+        targetRange = Self.rangeWritten(to: &buffer) { buffer in
             if let rewrittenTarget = proxyTarget.rewrittenTarget {
-                text.writeString(rewrittenTarget)
+                buffer.writeString(rewrittenTarget)
             } else {
                 let path = proxyTarget.strippedPrefix?.remainder(of: head.path, in: bytes) ?? head.path
-                if path.isEmpty || bytes[path.lowerBound] != UInt8(ascii: "/") { text.writeStaticString("/") }
-                text.write(path, of: bytes)
-                text.write(head.query, of: bytes)
+                if path.isEmpty || bytes[path.lowerBound] != UInt8(ascii: "/") { buffer.writeStaticString("/") }
+                buffer.write(path, of: bytes)
+                buffer.write(head.query, of: bytes)
             }
         }
-        text.writeStaticString(" HTTP/1.1\r\nHost: ")
-        hostRange = Self.rangeWritten(to: &text) { text in
+        buffer.writeStaticString(" HTTP/1.1\r\nHost: ")
+        hostRange = Self.rangeWritten(to: &buffer) { buffer in
             if let host = head.host, !host.isEmpty {
-                text.write(host, of: bytes)
+                buffer.write(host, of: bytes)
             } else {
-                text.writeStaticString("localhost")
+                buffer.writeStaticString("localhost")
             }
         }
-        text.writeStaticString("\r\n")
+        buffer.writeStaticString("\r\n")
         // Only Basic credentials can be meant for this node.
         let basicCredentials =
-            proxyTarget.hidesPassword
+            proxyTarget.mayContainNodePassword
             ? RequestHeaderFilter.joinedValues("authorization", head, in: bytes).flatMap {
                 $0.lowercased().hasPrefix("basic") ? $0 : nil
             } : nil
@@ -82,23 +82,24 @@ package struct UpstreamRequest {
         hopCount = Self.writeFields(
             head, in: bytes, filter, from: trust, client: client,
             excluding: basicCredentials == nil ? nil : "authorization",
-            to: &text)
-        text.writeImmutableBuffer(forwardedHeaders)
+            to: &buffer)
+        buffer.writeImmutableBuffer(forwardedHeaders)
         let outerPrefix = head.cameThroughProxy ? client.forwardedPrefix(head, in: bytes) : nil
         if outerPrefix != nil || proxyTarget.strippedPrefix != nil {
-            text.writeString("X-Forwarded-Prefix: \(outerPrefix ?? "")\(proxyTarget.strippedPrefix?.encoded ?? "")\r\n")
+            buffer.writeString(
+                "X-Forwarded-Prefix: \(outerPrefix ?? "")\(proxyTarget.strippedPrefix?.encoded ?? "")\r\n")
         }
         switch head.body {
-        case .none: if !isSafeMethod { text.writeStaticString("Content-Length: 0\r\n") }
-        case .length(let length): text.writeContentLength(length)
-        case .chunked, .untilEndOfStream: text.writeStaticString("Transfer-Encoding: chunked\r\n")
+        case .none: if !isSafeMethod { buffer.writeStaticString("Content-Length: 0\r\n") }
+        case .length(let length): buffer.writeContentLength(length)
+        case .chunked, .untilEndOfStream: buffer.writeStaticString("Transfer-Encoding: chunked\r\n")
         }
-        if let upgrade { text.writeString("Connection: Upgrade\r\nUpgrade: \(upgrade)\r\n") }
-        authorizationRange = Self.rangeWritten(to: &text) { text in
-            if let value = basicCredentials { text.writeString("Authorization: \(value)\r\n") }
+        if let upgrade { buffer.writeString("Connection: Upgrade\r\nUpgrade: \(upgrade)\r\n") }
+        authorizationRange = Self.rangeWritten(to: &buffer) { buffer in
+            if let value = basicCredentials { buffer.writeString("Authorization: \(value)\r\n") }
         }
-        text.writeStaticString("\r\n")
-        self.head = text
+        buffer.writeStaticString("\r\n")
+        self.head = buffer
     }
 
     /// Creates a bodiless request from a serialized head.
@@ -110,24 +111,24 @@ package struct UpstreamRequest {
 
     /// The head for an external server: with that server's path and `Host`, and without a password meant for this node.
     func head(for external: ExternalHost) -> ByteBuffer {
-        var text = ByteBuffer()
-        text.reserveCapacity(head.readableBytes + 64)
+        var buffer = ByteBuffer()
+        buffer.reserveCapacity(head.readableBytes + 64)
         let bytes = head.readableBytesUInt8Span
-        text.write(0..<targetRange.lowerBound, of: bytes)
-        text.writeString(external.origin.path)
-        text.write(targetRange.lowerBound..<hostRange.lowerBound, of: bytes)
-        text.writeString(external.origin.authority)
-        text.write(hostRange.upperBound..<authorizationRange.lowerBound, of: bytes)
-        text.writeStaticString("CDN-Loop: bramble\r\n")
-        text.write(authorizationRange.upperBound..<bytes.count, of: bytes)
-        return text
+        buffer.write(0..<targetRange.lowerBound, of: bytes)
+        buffer.writeString(external.origin.path)
+        buffer.write(targetRange.lowerBound..<hostRange.lowerBound, of: bytes)
+        buffer.writeString(external.origin.authority)
+        buffer.write(hostRange.upperBound..<authorizationRange.lowerBound, of: bytes)
+        buffer.writeStaticString("CDN-Loop: bramble\r\n")
+        buffer.write(authorizationRange.upperBound..<bytes.count, of: bytes)
+        return buffer
     }
 
     /// Copies the client's forwardable headers, except `excludedName`. Returns the hop count from `CDN-Loop`.
     private static func writeFields(
         _ head: RequestHead, in bytes: Span<UInt8>, _ filter: RequestHeaderFilter, from trust: ProxyTrust,
         client: ClientInfo,
-        excluding excludedName: StaticString?, to text: inout ByteBuffer
+        excluding excludedName: StaticString?, to buffer: inout ByteBuffer
     ) -> Int {
         var (hops, lines, pendingLines) = (0, HeaderLineIterator(head, in: bytes), 0..<0)
         while let field = lines.next(in: bytes) {
@@ -140,30 +141,30 @@ package struct UpstreamRequest {
             let isExcluded = excludedName.map { bytes.matchesIgnoringCase(field.name, $0) } ?? false
             guard !isExcluded, filter.shouldForward(field, in: bytes, from: trust, client: client) else { continue }
             if field.name.count == 6, bytes.matchesIgnoringCase(field.name, "cookie"),
-                let otherCookies = DraftCookie.removed(from: field.value, of: bytes)
+                let otherCookies = DraftCookie.otherCookies(in: field.value, of: bytes)
             {
-                if !otherCookies.isEmpty { text.writeBytes("Cookie: ".utf8 + otherCookies + "\r\n".utf8) }
+                if !otherCookies.isEmpty { buffer.writeBytes("Cookie: ".utf8 + otherCookies + "\r\n".utf8) }
                 continue
             }
             // Consecutive lines are copied in one write.
             if pendingLines.upperBound != field.line.lowerBound {
-                text.write(pendingLines, of: bytes)
+                buffer.write(pendingLines, of: bytes)
                 pendingLines = field.line.lowerBound..<field.line.lowerBound
             }
             pendingLines = pendingLines.lowerBound..<field.line.upperBound + 2
         }
-        text.write(pendingLines, of: bytes)
+        buffer.write(pendingLines, of: bytes)
         return hops
     }
 
     /// Runs `part` and returns the range of the buffer that it wrote.
-    private static func rangeWritten(to text: inout ByteBuffer, _ part: (inout ByteBuffer) -> Void) -> Range<Int> {
-        let start = text.writerIndex
-        part(&text)
-        return start..<text.writerIndex
+    private static func rangeWritten(to buffer: inout ByteBuffer, _ part: (inout ByteBuffer) -> Void) -> Range<Int> {
+        let start = buffer.writerIndex
+        part(&buffer)
+        return start..<buffer.writerIndex
     }
 
-    private static func isOne(of names: [StaticString], _ method: Range<Int>, in bytes: Span<UInt8>) -> Bool {
+    private static func isMethod(_ method: Range<Int>, oneOf names: [StaticString], in bytes: Span<UInt8>) -> Bool {
         for name in names where bytes.matches(method, name) { return true }
         return false
     }

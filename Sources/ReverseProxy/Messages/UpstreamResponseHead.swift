@@ -98,7 +98,7 @@ struct UpstreamResponseParser {
         head.lines.write(pendingLines, of: bytes)
         if !framing.hopByHopNames.isEmpty { head.removeHopByHopFields(framing.hopByHopNames) }
         head.keepAlive = !framing.wantsClose && (!isHTTP10 || framing.wantsKeepAlive)
-        guard framing.apply(&head, isHeadRequest: isHeadRequest) else { return .invalid }
+        guard framing.apply(to: &head, isHeadRequest: isHeadRequest) else { return .invalid }
         return .head(head, end)
     }
 
@@ -221,7 +221,7 @@ private struct Framing {
     }
 
     /// Sets the body framing of `head`. Returns false if the framing headers conflict.
-    func apply(_ head: inout UpstreamResponseHead, isHeadRequest: Bool) -> Bool {
+    func apply(to head: inout UpstreamResponseHead, isHeadRequest: Bool) -> Bool {
         // Chunked encoding together with `Content-Length` is ambiguous.
         guard !isChunked || length == nil else { return false }
         if isHeadRequest || head.status < 200 || head.status == 204 || head.status == 304 {

@@ -128,7 +128,7 @@ public final class AppRegistry: Sendable {
     /// Represents an external server as an app with no upstreams in the cluster and that server as its only backup.
     package func externalApp(_ origin: WebOrigin) -> ProxiedApp {
         externalApps.withLock { externalApps in
-            if let known = externalApps[origin] { return known }
+            if let cached = externalApps[origin] { return cached }
             if externalApps.count >= Self.maxExternalApps { externalApps = [:] }
             let upstream = Upstream(
                 node: nil, address: .external(ExternalHost(origin: origin, isOwnerConfigured: false)))
@@ -148,9 +148,9 @@ public final class AppRegistry: Sendable {
         guard let node = upstream.node, let app = table.app(named: name) else { return false }
         // A failed health check is not enough. An app that is shutting down may still finish its requests, and a
         // single-threaded app delays its health check while it works.
-        if let known = app.balancer[node] {
-            let isHung = known.problem == .timedOut && known.since.advanced(by: Self.hangTimeout) <= Instant(.now())
-            guard known.isHostUnreachable || isHung else { return false }
+        if let health = app.balancer[node] {
+            let isHung = health.problem == .timedOut && health.since.advanced(by: Self.hangTimeout) <= Instant(.now())
+            guard health.isHostUnreachable || isHung else { return false }
         }
         return app.hasAlternative(to: upstream, excluding: tried)
     }
@@ -213,7 +213,7 @@ public final class AppRegistry: Sendable {
 
     /// Returns the existing upstream if its address is unchanged, or else a new one that keeps the node's meter.
     private func findOrMakeUpstream(_ address: UpstreamAddress, of node: NodeID?, _ previous: [Upstream]) -> Upstream {
-        if let same = previous.first(where: { $0.node == node && $0.address == address }) { return same }
+        if let existing = previous.first(where: { $0.node == node && $0.address == address }) { return existing }
         let meter = node == nil ? nil : previous.first { $0.node == node }?.meter
         return Upstream(node: node, address: address, meter: meter ?? UpstreamMeter())
     }

@@ -77,7 +77,7 @@ package final class ProxiedApp: Sendable {
     }
 
     /// Counts a request that was denied access to the app.
-    package func countUnauthorized() { state.meter.add(.unauthorized) }
+    package func recordUnauthorized() { state.meter.add(.unauthorized) }
 
     /// Wakes queued requests because an upstream has capacity again.
     func wakeQueuedRequests() {

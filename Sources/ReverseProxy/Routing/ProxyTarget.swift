@@ -12,12 +12,12 @@ package struct ProxyTarget {
     /// Whether this node required a password for the request.
     package var isPasswordProtected = false
     /// Whether the request may carry a password for this node, which must not reach external servers.
-    package var hidesPassword: Bool
+    package var mayContainNodePassword: Bool
     /// The fields from `_headers` for this node's own error page, in case the exchange fails. Empty for apps.
     package var errorHeaders: [HeaderChanges.Field] = []
 
-    package init(app: ProxiedApp, rewrittenTarget: String? = nil, hidesPassword: Bool = false) {
-        (self.app, self.rewrittenTarget, self.hidesPassword) = (app, rewrittenTarget, hidesPassword)
+    package init(app: ProxiedApp, rewrittenTarget: String? = nil, mayContainNodePassword: Bool = false) {
+        (self.app, self.rewrittenTarget, self.mayContainNodePassword) = (app, rewrittenTarget, mayContainNodePassword)
     }
 
     /// Rewrites a client's request and creates its exchange, which the caller must start.

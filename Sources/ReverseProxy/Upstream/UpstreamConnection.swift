@@ -184,9 +184,9 @@ final class UpstreamConnection: ChannelInboundHandler {
                 guard bytes.readableBytes >= length, let responseHead else { return }
                 phase = .streamingBody(BodyDecoder(responseHead.body))
                 delegate.didReceiveHead(responseHead)
-            case .streamingBody(var reader):
-                let step = reader.decode(bytes.readableBytesUInt8Span)
-                phase = .streamingBody(reader)
+            case .streamingBody(var decoder):
+                let step = decoder.decode(bytes.readableBytesUInt8Span)
+                phase = .streamingBody(decoder)
                 switch step {
                 case .incomplete:
                     input = ByteBuffer()

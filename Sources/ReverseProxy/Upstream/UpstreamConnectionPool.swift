@@ -16,23 +16,23 @@ package final class UpstreamConnectionPool {
     private var connectionCount = 0
     private let maxConnections: Int
     /// Whether this server knows the time. If it doesn't, responses keep the upstream's `Date` header.
-    private let knowsTime: () -> Bool
+    private let isClockSet: () -> Bool
     /// Exchanges with a remote upstream, which can go down without closing the connection. They are polled.
     private var monitoredExchanges: [ObjectIdentifier: ProxyExchange] = [:]
-    private var pollTimer: (end: NIODeadline, task: Scheduled<Void>)?
+    private var pollTimer: (deadline: NIODeadline, task: Scheduled<Void>)?
 
     private static let maxIdlePerUpstream = 64
     /// The longest idle time of a connection used for a non-retryable request: the upstream may be about to close it.
     private static let maxIdleTimeWithoutRetry = TimeAmount.milliseconds(500)
-    /// The interval between polls: `urgent` while any response has yet to start, `usual` otherwise.
-    private static let pollInterval = (urgent: TimeAmount.milliseconds(50), usual: TimeAmount.seconds(1))
+    /// The interval between polls: `awaitingHead` while any response has yet to start, `streaming` otherwise.
+    private static let pollInterval = (awaitingHead: TimeAmount.milliseconds(50), streaming: TimeAmount.seconds(1))
 
     package init(
         to registry: AppRegistry, on eventLoop: any EventLoop, atMost maxConnections: Int,
-        knowsTime: @escaping () -> Bool
+        isClockSet: @escaping () -> Bool
     ) {
-        (self.registry, self.eventLoop, self.maxConnections, self.knowsTime) = (
-            registry, eventLoop, maxConnections, knowsTime
+        (self.registry, self.eventLoop, self.maxConnections, self.isClockSet) = (
+            registry, eventLoop, maxConnections, isClockSet
         )
     }
 
@@ -100,7 +100,7 @@ package final class UpstreamConnectionPool {
         connect(to: upstream.address, within: timeout).assumeIsolated().whenComplete { result in
             switch result {
             case .success(let channel):
-                let connection = UpstreamConnection(to: upstream, keepsDate: !self.knowsTime())
+                let connection = UpstreamConnection(to: upstream, keepsDate: !self.isClockSet())
                 channel.closeFuture.assumeIsolated().whenComplete { _ in self.connectionCount -= 1 }
                 // If the channel has already closed, the handler would never get `channelInactive`.
                 guard channel.isActive, (try? channel.pipeline.syncOperations.addHandler(connection)) != nil else {
@@ -134,7 +134,7 @@ extension UpstreamConnectionPool {
     /// Polls the exchange's upstream for liveness until ``stopMonitoring(_:)``.
     func startMonitoring(_ exchange: ProxyExchange) {
         monitoredExchanges[ObjectIdentifier(exchange)] = exchange
-        schedulePoll(within: Self.pollInterval.urgent)
+        schedulePoll(within: Self.pollInterval.awaitingHead)
     }
 
     func stopMonitoring(_ exchange: ProxyExchange) {
@@ -142,18 +142,18 @@ extension UpstreamConnectionPool {
     }
 
     private func schedulePoll(within delay: TimeAmount) {
-        let end = NIODeadline.now() + delay
-        if let pollTimer, pollTimer.end <= end { return }
+        let deadline = NIODeadline.now() + delay
+        if let pollTimer, pollTimer.deadline <= deadline { return }
         pollTimer?.task.cancel()
-        let task = eventLoop.assumeIsolated().scheduleTask(deadline: end) {
+        let task = eventLoop.assumeIsolated().scheduleTask(deadline: deadline) {
             self.pollTimer = nil
             let now = NIODeadline.now()
             for exchange in Array(self.monitoredExchanges.values) { exchange.checkUpstreamLiveness(now) }
             guard !self.monitoredExchanges.isEmpty else { return }
-            let isUrgent = self.monitoredExchanges.values.contains { !$0.hasResponseStarted }
-            self.schedulePoll(within: isUrgent ? Self.pollInterval.urgent : Self.pollInterval.usual)
+            let isAwaitingHead = self.monitoredExchanges.values.contains { !$0.hasResponseStarted }
+            self.schedulePoll(within: isAwaitingHead ? Self.pollInterval.awaitingHead : Self.pollInterval.streaming)
         }
-        pollTimer = (end, task)
+        pollTimer = (deadline, task)
     }
 }
 

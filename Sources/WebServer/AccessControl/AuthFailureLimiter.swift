@@ -16,8 +16,8 @@ public struct AuthFailureLimiter: Sendable {
 
     /// The number of seconds that `address` must wait; nil if it isn't blocked.
     public func retryAfter(for address: IPAddress, at now: Instant) -> Int? {
-        guard let known = failures[address.clientNetwork], known.count >= Self.maxFailures else { return nil }
-        let end = known.since.advanced(by: Self.window)
+        guard let entry = failures[address.clientNetwork], entry.count >= Self.maxFailures else { return nil }
+        let end = entry.since.advanced(by: Self.window)
         return now < end ? Int(now.duration(to: end).components.seconds) + 1 : nil
     }
 
@@ -40,7 +40,7 @@ public struct AuthFailureLimiter: Sendable {
 
     /// Removes one failure that was recorded in advance for an attempt that then succeeded.
     mutating func revokeFailure(_ address: IPAddress) {
-        guard let known = failures[address.clientNetwork], known.count > 0 else { return }
+        guard let entry = failures[address.clientNetwork], entry.count > 0 else { return }
         failures[address.clientNetwork]?.count -= 1
     }
 }

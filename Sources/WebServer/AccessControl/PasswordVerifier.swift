@@ -46,7 +46,7 @@ final class PasswordVerifier: Sendable {
         var failures = AuthFailureLimiter()
         /// The expiry time of each cached correct password.
         var verified: [Fingerprint: Instant] = [:]
-        var queue: [(mark: Fingerprint, question: PasswordCheck)] = []
+        var queue: [(fingerprint: Fingerprint, check: PasswordCheck)] = []
         var completions: [Fingerprint: [Completion]] = [:]
         var running = 0
         /// Failed attempts at passwords from the site's `_headers` rules.
@@ -121,7 +121,7 @@ final class PasswordVerifier: Sendable {
     }
 
     private func startNextCheck() {
-        let next = state.withLock { state -> (mark: Fingerprint, question: PasswordCheck)? in
+        let next = state.withLock { state -> (fingerprint: Fingerprint, check: PasswordCheck)? in
             guard state.running < Self.maxConcurrentChecks, !state.queue.isEmpty else { return nil }
             state.running += 1
             return state.queue.removeFirst()

@@ -38,9 +38,13 @@ public struct PrivateArea: Hashable, Sendable {
 
     /// The other names that serve a file's content: `a.html.gz` is also served as `a.html` and as `a`.
     private static func aliases(of name: String) -> [String] {
-        let plain = [".gz", ".br", ".zst"].first(where: name.hasSuffix).map { String(name.dropLast($0.count)) }
-        let page = plain ?? name
-        let short = [".html", ".htm"].first(where: page.hasSuffix).map { String(page.dropLast($0.count)) }
-        return [plain, short].compactMap { $0 }
+        let uncompressedName = [".gz", ".br", ".zst"].first(where: name.hasSuffix).map {
+            String(name.dropLast($0.count))
+        }
+        let page = uncompressedName ?? name
+        let nameWithoutExtension = [".html", ".htm"].first(where: page.hasSuffix).map {
+            String(page.dropLast($0.count))
+        }
+        return [uncompressedName, nameWithoutExtension].compactMap { $0 }
     }
 }

@@ -27,7 +27,9 @@ public final class PrivatePages: Sendable {
     public var all: [PrivateArea] { areas.withLock { $0 } }
 
     /// The password hash of the user `name`, from any area that lists that user.
-    func hash(for name: String) -> PasswordHash? { areas.withLock { $0.lazy.compactMap { $0.users[name] }.first } }
+    func passwordHash(forUser name: String) -> PasswordHash? {
+        areas.withLock { $0.lazy.compactMap { $0.users[name] }.first }
+    }
 
     /// Whether any path that leads to the app is private.
     func protectsPart(of route: AppRoute) -> Bool {

@@ -25,28 +25,28 @@ extension Responder {
             let clientAddress = client.forwardedAddress ?? client.address,
             let colon = userAndPassword.firstIndex(of: UInt8(ascii: ":")),
             let decoy = area.users.values.min(by: { $0.text < $1.text })
-        else { return unauthorized }
+        else { return unauthorizedResponse }
         let name = String(decoding: userAndPassword[..<colon], as: UTF8.self)
         // Browsers send one area's password to other areas too. That grants no access, but must not count as a failed
         // guess.
-        let hash = area.users[name] ?? privatePages.hash(for: name)
+        let hash = area.users[name] ?? privatePages.passwordHash(forUser: name)
         let check = PasswordCheck(
             password: Array(userAndPassword[(colon + 1)...]), hash: hash ?? decoy, isUnknownUser: hash == nil,
             clientAddress: clientAddress)
         let completed = completedPasswordCheck.flatMap { $0.check == check ? $0.result : nil }
         switch completed ?? privatePages.verifier.cachedResult(check) {
-        case .correct: return area.users[name] == nil ? unauthorized : nil
-        case .incorrect: return unauthorized
-        case .busy: return tooBusy
-        case .rateLimited(let seconds): return tooManyRequests(seconds)
+        case .correct: return area.users[name] == nil ? unauthorizedResponse : nil
+        case .incorrect: return unauthorizedResponse
+        case .busy: return tooBusyResponse
+        case .rateLimited(let seconds): return rateLimitedResponse(retryAfter: seconds)
         case nil:
-            var response = unauthorized
+            var response = unauthorizedResponse
             response.pendingPasswordCheck = check
             return response
         }
     }
 
-    func tooManyRequests(_ seconds: Int) -> Response {
+    func rateLimitedResponse(retryAfter seconds: Int) -> Response {
         BuiltInPages.response(
             .tooManyRequests, "There were too many wrong passwords. Try again in \(seconds) seconds.", node: nodeName
         ) {
@@ -56,7 +56,7 @@ extension Responder {
     }
 
     /// The 401 response that asks for Basic authentication.
-    var unauthorized: Response {
+    var unauthorizedResponse: Response {
         BuiltInPages.response(.unauthorized, "You need a name and a password for this page.", node: nodeName) {
             $0.add("WWW-Authenticate", "Basic realm=\"private pages\", charset=\"UTF-8\"")
             $0.add("Cache-Control", "no-store")

@@ -7,10 +7,10 @@ extension OpenFile {
     /// Used over TLS, where `sendfile` is impossible because this process must encrypt the bytes.
     func read(_ range: Range<Int>, atMost limit: Int) -> ByteBuffer? {
         var buffer = ByteBuffer()
-        let wanted = min(range.count, limit)
-        let count = buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: wanted) { destination in
+        let length = min(range.count, limit)
+        let count = buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: length) { destination in
             let address = destination.baseAddress
-            let count = withDescriptor { pread($0, address, wanted, off_t(range.lowerBound)) }
+            let count = withDescriptor { pread($0, address, length, off_t(range.lowerBound)) }
             return max(0, count)
         }
         return count > 0 ? buffer : nil
@@ -27,12 +27,12 @@ final class BodyStreamer {
 
     private let read: Source
     private var remaining: Range<Int>
-    private let send: (_ piece: ByteBuffer, _ isLast: Bool, _ sent: EventLoopPromise<Void>) -> Void
+    private let send: (_ chunk: ByteBuffer, _ isLast: Bool, _ sent: EventLoopPromise<Void>) -> Void
     private let eventLoop: any EventLoop
     /// When the current run of chunks without yielding to the event loop started.
     private var sliceStart = NIODeadline.now()
     private var isSending = false
-    private let done: EventLoopPromise<Void>
+    private let completion: EventLoopPromise<Void>
 
     /// `send` writes one chunk to the connection.
     init(
@@ -40,7 +40,7 @@ final class BodyStreamer {
         send: @escaping (ByteBuffer, Bool, EventLoopPromise<Void>) -> Void
     ) {
         (self.read, remaining, self.eventLoop, self.send) = (read, range, eventLoop, send)
-        done = eventLoop.makePromise()
+        completion = eventLoop.makePromise()
     }
 
     /// A source that returns slices of `body` without consuming it.
@@ -53,18 +53,18 @@ final class BodyStreamer {
     /// Starts sending. The future succeeds when the last chunk is written, or fails with the first error.
     func start() -> EventLoopFuture<Void> {
         sendNextChunk()
-        return done.futureResult
+        return completion.futureResult
     }
 
     private func sendNextChunk() {
-        guard let chunk = read(remaining, Self.maxChunkSize) else { return done.fail(ChannelError.eof) }
+        guard let chunk = read(remaining, Self.maxChunkSize) else { return completion.fail(ChannelError.eof) }
         remaining = (remaining.lowerBound + chunk.readableBytes)..<remaining.upperBound
         let isLast = remaining.isEmpty
         let sent = eventLoop.makePromise(of: Void.self)
         sent.futureResult.assumeIsolated().whenComplete { result in
             switch result {
-            case .failure(let error): self.done.fail(error)
-            case .success: if isLast { self.done.succeed() } else { self.continueOrYield() }
+            case .failure(let error): self.completion.fail(error)
+            case .success: if isLast { self.completion.succeed() } else { self.continueOrYield() }
             }
         }
         // This can be called reentrantly from the previous write.

@@ -32,7 +32,7 @@ struct WriteProgress {
     static let minBytes = 4 << 10
 
     /// The bytes sent at the last checkpoint, how many more must follow, and the checkpoint's time.
-    private var checkpoint: (taken: UInt64, owed: UInt64, since: NIODeadline)?
+    private var checkpoint: (sentBytes: UInt64, requiredBytes: UInt64, since: NIODeadline)?
 
     /// When the client last made enough progress; nil if nothing is buffered.
     var stalledSince: NIODeadline? { checkpoint?.since }
@@ -47,7 +47,9 @@ struct WriteProgress {
             return false
         }
         let sent = written - min(written, UInt64(buffered))
-        if let checkpoint, sent < checkpoint.taken + checkpoint.owed { return now - checkpoint.since > timeout }
+        if let checkpoint, sent < checkpoint.sentBytes + checkpoint.requiredBytes {
+            return now - checkpoint.since > timeout
+        }
         checkpoint = (sent, UInt64(min(buffered, Self.minBytes)), now)
         return false
     }

@@ -44,7 +44,7 @@ final class EventLoopState {
     private var commonHeaders: CommonHeaders
     private let connectionLimiter: ConnectionLimiter
     /// The open connections, each with the client network whose limit it counts against.
-    private var connections: [ObjectIdentifier: (connection: any ServedConnection, visitor: IPAddress?)] = [:]
+    private var connections: [ObjectIdentifier: (connection: any ServedConnection, clientNetwork: IPAddress?)] = [:]
     private var sweepTask: Scheduled<Void>?
     private var drainTimeoutTask: Scheduled<Void>?
     private var allClosedPromises: [EventLoopPromise<Void>] = []
@@ -59,7 +59,7 @@ final class EventLoopState {
         upstreamPool = UpstreamConnectionPool(
             to: settings.apps, on: eventLoop,
             atMost: max(16, settings.maxConnections / max(1, settings.eventLoopCount)),
-            knowsTime: responder.endpoints.node.isClockSet)
+            isClockSet: responder.endpoints.node.isClockSet)
         self.responder = responder
         self.counters = counters
         self.connectionLimiter = connectionLimiter
@@ -94,28 +94,28 @@ final class EventLoopState {
         let isExempt = client.isThisNode || client.address.map(settings.clientResolver.isTrusted) ?? true
         let network = isExempt ? nil : client.address?.clientNetwork
         guard connectionLimiter.acquire(isThisNode: client.isThisNode, for: network) else {
-            counters.countRefused()
+            counters.recordRefusedConnection()
             return false
         }
         connections[ObjectIdentifier(connection)] = (connection, network)
-        counters.countOpened()
+        counters.incrementOpenConnections()
         if sweepTask == nil { scheduleSweep() }
         return true
     }
 
     /// Transfers a connection's registration to a new handler, after the TLS handshake.
-    func replace(_ former: any ServedConnection, with connection: any ServedConnection) {
-        guard let known = connections.removeValue(forKey: ObjectIdentifier(former)) else { return }
-        connections[ObjectIdentifier(connection)] = (connection, known.visitor)
+    func replace(_ previous: any ServedConnection, with connection: any ServedConnection) {
+        guard let entry = connections.removeValue(forKey: ObjectIdentifier(previous)) else { return }
+        connections[ObjectIdentifier(connection)] = (connection, entry.clientNetwork)
     }
 
     func unregister(_ connection: any ServedConnection) {
-        guard let known = connections.removeValue(forKey: ObjectIdentifier(connection)) else { return }
-        connectionLimiter.release(for: known.visitor)
-        counters.countClosed()
+        guard let entry = connections.removeValue(forKey: ObjectIdentifier(connection)) else { return }
+        connectionLimiter.release(for: entry.clientNetwork)
+        counters.decrementOpenConnections()
         guard connections.isEmpty else { return }
         visits.flush()
-        counters.setInFlight(0)
+        counters.setBusyConnectionCount(0)
         if isClosing { upstreamPool.closeIdleConnections() }
         stopSweepIfIdle()
         for promise in allClosedPromises { promise.succeed() }
@@ -142,7 +142,7 @@ final class EventLoopState {
         for connection in openConnections { connection.checkDeadlines(now) }
         upstreamPool.evictIdleConnections(now)
         enforceBufferLimit()
-        updateInFlightCount()
+        updateBusyConnectionCount()
         visits.flush()
         stopSweepIfIdle()
     }
@@ -153,19 +153,21 @@ final class EventLoopState {
     /// Aborts the longest-stalled connections until the buffered bytes are within the limit.
     private func enforceBufferLimit() {
         let buffering = openConnections.map { (connection: $0, bytes: $0.bufferedByteCount) }.filter { $0.bytes > 0 }
-        var sum = buffering.reduce(0) { $0 + $1.bytes }
-        guard sum > settings.maxBufferedBytes else { return }
+        var total = buffering.reduce(0) { $0 + $1.bytes }
+        guard total > settings.maxBufferedBytes else { return }
         for (connection, bytes) in buffering.sorted(by: {
             $0.connection.lastReadProgress < $1.connection.lastReadProgress
         }) {
-            counters.countTimeout()
+            counters.recordTimeout()
             connection.abort()
-            sum -= bytes
-            if sum <= settings.maxBufferedBytes { return }
+            total -= bytes
+            if total <= settings.maxBufferedBytes { return }
         }
     }
 
-    private func updateInFlightCount() { counters.setInFlight(connections.values.count { $0.connection.isBusy }) }
+    private func updateBusyConnectionCount() {
+        counters.setBusyConnectionCount(connections.values.count { $0.connection.isBusy })
+    }
 
     /// Closes idle connections now, and all others after their next response. New connections are still served.
     ///
@@ -188,12 +190,14 @@ final class EventLoopState {
     }
 
     /// Closes idle connections to free file descriptors.
-    func closeIdleConnections() { for connection in openConnections where !connection.isBusy { connection.stop() } }
+    func closeIdleConnections() {
+        for connection in openConnections where !connection.isBusy { connection.closeGracefully() }
+    }
 
     private func beginGracefulClose() {
-        for connection in openConnections { connection.stop() }
+        for connection in openConnections { connection.closeGracefully() }
         upstreamPool.closeIdleConnections()
-        updateInFlightCount()
+        updateBusyConnectionCount()
         sweepTask?.cancel()
         scheduleSweep()
         stopSweepIfIdle()

@@ -11,7 +11,7 @@ protocol ServedConnection: AnyObject {
     /// Closes the connection if one of its timeouts has expired.
     func checkDeadlines(_ now: NIODeadline)
     /// Closes gracefully: an idle connection now, a busy one after its next response.
-    func stop()
+    func closeGracefully()
     /// Closes the connection immediately, dropping whatever is in flight.
     func abort()
 }

@@ -20,9 +20,9 @@ struct AcceptEncoding {
     private var wildcardWeight: Int?
 
     /// Parses the header. Repeated header lines count as one list (RFC 9110 §5.3).
-    init(_ value: Range<Int>, and more: [Range<Int>] = [], in bytes: Span<UInt8>) {
+    init(_ value: Range<Int>, extraValues: [Range<Int>] = [], in bytes: Span<UInt8>) {
         parse(value, in: bytes)
-        for value in more { parse(value, in: bytes) }
+        for value in extraValues { parse(value, in: bytes) }
     }
 
     private mutating func parse(_ value: Range<Int>, in bytes: Span<UInt8>) {

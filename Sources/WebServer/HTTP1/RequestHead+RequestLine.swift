@@ -47,9 +47,9 @@ extension RequestHead {
     }
 
     /// Accepts HTTP/1.0, HTTP/1.1, and any later 1.x, which is treated as 1.1 (RFC 9110 §2.5).
-    private mutating func parseVersion(_ variant: Range<Int>, of bytes: Span<UInt8>) -> RequestRejection? {
-        let start = variant.lowerBound
-        guard variant.count == 8, bytes.matches(start..<start + 5, "HTTP/"), bytes[start + 5].isDigit,
+    private mutating func parseVersion(_ version: Range<Int>, of bytes: Span<UInt8>) -> RequestRejection? {
+        let start = version.lowerBound
+        guard version.count == 8, bytes.matches(start..<start + 5, "HTTP/"), bytes[start + 5].isDigit,
             bytes[start + 6] == UInt8(ascii: "."), bytes[start + 7].isDigit
         else { return .badRequest(.requestLine) }
         guard bytes[start + 5] == UInt8(ascii: "1") else { return .versionNotSupported }

@@ -14,7 +14,7 @@ extension HTTP2Connection {
     var bufferedRequestBytes: Int {
         proxiedStreams.values.reduce(0) { $0 + $1.requestBody.readableBytes + $1.exchange.unsentBytes }
             + uploads.values.reduce(0) { $0 + $1.input.readableBytes }
-            + awaitingPassword.values.reduce(0) { $0 + $1.content.readableBytes }
+            + streamsAwaitingPassword.values.reduce(0) { $0 + $1.content.readableBytes }
     }
 
     /// The bytes in the channel's write buffer.
@@ -27,7 +27,7 @@ extension HTTP2Connection {
     }
 
     var lastReadProgress: NIODeadline {
-        let isBlocked = session.isConnectionBlocked || session.window.in == 0
+        let isBlocked = session.isConnectionBlocked || session.connectionWindow.receive == 0
         let stallTimes =
             responseBodies.compactMap(\.stalledSince) + [writeProgress.stalledSince, isBlocked ? lastProgress : nil]
         return stallTimes.compactMap { $0 }.min() ?? .now()
@@ -38,27 +38,28 @@ extension HTTP2Connection {
         session.resetLingeringStreams()
         // No event signals that the last few bytes of a body have left an upstream's write buffer, so poll.
         if session.output.readableBytes > 0 || needsWindowUpdate { processIO() }
-        let (deadlines, unsent) = (loop.settings.timeouts, writeBufferBytes)
-        if writeProgress.checkForStall(buffered: unsent, written: bytesWritten, now: now, timeout: deadlines.write) {
+        let (timeouts, unsent) = (loop.settings.timeouts, writeBufferBytes)
+        if writeProgress.checkForStall(buffered: unsent, written: bytesWritten, now: now, timeout: timeouts.write) {
             return timeOut()
         }
         resetStalledStreams(now)
         checkProxyDeadlines(now)
         let waited = now - lastProgress
         if session.streams.isEmpty {
-            if unsent == 0, waited > (loop.isClosing ? deadlines.unusedWhileClosing : deadlines.idle) {
+            if unsent == 0, waited > (loop.isClosing ? timeouts.unusedWhileClosing : timeouts.idle) {
                 startDraining()
             }
             return
         }
         // Streams that are waiting for this server are not the client's fault.
         let streamsAwaitingServer =
-            uploads.values.count { !$0.receiver.isAwaitingInput } + awaitingPassword.count + deferredRequests.count
+            uploads.values.count { !$0.receiver.isAwaitingInput } + streamsAwaitingPassword.count
+            + deferredRequests.count
             + proxiedStreams.count
         let hasUnsentBody =
             !responseBodies.isEmpty || proxiedStreams.values.contains { $0.responseBody.readableBytes > 0 }
-        if session.isConnectionBlocked, hasUnsentBody, waited > deadlines.write { return timeOut() }
-        let limit = uploads.isEmpty ? deadlines.write : max(deadlines.write, deadlines.upload)
+        if session.isConnectionBlocked, hasUnsentBody, waited > timeouts.write { return timeOut() }
+        let limit = uploads.isEmpty ? timeouts.write : max(timeouts.write, timeouts.upload)
         if session.streams.count > streamsAwaitingServer + responseBodies.count, waited > limit { timeOut() }
     }
 
@@ -67,24 +68,25 @@ extension HTTP2Connection {
         var stalled: [HTTP2StreamID] = []
         for index in responseBodies.indices {
             let isPaused = session.isBlocked(responseBodies[index].stream)
-            if responseBodies[index].checkStall(at: now, timeout: loop.settings.timeouts.write, isBlocked: isPaused) {
+            if responseBodies[index].checkForStall(at: now, timeout: loop.settings.timeouts.write, isBlocked: isPaused)
+            {
                 stalled.append(responseBodies[index].stream)
             }
         }
         guard !stalled.isEmpty else { return }
         for stream in stalled {
-            loop.counters.countTimeout()
+            loop.counters.recordTimeout()
             reset(stream, .cancel)
         }
         processIO()
     }
 
     private func timeOut() {
-        loop.counters.countTimeout()
+        loop.counters.recordTimeout()
         abort()
     }
 
-    func stop() { startDraining() }
+    func closeGracefully() { startDraining() }
 
     func abort() { context?.channel.closeImmediately() }
 

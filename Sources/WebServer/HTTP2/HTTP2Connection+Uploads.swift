@@ -18,7 +18,7 @@ extension HTTP2Connection {
             self.deliverUploadData(stream)
             self.processIO()
         }
-        guard let receiver else { return send(loop.responder.tooBusy, on: stream) }
+        guard let receiver else { return send(loop.responder.tooBusyResponse, on: stream) }
         uploads[stream] = PendingUpload(receiver: receiver, logEntry: entry)
         if head.expectsContinue {
             session.sendHeaders((Self.continueHeaderBlock, ByteBuffer()), on: stream, endStream: false)
@@ -29,9 +29,9 @@ extension HTTP2Connection {
 
     /// Passes request body data to the stream's consumer, or discards it if there is none.
     func receiveBody(_ content: ByteBuffer, _ isLast: Bool, _ stream: HTTP2StreamID) {
-        if awaitingPassword[stream] != nil {
-            awaitingPassword[stream]?.content.writeImmutableBuffer(content)
-            if isLast { awaitingPassword[stream]?.isLast = true }
+        if streamsAwaitingPassword[stream] != nil {
+            streamsAwaitingPassword[stream]?.content.writeImmutableBuffer(content)
+            if isLast { streamsAwaitingPassword[stream]?.isLast = true }
             return
         }
         if proxiedStreams[stream] != nil { return receiveProxiedBody(content, isLast, stream) }
@@ -50,7 +50,7 @@ extension HTTP2Connection {
         if progress == .malformed { reset(stream, .protocolError) }
         if progress == .tooLarge {
             uploads[stream] = nil
-            send(loop.responder.uploadTooLarge, on: stream)
+            send(loop.responder.uploadTooLargeResponse, on: stream)
         }
     }
 

@@ -47,7 +47,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
     var proxiedStreams: [HTTP2StreamID: HTTP2ProxiedStream] = [:]
     var forwardedHeaderCache = ForwardedHeaderCache()
     /// The streams that wait for password verification, with the body data received meanwhile.
-    var awaitingPassword: [HTTP2StreamID: (content: ByteBuffer, isLast: Bool)] = [:]
+    var streamsAwaitingPassword: [HTTP2StreamID: (content: ByteBuffer, isLast: Bool)] = [:]
     /// The response bodies being sent, in round-robin order.
     var responseBodies: [HTTP2ResponseBody] = []
     /// File requests that are deferred until another file is done, to limit open file descriptors.
@@ -62,7 +62,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
     var bytesWritten: UInt64 = 0
 
     /// How many files may be sent at once, and how many more may be open on paused streams, such as a browser's videos.
-    private static let maxOpenFiles = (sent: 16, paused: 48)
+    private static let maxOpenFiles = (sending: 16, paused: 48)
     /// How much output is collected before it is written to the channel.
     private static let flushThreshold = 32 << 10
 
@@ -152,18 +152,20 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
 
     /// Whether a receive window may need reopening, or borrowed memory may need returning.
     var needsWindowUpdate: Bool {
-        session.window.in < HTTP2ReceiveBudget.initialWindow || !receiveBudget.isMinimal
+        session.connectionWindow.receive < HTTP2ReceiveBudget.initialWindow || receiveBudget.hasBorrowedMemory
             || session.streams.contains(where: \.expectsBody)
     }
 
     /// Reopens the receive windows as upstreams and uploads consume the request bodies.
     private func updateReceiveWindow() {
         guard needsWindowUpdate else { return }
-        receiveBudget.update(&session, total: bufferedRequestBytes, pool: loop.settings.requestBodyQuota) { stream in
+        receiveBudget.update(&session, totalBuffered: bufferedRequestBytes, pool: loop.settings.requestBodyQuota) {
+            stream in
             if let proxied = proxiedStreams[stream] {
                 return .init(unconsumed: proxied.requestBody.readableBytes, unsent: proxied.exchange.unsentBytes)
             }
-            return .init(unconsumed: (uploads[stream]?.input ?? awaitingPassword[stream]?.content)?.readableBytes ?? 0)
+            return .init(
+                unconsumed: (uploads[stream]?.input ?? streamsAwaitingPassword[stream]?.content)?.readableBytes ?? 0)
         }
     }
 
@@ -178,18 +180,20 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
         switch event {
         case .request(let stream, let headers, let endStream):
             lastProgress = .now()
-            guard let text = HTTP2RequestTranslator.translate(headers) else { return reset(stream, .protocolError) }
-            respond(Request(stream: stream, http1Head: text, endStream: endStream, arrival: lastProgress))
+            guard let http1Head = HTTP2RequestTranslator.translate(headers) else {
+                return reset(stream, .protocolError)
+            }
+            respond(Request(stream: stream, http1Head: http1Head, endStream: endStream, arrival: lastProgress))
             if loop.isClosing { startDraining() }
         case .content(let stream, let content, let isLast):
             lastProgress = .now()
             receiveBody(content, isLast, stream)
-        case .ended(let stream): discardStream(stream)
-        case .room(let count):
+        case .streamReset(let stream): discardStream(stream)
+        case .sendWindowIncreased(let count):
             // Tiny window updates don't count as progress.
             windowCredit += count
             if windowCredit >= WriteProgress.minBytes { (windowCredit, lastProgress) = (0, .now()) }
-        case .leaves: startDraining()
+        case .goAwayReceived: startDraining()
         }
     }
 
@@ -225,20 +229,20 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
 
     private var isAtFileLimit: Bool {
         let files = responseBodies.lazy.filter(\.isFile)
-        return files.count { !session.isBlocked($0.stream) } >= Self.maxOpenFiles.sent
-            || files.count >= Self.maxOpenFiles.sent + Self.maxOpenFiles.paused
+        return files.count { !session.isBlocked($0.stream) } >= Self.maxOpenFiles.sending
+            || files.count >= Self.maxOpenFiles.sending + Self.maxOpenFiles.paused
     }
 }
 
 // Request handling.
 extension HTTP2Connection {
-    func respond(_ request: Request, _ checked: CompletedPasswordCheck? = nil) {
+    func respond(_ request: Request, _ completedCheck: CompletedPasswordCheck? = nil) {
         var parser = RequestParser(loop.settings.requestLimits)
-        let text = request.http1Head
-        switch parser.parse(text.readableBytesUInt8Span) {
+        let http1Head = request.http1Head
+        switch parser.parse(http1Head.readableBytesUInt8Span) {
         case .incomplete: reset(request.stream, .protocolError)
         case .rejected(let rejection):
-            let response = loop.responder.respond(to: rejection, in: text.readableBytesUInt8Span)
+            let response = loop.responder.respond(to: rejection, in: http1Head.readableBytesUInt8Span)
             loop.log(rejectionOf: client, response)
             send(response, on: request.stream)
         case .request(var head):
@@ -250,29 +254,30 @@ extension HTTP2Connection {
             if !request.endStream, head.body == .none { head.body = .untilEndOfStream }
             if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
             let effectiveClient = loop.settings.clientResolver.resolve(
-                head, in: text.readableBytesUInt8Span, over: client)
-            let outcome = loop.responder.respond(
-                to: head, in: text.readableBytesUInt8Span, for: effectiveClient, after: checked)
+                head, in: http1Head.readableBytesUInt8Span, over: client)
+            let decision = loop.responder.respond(
+                to: head, in: http1Head.readableBytesUInt8Span, for: effectiveClient, after: completedCheck)
             let entry = loop.makeAccessLogEntry(
-                for: head, in: text.readableBytesUInt8Span, of: effectiveClient, isHTTP2: true)
-            switch outcome {
+                for: head, in: http1Head.readableBytesUInt8Span, of: effectiveClient, isHTTP2: true)
+            switch decision {
             case .response(let response):
                 if case .file = response.body, isAtFileLimit { return deferredRequests.append(request) }
                 loop.recordRequest(
-                    response, to: head, in: text.readableBytesUInt8Span, of: effectiveClient, since: request.arrival)
+                    response, to: head, in: http1Head.readableBytesUInt8Span, of: effectiveClient,
+                    since: request.arrival)
                 loop.log(entry, response)
                 send(response, on: request.stream)
             case .upload(let consumer): startUpload(consumer, head, request, entry)
             case .proxy(let proxyTarget):
                 let log = ProxyLogRecord(entry: entry, arrival: request.arrival)
-                startProxying(proxyTarget, head, in: text, of: effectiveClient, request, log)
-            case .verifyPassword(let query): verifyPassword(query, request)
+                startProxying(proxyTarget, head, in: http1Head, of: effectiveClient, request, log)
+            case .verifyPassword(let check): verifyPassword(check, request)
             }
         }
     }
 
     func send(_ response: Response, on stream: HTTP2StreamID) {
-        loop.counters.countResponse(
+        loop.counters.recordResponse(
             response.head.status.rawValue, bytes: response.head.bytes.readableBytes + response.bodySize, over: .http2,
             isThisNode: client.isThisNode)
         let size = response.bodySize
@@ -295,7 +300,7 @@ extension HTTP2Connection {
     private func discardStream(_ stream: HTTP2StreamID) {
         uploads.removeValue(forKey: stream)?.receiver.cancel()
         cancelProxiedStream(stream)
-        awaitingPassword[stream] = nil
+        streamsAwaitingPassword[stream] = nil
         deferredRequests.removeAll { $0.stream == stream }
         responseBodies.removeAll { $0.stream == stream }
     }

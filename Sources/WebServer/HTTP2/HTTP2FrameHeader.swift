@@ -36,7 +36,7 @@ struct HTTP2FrameHeader: Equatable {
         self.stream = stream & HTTP2StreamID.max >> 1
     }
 
-    func has(_ flag: UInt8) -> Bool { flags & flag != 0 }
+    func hasFlag(_ flag: UInt8) -> Bool { flags & flag != 0 }
 }
 
 /// A stream identifier. 0 means the connection itself.

@@ -26,40 +26,44 @@ struct HTTP2ReceiveBudget {
 
     private var size: Int { Self.initialWindow + borrowed.count * Self.borrowUnit }
 
-    /// Whether no memory is borrowed from the pool.
-    var isMinimal: Bool { borrowed.isEmpty }
+    /// Whether the budget holds memory from the shared pool.
+    var hasBorrowedMemory: Bool { !borrowed.isEmpty }
 
     /// Opens the stream and connection windows as far as the budget allows, and returns unneeded memory to the pool.
     ///
-    /// `total` is the buffered bytes of all streams, including those whose body is complete.
+    /// `totalBuffered` is the buffered bytes of all streams, including those whose body is complete.
     mutating func update(
-        _ session: inout HTTP2Session, total: Int, pool: MemoryQuota, buffered: (HTTP2StreamID) -> Buffered
+        _ session: inout HTTP2Session, totalBuffered: Int, pool: MemoryQuota, buffered: (HTTP2StreamID) -> Buffered
     ) {
-        var expected = session.expectedBytes
+        var receivable = session.receivableBytes
         for index in session.streams.indices where session.streams[index].expectsBody {
             let stream = session.streams[index]
-            let (held, before) = (buffered(stream.id), stream.expectedBytes)
-            var window = Self.smallWindow - held.unconsumed
-            if held.unconsumed == 0, stream.receivedBytes > 0 {
-                let large = min(Self.largeWindow - held.unsent, stream.remainingBytes)
-                let needed = total + expected - before + large
+            let (pending, previous) = (buffered(stream.id), stream.receivableBytes)
+            var window = Self.smallWindow - pending.unconsumed
+            if pending.unconsumed == 0, stream.receivedBytes > 0 {
+                let large = min(Self.largeWindow - pending.unsent, stream.remainingBytes)
+                let needed = totalBuffered + receivable - previous + large
                 // A quarter of the pool stays free for small windows.
                 if needed <= Self.maxBudgetForLargeWindows, grow(to: needed, from: pool, leaving: pool.capacity / 4) {
                     window = max(window, large)
                 }
             }
             session.openWindow(at: index, to: window)
-            expected += session.streams[index].expectedBytes - before
+            receivable += session.streams[index].receivableBytes - previous
         }
-        _ = grow(to: total + expected, from: pool, leaving: 0)
-        session.openWindow(to: min(size - total, max(expected, Self.initialWindow)))
-        while !borrowed.isEmpty, size - Self.borrowUnit >= total + max(expected, session.window.in) {
+        _ = grow(to: totalBuffered + receivable, from: pool, leaving: 0)
+        session.openWindow(to: min(size - totalBuffered, max(receivable, Self.initialWindow)))
+        while !borrowed.isEmpty,
+            size - Self.borrowUnit >= totalBuffered + max(receivable, session.connectionWindow.receive)
+        {
             borrowed.removeLast()
         }
     }
 
-    private mutating func grow(to wanted: Int, from pool: MemoryQuota, leaving reserve: Int) -> Bool {
-        while size < wanted, let share = pool.reserve(Self.borrowUnit, leaving: reserve) { borrowed.append(share) }
-        return size >= wanted
+    private mutating func grow(to targetSize: Int, from pool: MemoryQuota, leaving reserve: Int) -> Bool {
+        while size < targetSize, let reservation = pool.reserve(Self.borrowUnit, leaving: reserve) {
+            borrowed.append(reservation)
+        }
+        return size >= targetSize
     }
 }

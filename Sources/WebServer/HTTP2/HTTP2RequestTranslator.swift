@@ -4,7 +4,7 @@ internal import NIOCore
 /// Translates HTTP/2 request headers to an HTTP/1.1 head, so that one parser interprets both protocols.
 struct HTTP2RequestTranslator {
     private var (method, path, authority, scheme): ([UInt8]?, [UInt8]?, [UInt8]?, [UInt8]?)
-    private var text = ByteBuffer()
+    private var head = ByteBuffer()
     private var cookies: [[UInt8]] = []
     private var host: [UInt8]?
     /// Whether the request line is written. Pseudo-headers are not allowed after that.
@@ -13,7 +13,7 @@ struct HTTP2RequestTranslator {
     /// Returns the HTTP/1.1 head; nil if the request is malformed (RFC 9113 §8.2, §8.3).
     static func translate(_ headers: [HPACKField]) -> ByteBuffer? {
         var translator = HTTP2RequestTranslator()
-        translator.text.reserveCapacity(512)
+        translator.head.reserveCapacity(512)
         for field in headers {
             guard translator.add(field) else { return nil }
         }
@@ -50,10 +50,10 @@ struct HTTP2RequestTranslator {
     }
 
     private mutating func writeHeader(_ name: some Sequence<UInt8>, _ value: [UInt8]) {
-        text.writeBytes(name)
-        text.writeStaticString(": ")
-        text.writeBytes(value)
-        text.writeStaticString("\r\n")
+        head.writeBytes(name)
+        head.writeStaticString(": ")
+        head.writeBytes(value)
+        head.writeStaticString("\r\n")
     }
 
     private mutating func writeRequestLine() -> Bool {
@@ -61,10 +61,10 @@ struct HTTP2RequestTranslator {
         guard let method, let path, scheme != nil, !path.isEmpty, !method.isEmpty,
             method.allSatisfy(\.isTokenCharacter), !path.contains(UInt8(ascii: " "))
         else { return false }
-        text.writeBytes(method)
-        text.writeStaticString(" ")
-        text.writeBytes(path)
-        text.writeStaticString(" HTTP/1.1\r\n")
+        head.writeBytes(method)
+        head.writeStaticString(" ")
+        head.writeBytes(path)
+        head.writeStaticString(" HTTP/1.1\r\n")
         if let authority {
             writeHeader("host".utf8, authority)
             host = authority
@@ -76,8 +76,8 @@ struct HTTP2RequestTranslator {
         guard hasRequestLine || writeRequestLine() else { return nil }
         if host == nil { writeHeader("host".utf8, []) }
         if !cookies.isEmpty { writeHeader("cookie".utf8, Array(cookies.joined(separator: "; ".utf8))) }
-        text.writeStaticString("\r\n")
-        return text
+        head.writeStaticString("\r\n")
+        return head
     }
 
     /// Whether a field is valid in HTTP/2, which forbids uppercase names (§8.2.1).

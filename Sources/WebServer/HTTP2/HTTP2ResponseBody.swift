@@ -28,7 +28,7 @@ struct HTTP2ResponseBody {
     var stalledSince: NIODeadline? { progress.stalledSince }
 
     /// Updates the write progress, and returns whether the body has stalled for longer than `timeout`.
-    mutating func checkStall(at now: NIODeadline, timeout: TimeAmount, isBlocked: Bool) -> Bool {
+    mutating func checkForStall(at now: NIODeadline, timeout: TimeAmount, isBlocked: Bool) -> Bool {
         progress.checkForStall(
             buffered: isBlocked ? remaining.count : 0, written: UInt64(size), now: now, timeout: timeout)
     }

@@ -6,17 +6,17 @@ extension HTTP2Session {
 
     mutating func receiveSettings(_ frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) -> Event? {
         guard frame.stream == 0 else { throw .connection(.protocolError) }
-        let isAck = frame.has(HTTP2FrameHeader.Flag.ack)
+        let isAck = frame.hasFlag(HTTP2FrameHeader.Flag.ack)
         guard frame.length % 6 == 0, !isAck || frame.length == 0 else { throw .connection(.frameSizeError) }
         if isAck {
             isSettingsAcknowledged = true
             return nil
         }
-        countOverheadFrame()
-        let before = initialSendWindow
+        recordOverheadFrame()
+        let previousWindow = initialSendWindow
         var payload = payload
-        while let (name, value) = payload.readMultipleIntegers(as: (UInt16, UInt32).self) {
-            switch name {
+        while let (identifier, value) = payload.readMultipleIntegers(as: (UInt16, UInt32).self) {
+            switch identifier {
             case 2 where value > 1: throw .connection(.protocolError)
             case 4: try setInitialSendWindow(to: Int(value))
             case 5 where value < 1 << 14 || value >= 1 << 24: throw .connection(.protocolError)
@@ -25,7 +25,7 @@ extension HTTP2Session {
             }
         }
         output.writeFrameHeader(.settings, HTTP2FrameHeader.Flag.ack, 0, 0)
-        return initialSendWindow > before ? .room(initialSendWindow - before) : nil
+        return initialSendWindow > previousWindow ? .sendWindowIncreased(initialSendWindow - previousWindow) : nil
     }
 
     /// Applies SETTINGS_INITIAL_WINDOW_SIZE, which also adjusts the open streams (§6.9.2).
@@ -47,23 +47,23 @@ extension HTTP2Session {
             throw .connection(.protocolError)
         }
         if frame.stream == 0 {
-            window.out += increment
-            guard window.out <= Self.maxWindowSize else { throw .connection(.flowControlError) }
-            return .room(increment)
+            connectionWindow.send += increment
+            guard connectionWindow.send <= Self.maxWindowSize else { throw .connection(.flowControlError) }
+            return .sendWindowIncreased(increment)
         }
         // Window updates may still arrive after a stream has closed.
         guard let index = index(of: frame.stream) else { return nil }
         guard increment > 0 else { throw .stream(frame.stream, .protocolError) }
         streams[index].sendWindow += increment
         guard streams[index].sendWindow <= Self.maxWindowSize else { throw .stream(frame.stream, .flowControlError) }
-        return .room(increment)
+        return .sendWindowIncreased(increment)
     }
 
     mutating func receivePing(_ frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) {
         guard frame.stream == 0 else { throw .connection(.protocolError) }
         guard frame.length == 8 else { throw .connection(.frameSizeError) }
-        guard !frame.has(HTTP2FrameHeader.Flag.ack) else { return }
-        countOverheadFrame()
+        guard !frame.hasFlag(HTTP2FrameHeader.Flag.ack) else { return }
+        recordOverheadFrame()
         output.writeFrameHeader(.ping, HTTP2FrameHeader.Flag.ack, 0, 8)
         output.writeImmutableBuffer(payload)
     }
@@ -71,9 +71,9 @@ extension HTTP2Session {
     mutating func receiveReset(_ frame: HTTP2FrameHeader) throws(HTTP2Error) -> Event? {
         guard frame.length == 4 else { throw .connection(.frameSizeError) }
         guard frame.stream % 2 == 1, frame.stream <= lastStreamID else { throw .connection(.protocolError) }
-        countOverheadFrame()
+        recordOverheadFrame()
         guard let index = index(of: frame.stream) else { return nil }
         closeStream(at: index)
-        return .ended(frame.stream)
+        return .streamReset(frame.stream)
     }
 }

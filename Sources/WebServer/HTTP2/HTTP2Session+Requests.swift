@@ -12,13 +12,13 @@ extension HTTP2Session {
     mutating func receiveHeaders(_ frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) -> Event? {
         guard frame.stream % 2 == 1 else { throw .connection(.protocolError) }
         var bytes = try unpaddedPayload(of: frame, payload)
-        if frame.has(Flag.priority) {
+        if frame.hasFlag(Flag.priority) {
             guard bytes.readableBytes >= 5 else { throw .connection(.frameSizeError) }
             try rejectSelfDependency(of: frame.stream, in: bytes)
             bytes.moveReaderIndex(forwardBy: 5)
         }
-        let block = HeaderBlock(stream: frame.stream, endStream: frame.has(Flag.endStream), bytes: bytes)
-        if frame.has(Flag.endHeaders) { return try decodeHeaderBlock(block) }
+        let block = HeaderBlock(stream: frame.stream, endStream: frame.hasFlag(Flag.endStream), bytes: bytes)
+        if frame.hasFlag(Flag.endHeaders) { return try decodeHeaderBlock(block) }
         pendingHeaderBlock = block
         return nil
     }
@@ -32,7 +32,7 @@ extension HTTP2Session {
         else {
             throw .connection(.enhanceYourCalm)
         }
-        if frame.has(Flag.endHeaders) { return try decodeHeaderBlock(block) }
+        if frame.hasFlag(Flag.endHeaders) { return try decodeHeaderBlock(block) }
         pendingHeaderBlock = block
         return nil
     }
@@ -53,7 +53,7 @@ extension HTTP2Session {
             id: block.stream, receiveWindow: HTTP2ReceiveBudget.smallWindow, sendWindow: initialSendWindow)
         stream.isRequestComplete = block.endStream
         streams.append(stream)
-        return .request(block.stream, headers, isWhole: block.endStream)
+        return .request(block.stream, headers, endStream: block.endStream)
     }
 
     /// Validates and discards trailers, which end the request (§8.1).
@@ -74,8 +74,8 @@ extension HTTP2Session {
 
     mutating func receiveData(_ frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) -> Event? {
         guard frame.stream % 2 == 1, frame.stream <= lastStreamID else { throw .connection(.protocolError) }
-        window.in -= frame.length
-        guard window.in >= 0 else { throw .connection(.flowControlError) }
+        connectionWindow.receive -= frame.length
+        guard connectionWindow.receive >= 0 else { throw .connection(.flowControlError) }
         let content = try unpaddedPayload(of: frame, payload)
         guard let index = index(of: frame.stream) else {
             if closedStreams.wasReset(frame.stream) { return nil }
@@ -87,21 +87,21 @@ extension HTTP2Session {
         let slack = isSettingsAcknowledged ? 0 : HTTP2ReceiveBudget.initialWindow - HTTP2ReceiveBudget.smallWindow
         guard streams[index].receiveWindow >= -slack else { throw .stream(frame.stream, .flowControlError) }
         streams[index].receivedBytes += UInt64(content.readableBytes)
-        let (stream, isLast) = (streams[index], frame.has(Flag.endStream))
+        let (stream, isLast) = (streams[index], frame.hasFlag(Flag.endStream))
         guard !stream.violatesContentLength(stream.receivedBytes, isComplete: isLast) else {
             throw .stream(frame.stream, .protocolError)
         }
         if isLast {
             endRequest(at: index)
         } else if content.readableBytes == 0 {
-            countOverheadFrame()
+            recordOverheadFrame()
         }
         return .content(frame.stream, content, isLast: isLast)
     }
 
     /// A frame's payload without its padding (§6.1).
     private func unpaddedPayload(of frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) -> ByteBuffer {
-        guard frame.has(Flag.padded) else { return payload }
+        guard frame.hasFlag(Flag.padded) else { return payload }
         var payload = payload
         guard let padding = payload.readInteger(as: UInt8.self), Int(padding) <= payload.readableBytes else {
             throw .connection(.protocolError)
@@ -115,7 +115,7 @@ extension HTTP2Session {
     }
 
     /// The request body bytes that the windows of all open streams allow the client to send now.
-    var expectedBytes: Int { streams.reduce(0) { $0 + $1.expectedBytes } }
+    var receivableBytes: Int { streams.reduce(0) { $0 + $1.receivableBytes } }
 
     /// Reopens a stream's receive window to `size` once half of it is used up.
     mutating func openWindow(at index: Int, to size: Int) {
@@ -129,14 +129,14 @@ extension HTTP2Session {
     /// Reopens the connection's receive window to `size`. Small increments are deferred while the window is large
     /// enough.
     mutating func openWindow(to size: Int) {
-        let increment = size - window.in
+        let increment = size - connectionWindow.receive
         guard
             increment >= HTTP2FrameHeader.maxPayloadLength
-                || increment > 0 && window.in < max(expectedBytes, HTTP2FrameHeader.maxPayloadLength)
+                || increment > 0 && connectionWindow.receive < max(receivableBytes, HTTP2FrameHeader.maxPayloadLength)
         else { return }
         output.writeFrameHeader(.windowUpdate, 0, 0, 4)
         output.writeInteger(UInt32(increment))
-        window.in = size
+        connectionWindow.receive = size
     }
 
     private mutating func endRequest(at index: Int) {

@@ -41,19 +41,19 @@ extension HTTP2Session {
     func isBlocked(_ stream: HTTP2StreamID) -> Bool { index(of: stream).map { streams[$0].sendWindow <= 0 } ?? false }
 
     /// Whether the connection's send window is exhausted.
-    var isConnectionBlocked: Bool { window.out <= 0 }
+    var isConnectionBlocked: Bool { connectionWindow.send <= 0 }
 
     /// The most body bytes that flow control allows in the stream's next DATA frame.
     func sendCapacity(on stream: HTTP2StreamID) -> Int {
         guard let index = index(of: stream) else { return 0 }
-        return max(0, min(streams[index].sendWindow, window.out, HTTP2FrameHeader.maxPayloadLength))
+        return max(0, min(streams[index].sendWindow, connectionWindow.send, HTTP2FrameHeader.maxPayloadLength))
     }
 
     /// Sends a DATA frame, which must fit into ``sendCapacity(on:)``.
     mutating func sendData(_ content: ByteBuffer, on stream: HTTP2StreamID, isLast: Bool) {
         guard let index = index(of: stream) else { return }
         streams[index].sendWindow -= content.readableBytes
-        window.out -= content.readableBytes
+        connectionWindow.send -= content.readableBytes
         output.writeFrameHeader(.data, isLast ? Flag.endStream : 0, stream, content.readableBytes)
         output.writeImmutableBuffer(content)
         if isLast { endResponse(on: stream) }
@@ -82,7 +82,7 @@ extension HTTP2Session {
     mutating func reset(_ stream: HTTP2StreamID, _ code: HTTP2ErrorCode) {
         if let index = index(of: stream) { streams.remove(at: index) }
         closedStreams.record(stream, wasReset: true)
-        if code != .noError, code != .internalError { countOverheadFrame() }
+        if code != .noError, code != .internalError { recordOverheadFrame() }
         output.writeFrameHeader(.rstStream, 0, stream, 4)
         output.writeInteger(code.rawValue)
     }

@@ -6,16 +6,16 @@ internal import NIOCore
 /// It replaces swift-nio-http2, with which serving a small file took twice as long as with nginx.
 struct HTTP2Session {
     enum Event {
-        /// A request's headers have arrived. `isWhole` is the END_STREAM flag: no body follows.
-        case request(HTTP2StreamID, [HPACKField], isWhole: Bool)
+        /// A request's headers have arrived. `endStream` is the END_STREAM flag: no body follows.
+        case request(HTTP2StreamID, [HPACKField], endStream: Bool)
         /// A part of a request's body. ``HTTP2ReceiveBudget`` decides when the client may send more.
         case content(HTTP2StreamID, ByteBuffer, isLast: Bool)
         /// The stream was reset, by the client or because of a stream error.
-        case ended(HTTP2StreamID)
+        case streamReset(HTTP2StreamID)
         /// A send window has grown by this many bytes.
-        case room(Int)
+        case sendWindowIncreased(Int)
         /// The client sent GOAWAY and opens no more streams.
-        case leaves
+        case goAwayReceived
     }
 
     struct Limits {
@@ -39,8 +39,8 @@ struct HTTP2Session {
     var closedStreams = HTTP2ClosedStreams()
     /// The highest stream ID that the client has opened.
     var lastStreamID: HTTP2StreamID = 0
-    /// The connection's flow control windows: `in` for receiving, `out` for sending.
-    var window = (in: 65535, out: 65535)
+    /// The connection's flow control windows, in bytes.
+    var connectionWindow = (receive: 65535, send: 65535)
     /// The send window of a new stream: the client's SETTINGS_INITIAL_WINDOW_SIZE.
     var initialSendWindow = 65535
     var pendingHeaderBlock: HeaderBlock?
@@ -90,7 +90,7 @@ struct HTTP2Session {
                 case .connection(let code): fail(code)
                 case .stream(let stream, let code):
                     reset(stream, code)
-                    return .ended(stream)
+                    return .streamReset(stream)
                 }
             }
         }
@@ -116,7 +116,7 @@ struct HTTP2Session {
             throw .connection(.protocolError)
         }
         if prefaceState == .awaitingSettings {
-            guard frame.kind == .settings, !frame.has(HTTP2FrameHeader.Flag.ack) else {
+            guard frame.kind == .settings, !frame.hasFlag(HTTP2FrameHeader.Flag.ack) else {
                 throw .connection(.protocolError)
             }
             prefaceState = .done
@@ -132,7 +132,7 @@ struct HTTP2Session {
         case .goAway:
             guard frame.stream == 0 else { throw .connection(.protocolError) }
             guard frame.length >= 8 else { throw .connection(.frameSizeError) }
-            return .leaves
+            return .goAwayReceived
         case .pushPromise: throw .connection(.protocolError)
         case .priority:
             guard frame.stream != 0 else { throw .connection(.protocolError) }
@@ -150,7 +150,7 @@ struct HTTP2Session {
     }
 
     /// Counts a frame that costs work without serving a request toward the flood limit.
-    mutating func countOverheadFrame() { overheadFrames += 1 }
+    mutating func recordOverheadFrame() { overheadFrames += 1 }
 
     /// Starts a new flood protection interval. Call about once a second.
     mutating func resetFloodCounter() { overheadFrames = 0 }

@@ -18,7 +18,7 @@ struct HTTP2Stream {
     /// The request body bytes still to come; `Int.max` if the length is unknown.
     var remainingBytes: Int { contentLength.map { Int(clamping: $0 - min($0, receivedBytes)) } ?? .max }
     /// The request body bytes that the receive window allows the client to send now.
-    var expectedBytes: Int { expectsBody ? max(0, min(receiveWindow, remainingBytes)) : 0 }
+    var receivableBytes: Int { expectsBody ? max(0, min(receiveWindow, remainingBytes)) : 0 }
 
     /// Whether a body of `length` bytes, partial or complete, contradicts `Content-Length`.
     func violatesContentLength(_ length: UInt64, isComplete: Bool) -> Bool {

@@ -23,13 +23,14 @@ struct HTTP2ProxiedStream {
 // Proxying for HTTP/2 clients.
 extension HTTP2Connection: Downstream {
     func startProxying(
-        _ proxyTarget: ProxyTarget, _ head: RequestHead, in text: ByteBuffer, of client: ClientInfo, _ request: Request,
+        _ proxyTarget: ProxyTarget, _ head: RequestHead, in http1Head: ByteBuffer, of client: ClientInfo,
+        _ request: Request,
         _ log: ProxyLogRecord
     ) {
         let forwardedLines = forwardedHeaderCache.headerLines(
-            for: head, in: text.readableBytesUInt8Span, of: client, at: context?.channel.localAddress?.port)
+            for: head, in: http1Head.readableBytesUInt8Span, of: client, at: context?.channel.localAddress?.port)
         let exchange = proxyTarget.makeExchange(
-            head, in: text.readableBytesUInt8Span, of: client, forwardedHeaders: forwardedLines,
+            head, in: http1Head.readableBytesUInt8Span, of: client, forwardedHeaders: forwardedLines,
             over: loop.upstreamPool, to: self, streamID: request.stream, arrival: log.arrival)
         self.proxiedStreams[request.stream] = HTTP2ProxiedStream(
             exchange: exchange, log: log, isRequestComplete: request.endStream)
@@ -45,13 +46,13 @@ extension HTTP2Connection: Downstream {
 
     /// Cancels the stream's exchange, if any, because the response is no longer needed.
     func cancelProxiedStream(_ stream: HTTP2StreamID) {
-        guard let ended = proxiedStreams.removeValue(forKey: stream) else { return }
-        if ended.log.status > 0 { recordResponse(ended.log) }
-        ended.exchange.cancel()
+        guard let proxied = proxiedStreams.removeValue(forKey: stream) else { return }
+        if proxied.log.status > 0 { recordResponse(proxied.log) }
+        proxied.exchange.cancel()
     }
 
     private func recordResponse(_ log: ProxyLogRecord) {
-        loop.counters.countResponse(log.status, bytes: log.bodyBytes, over: .http2, isThisNode: client.isThisNode)
+        loop.counters.recordResponse(log.status, bytes: log.bodyBytes, over: .http2, isThisNode: client.isThisNode)
         loop.log(log.entry, status: log.status, bytes: log.bodyBytes)
     }
 
@@ -61,12 +62,12 @@ extension HTTP2Connection: Downstream {
             let isPaused = proxied.responseBody.readableBytes > 0 && session.isBlocked(stream)
             let isWriteTimedOut = isPaused && now - proxied.lastWriteTime > loop.settings.timeouts.write
             // The client can't send while other streams fill the connection's window.
-            if session.window.in == 0 { proxiedStreams[stream]?.lastReadTime = now }
+            if session.connectionWindow.receive == 0 { proxiedStreams[stream]?.lastReadTime = now }
             let isUploadTimedOut =
-                proxied.exchange.needsRequestBody && session.window.in > 0
+                proxied.exchange.needsRequestBody && session.connectionWindow.receive > 0
                 && now - proxied.lastReadTime > loop.settings.timeouts.upload
             guard isWriteTimedOut || isUploadTimedOut else { continue }
-            loop.counters.countTimeout()
+            loop.counters.recordTimeout()
             reset(stream, .cancel)
             processIO()
         }
@@ -128,10 +129,10 @@ extension HTTP2Connection: Downstream {
     }
 
     func sendErrorResponse(_ exchange: ProxyExchange, _ failure: ProxyFailure) {
-        guard let ended = proxiedStreams.removeValue(forKey: exchange.streamID) else { return }
+        guard let proxied = proxiedStreams.removeValue(forKey: exchange.streamID) else { return }
         var response = loop.responder.respond(to: failure, of: exchange)
         if exchange.request.isHeadRequest { response = response.withoutBody }
-        loop.log(ended.log.entry, response)
+        loop.log(proxied.log.entry, response)
         send(response, on: exchange.streamID)
         processIO()
     }

@@ -31,9 +31,9 @@ extension Responder {
         }
         guard let mount else { return nil }
         let app = mount.app
-        if !client.usesHTTPS, let address = httpsRedirector.location(for: head, in: bytes) {
+        if !client.usesHTTPS, let location = httpsRedirector.location(for: head, in: bytes) {
             let isGetOrHead = head.method == .get || head.method == .head
-            return .response(redirect(to: address, isGetOrHead ? .movedPermanently : .permanentRedirect, "no-cache"))
+            return .response(redirect(to: location, isGetOrHead ? .movedPermanently : .permanentRedirect, "no-cache"))
         }
         var proxyTarget = ProxyTarget(app: app)
         if app.route.stripsPrefix, mount.prefix.length > 0 {
@@ -42,8 +42,8 @@ extension Responder {
                 RequestPurpose(head, in: bytes) == .navigation
             {
                 let outerPrefix = client.forwardedPrefix(head, in: bytes) ?? ""
-                let address = outerPrefix + mount.prefix.encoded + "/" + bytes.percentEncodedText(head.query)
-                return .response(redirect(to: address, .movedPermanently, "no-cache"))
+                let location = outerPrefix + mount.prefix.encoded + "/" + bytes.percentEncodedText(head.query)
+                return .response(redirect(to: location, .movedPermanently, "no-cache"))
             }
             proxyTarget.strippedPrefix = mount.prefix
         }
@@ -63,11 +63,11 @@ extension Responder {
         }
         for path in interpretations {
             guard let area = privatePages.area(of: path) else { continue }
-            if let refusal = accessDeniedResponse(area, head, in: bytes, for: client) {
-                if refusal.pendingPasswordCheck == nil { app.countUnauthorized() }
-                return refusal.pendingPasswordCheck.map { .verifyPassword($0) } ?? .response(refusal)
+            if let rejection = accessDeniedResponse(area, head, in: bytes, for: client) {
+                if rejection.pendingPasswordCheck == nil { app.recordUnauthorized() }
+                return rejection.pendingPasswordCheck.map { .verifyPassword($0) } ?? .response(rejection)
             }
-            (proxyTarget.isPasswordProtected, proxyTarget.hidesPassword) = (true, true)
+            (proxyTarget.isPasswordProtected, proxyTarget.mayContainNodePassword) = (true, true)
         }
         return .proxy(proxyTarget)
     }
@@ -85,14 +85,14 @@ extension Responder {
         }
         // Browsers also send one page's password with requests for sibling paths.
         var proxyTarget = ProxyTarget(
-            app: apps.externalApp(origin), rewrittenTarget: target, hidesPassword: hasPasswords)
+            app: apps.externalApp(origin), rewrittenTarget: target, mayContainNodePassword: hasPasswords)
         for path in Set([path, checkedPath]) {
             if let area = privatePages.area(of: path) {
-                if let refusal = accessDeniedResponse(area, head, in: bytes, for: client) { return refusal }
+                if let rejection = accessDeniedResponse(area, head, in: bytes, for: client) { return rejection }
                 proxyTarget.isPasswordProtected = true
             }
             if let credentials = content.headers.credentials(for: path, path: nil) {
-                if let refusal = accessDeniedResponse(credentials, head, in: bytes, for: client) { return refusal }
+                if let rejection = accessDeniedResponse(credentials, head, in: bytes, for: client) { return rejection }
                 proxyTarget.isPasswordProtected = true
             }
         }

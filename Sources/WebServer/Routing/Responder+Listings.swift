@@ -36,7 +36,7 @@ extension Responder {
             contentType: "text/html; charset=utf-8", cacheControl: content.cacheControl(),
             release: content.release.short)
         fileHeaders.changes = content.headers.changes(for: RulePath.canonical(decoded: path), host: host)
-        fileHeaders.addAll(&head)
+        fileHeaders.addAll(to: &head)
         return Response(head, .memory(body))
     }
 

@@ -117,14 +117,16 @@ extension Responder {
     func accessDeniedResponse(
         _ credentials: Credentials, _ head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo
     ) -> Response? {
-        guard let userAndPassword = BasicAuthentication.credentials(head, in: bytes) else { return unauthorized }
+        guard let userAndPassword = BasicAuthentication.credentials(head, in: bytes) else {
+            return unauthorizedResponse
+        }
         let clientAddress = client.forwardedAddress ?? client.address
         if let clientAddress, let seconds = privatePages.verifier.siteRuleRetryAfter(for: clientAddress) {
-            return tooManyRequests(seconds)
+            return rateLimitedResponse(retryAfter: seconds)
         }
         if credentials.accepts(userAndPassword) { return nil }
         if let clientAddress { privatePages.verifier.recordSiteRuleFailure(userAndPassword, from: clientAddress) }
-        return unauthorized
+        return unauthorizedResponse
     }
 
     private func serveFile(
@@ -173,7 +175,7 @@ extension Responder {
         if isHead || part.isEmpty { return Response(head) }
         if let memory = variant.source.content {
             guard let slice = memory.getSlice(at: memory.readerIndex + Int(part.lowerBound), length: part.count) else {
-                return fileUnreadable
+                return fileUnreadableResponse
             }
             return Response(head, .memory(slice))
         }

@@ -53,7 +53,7 @@ struct Responder: Sendable {
             case .reject(let rejection): return .response(Response(rejection))
             case .accept(let consumer):
                 let isTooLarge = upload.contentLength.map { $0 > maxUploadSize } ?? false
-                return isTooLarge ? .response(uploadTooLarge) : .upload(consumer)
+                return isTooLarge ? .response(uploadTooLargeResponse) : .upload(consumer)
             }
         }
         let response = route(head, in: bytes, for: client)
@@ -76,7 +76,9 @@ struct Responder: Sendable {
         if head.method == .unknown {
             return BuiltInPages.response(.notImplemented, "This server doesn't support this method.", node: nodeName)
         }
-        guard head.targetForm == .path else { return head.method == .options ? optionsResponse : methodNotAllowed }
+        guard head.targetForm == .path else {
+            return head.method == .options ? optionsResponse : methodNotAllowedResponse
+        }
         switch DecodedPath(head.path, of: bytes) {
         case .malformed: return respond(to: .badRequest(.percentEncoding))
         case .unrepresentable: return route(head, in: bytes, at: nil, for: client)
@@ -93,7 +95,7 @@ struct Responder: Sendable {
         let mayBeReserved = path?.utf8.dropFirst().first == UInt8(ascii: ".")
         if mayBeReserved, isRead, let path, let challenge = acmeChallengeResponse(at: path) { return challenge }
         if mayBeReserved, let path, StatusEndpoints.contains(path) {
-            guard isRead else { return endpoints.methodNotAllowed(at: path) }
+            guard isRead else { return endpoints.methodNotAllowedResponse(at: path) }
             return draftCookieResponse(at: path)
                 ?? endpoints.respond(to: path, for: client.withUnverifiedHost(head, in: bytes))
         }
@@ -136,12 +138,12 @@ struct Responder: Sendable {
     ) -> Response {
         let isRead = head.method == .get || head.method == .head
         guard isRead || site.hasProxyRules else { return optionsOrMethodNotAllowed(head) }
-        if !client.usesHTTPS, let address = httpsRedirector.location(for: head, in: bytes) {
-            return redirect(to: address, isRead ? .movedPermanently : .permanentRedirect, "no-cache")
+        if !client.usesHTTPS, let location = httpsRedirector.location(for: head, in: bytes) {
+            return redirect(to: location, isRead ? .movedPermanently : .permanentRedirect, "no-cache")
         }
         if let hostSite = virtualHostSite(for: head, in: bytes) {
             if let reason = site.suspensionReason {
-                return unavailable(reason, for: client.withUnverifiedHost(head, in: bytes))
+                return unavailableResponse(reason, for: client.withUnverifiedHost(head, in: bytes))
             }
             var responder = self
             responder.site = hostSite
@@ -150,7 +152,7 @@ struct Responder: Sendable {
         switch site.effectiveState {
         // Only trusted clients see the reason, which may mention the node's folders, keys or addresses.
         case .unavailable(let reason):
-            return unavailable(reason, for: client.withUnverifiedHost(head, in: bytes))
+            return unavailableResponse(reason, for: client.withUnverifiedHost(head, in: bytes))
         case .active(let content):
             // A path that can't name a file is covered only by an area for the whole site.
             return withAccessControl(path ?? "/", head, in: bytes, for: client) {
@@ -158,7 +160,7 @@ struct Responder: Sendable {
                     return serveRelease(head, in: bytes, from: content, at: path, for: client)
                 }
                 guard let content = draft.content else {
-                    return unavailable("This node doesn't have all of the draft yet. Try again in a moment.")
+                    return unavailableResponse("This node doesn't have all of the draft yet. Try again in a moment.")
                 }
                 var responder = self
                 responder.draftOptions = draft.host.map(site.options)
@@ -169,13 +171,13 @@ struct Responder: Sendable {
 
     func handleReadError(_ error: StoreError) -> Response {
         logger.error("A file of the site can't be read.", metadata: ["reason": "\(error)"])
-        return fileUnreadable
+        return fileUnreadableResponse
     }
 }
 
 extension Responder {
     func optionsOrMethodNotAllowed(_ head: RequestHead) -> Response {
-        head.method == .options ? optionsResponse : methodNotAllowed
+        head.method == .options ? optionsResponse : methodNotAllowedResponse
     }
 
     private var optionsResponse: Response {
@@ -184,24 +186,24 @@ extension Responder {
         return Response(head)
     }
 
-    private var methodNotAllowed: Response {
+    private var methodNotAllowedResponse: Response {
         BuiltInPages.response(.methodNotAllowed, "You can read this site, but not change it.", node: nodeName) {
             $0.add("Allow", Self.allowedMethods)
         }
     }
 
-    var fileUnreadable: Response {
+    var fileUnreadableResponse: Response {
         BuiltInPages.response(.internalServerError, "This node can't read the file. Its log shows why.", node: nodeName)
         {
             $0.add("Cache-Control", "no-store")
         }
     }
 
-    private func unavailable(_ reason: String, for client: ClientInfo) -> Response {
-        unavailable(endpoints.node.isTrustedClient(client) ? reason : "This site isn't available right now.")
+    private func unavailableResponse(_ reason: String, for client: ClientInfo) -> Response {
+        unavailableResponse(endpoints.node.isTrustedClient(client) ? reason : "This site isn't available right now.")
     }
 
-    private func unavailable(_ reason: String) -> Response {
+    private func unavailableResponse(_ reason: String) -> Response {
         BuiltInPages.response(.serviceUnavailable, reason, node: nodeName) {
             $0.add("Cache-Control", "no-store")
             $0.add("Retry-After", "5")

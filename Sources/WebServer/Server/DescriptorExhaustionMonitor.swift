@@ -34,12 +34,12 @@ final class DescriptorExhaustionMonitor: Sendable {
 
     /// Records a successful `accept`, and logs the recovery once ``recoveryDelay`` has passed.
     func recordAcceptSuccess() {
-        let isOver = lastFailure.withLock { last in
+        let hasRecovered = lastFailure.withLock { last in
             guard let since = last, .now() - since > Self.recoveryDelay else { return false }
             last = nil
             return true
         }
-        guard isOver else { return }
+        guard hasRecovered else { return }
         logger.notice("New HTTP connections are accepted again.")
     }
 }

@@ -151,10 +151,10 @@ public struct HTTPServer: Service {
     /// Starts draining: idle connections close, and all others close after their next response, so that clients
     /// reconnect to whichever node holds the address.
     ///
-    /// In-flight requests get `shutdownTimeout` to finish, or unlimited time if `isBounded` is false. Never blocks, and
+    /// In-flight requests get `shutdownTimeout` to finish, or unlimited time if `hasTimeout` is false. Never blocks, and
     /// also applies to a later ``run()``.
-    public func beginDrain(isBounded: Bool = true) {
-        let drain = ConnectionDrain(gracePeriod: isBounded ? configuration.shutdownTimeout : nil)
+    public func beginDrain(hasTimeout: Bool = true) {
+        let drain = ConnectionDrain(gracePeriod: hasTimeout ? configuration.shutdownTimeout : nil)
         shared.drain.withLock { $0 = drain }
         shared.server.withLock { $0 }?.beginDrain(within: drain.gracePeriod)
     }

@@ -16,32 +16,32 @@ enum Listener {
         _ configuration: HTTPServer.Configuration, port: UInt16? = nil, on group: MultiThreadedEventLoopGroup,
         exhaustionMonitor: DescriptorExhaustionMonitor? = nil, initializer: @escaping ChannelInitializer
     ) async throws(BindError) -> [any Channel] {
-        let wantedPort = port ?? configuration.port
+        let requestedPort = port ?? configuration.port
         // Each socket needs a new bootstrap, because a bootstrap keeps the options set on it.
         let bootstrap: BootstrapFactory = {
             Self.makeBootstrap(group, backlog: configuration.backlog, exhaustionMonitor, initializer)
         }
         guard !configuration.addresses.isEmpty else {
-            return [try await bindWildcard(bootstrap, port: wantedPort)]
+            return [try await bindWildcard(bootstrap, port: requestedPort)]
         }
         let addresses = includingLoopback(configuration.addresses)
-        for _ in 0..<10 where wantedPort == 0 {
+        for _ in 0..<10 where requestedPort == 0 {
             // The kernel picks a port that is free on the first address, but it may be in use on the others.
             do throws(BindError) { return try await bind(bootstrap, to: addresses, port: 0) } catch {
                 guard case .portInUse = error else { throw error }
             }
         }
-        return try await bind(bootstrap, to: addresses, port: wantedPort)
+        return try await bind(bootstrap, to: addresses, port: requestedPort)
     }
 
     /// Binds all of `addresses`, or none if one fails.
     private static func bind(
-        _ bootstrap: BootstrapFactory, to addresses: [IPAddress], port wantedPort: UInt16
+        _ bootstrap: BootstrapFactory, to addresses: [IPAddress], port requestedPort: UInt16
     ) async throws(BindError) -> [any Channel] {
         var channels: [any Channel] = []
         for ip in addresses {
             // With port 0, all addresses get the port that the first one got.
-            let port = channels.first?.localAddress?.port.flatMap(UInt16.init(exactly:)) ?? wantedPort
+            let port = channels.first?.localAddress?.port.flatMap(UInt16.init(exactly:)) ?? requestedPort
             let address = Wire.SocketAddress(ip: ip, port: port)
             do throws(BindError) {
                 channels.append(try await bind(bootstrap, address, onlyIPv6: true))

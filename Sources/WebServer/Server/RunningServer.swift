@@ -57,15 +57,15 @@ struct RunningServer: Sendable {
                 return NIOLoopBound(state, eventLoop: eventLoop)
             }.get()
         }
-        let byLoop = states
-        loops = Array(byLoop.values)
+        let statesByLoop = states
+        loops = Array(statesByLoop.values)
         let exhaustionMonitor = DescriptorExhaustionMonitor(logger: logger) { [loops] in
             for loop in loops { loop.eventLoop.execute { loop.value.closeIdleConnections() } }
         }
         listeners = try await Listener.bind(configuration, on: group, exhaustionMonitor: exhaustionMonitor) { channel in
             channel.eventLoop.makeCompletedFuture {
-                guard let state = byLoop[ObjectIdentifier(channel.eventLoop)] else { throw ChannelError.eof }
-                try channel.pipeline.syncOperations.addHandler(ConnectionHandler(state.value))
+                guard let state = statesByLoop[ObjectIdentifier(channel.eventLoop)] else { throw ChannelError.eof }
+                try channel.pipeline.syncOperations.addHandler(HTTP1Connection(state.value))
             }
         }
         addresses = listeners.compactMap { $0.localAddress.flatMap(Wire.SocketAddress.init) }
@@ -73,7 +73,7 @@ struct RunningServer: Sendable {
             HTTPSListener(https, configuration, redirector: redirector, on: group, exhaustionMonitor: exhaustionMonitor)
             { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    guard let state = byLoop[ObjectIdentifier(channel.eventLoop)],
+                    guard let state = statesByLoop[ObjectIdentifier(channel.eventLoop)],
                         let context = https.certificates.sslContext(
                             for: ClientInfo.unmappedAddress(channel.localAddress))
                     else { throw ChannelError.eof }
@@ -151,11 +151,11 @@ extension ServerSettings {
             trusted: configuration.trustedProxies, signIn: configuration.signInProxies)
         (accessLog, visits, apps) = (configuration.accessLog, configuration.visits, configuration.apps)
         sendsHSTS = configuration.https?.sendsHSTS ?? false
-        let granted = OpenFileLimit.raise(connections: maxConnections)
-        guard granted < maxConnections else { return }
+        let allowedConnections = OpenFileLimit.raise(connections: maxConnections)
+        guard allowedConnections < maxConnections else { return }
         logger.warning(
             "The system allows too few open files for the configured number of HTTP connections. Raise LimitNOFILE.",
-            metadata: ["configured": "\(maxConnections)", "possible": "\(granted)"])
-        maxConnections = granted
+            metadata: ["configured": "\(maxConnections)", "possible": "\(allowedConnections)"])
+        maxConnections = allowedConnections
     }
 }

@@ -6,9 +6,9 @@ enum EncodingLabels {
     ///
     /// Only names from the table are returned, so a document can't inject text into a header.
     static func encoding(named label: some Sequence<UInt8>) -> String? {
-        var letters = label.map(\.lowercased).drop(while: \.isHTMLWhitespace)
-        while letters.last?.isHTMLWhitespace == true { letters.removeLast() }
-        return encodings[String(decoding: letters, as: UTF8.self)]
+        var normalized = label.map(\.lowercased).drop(while: \.isHTMLWhitespace)
+        while normalized.last?.isHTMLWhitespace == true { normalized.removeLast() }
+        return encodings[String(decoding: normalized, as: UTF8.self)]
     }
 
     private static let encodings: [String: String] = {

@@ -8,15 +8,15 @@ struct EncodingPrescan {
     private let bytes: [UInt8]
     private var position = 0
 
-    private var byte: UInt8? { position < bytes.count ? bytes[position] : nil }
+    private var currentByte: UInt8? { position < bytes.count ? bytes[position] : nil }
 
     /// `bytes` is the prefix of the page to scan.
     init(_ bytes: [UInt8]) { self.bytes = bytes }
 
     /// Scans for the declared encoding; nil if the page declares none that browsers know.
     mutating func findEncoding() -> String? {
-        while let byte {
-            if byte == UInt8(ascii: "<"), let found = scanMarkup() { return found }
+        while let currentByte {
+            if currentByte == UInt8(ascii: "<"), let found = scanMarkup() { return found }
             position += 1
         }
         return nil
@@ -26,7 +26,7 @@ struct EncodingPrescan {
     private mutating func scanMarkup() -> String? {
         if isAt("<!--") {
             // `<!-->` is a whole comment.
-            position = bytes[(position + 2)...].after("-->").map { $0.startIndex - 1 } ?? bytes.count
+            position = bytes[(position + 2)...].suffix(afterFirst: "-->").map { $0.startIndex - 1 } ?? bytes.count
         } else if isAt("<meta"), let next = bytes[(position + 5)...].first, next.isHTMLWhitespace || next == slash {
             position += 5
             return scanMetaTag()
@@ -58,27 +58,27 @@ struct EncodingPrescan {
             }
         }
         // Ignore a tag that is cut off by the end of the prefix.
-        guard byte != nil, let needsContentType, isContentType || !needsContentType else { return nil }
+        guard currentByte != nil, let needsContentType, isContentType || !needsContentType else { return nil }
         return encoding
     }
 
     /// Reads the next attribute of the current tag, lowercased; nil at the end of the tag.
     private mutating func readAttribute() -> (name: String, value: ArraySlice<UInt8>)? {
         skip { $0.isHTMLWhitespace || $0 == slash }
-        guard let first = byte, first != UInt8(ascii: ">") else { return nil }
+        guard let first = currentByte, first != UInt8(ascii: ">") else { return nil }
         let start = position
         position += 1
         skip { !$0.isHTMLWhitespace && ![slash, UInt8(ascii: ">"), UInt8(ascii: "=")].contains($0) }
         let name = String(decoding: bytes[start..<position].map(\.lowercased), as: UTF8.self)
         skip(while: \.isHTMLWhitespace)
-        guard byte == UInt8(ascii: "=") else { return (name, []) }
+        guard currentByte == UInt8(ascii: "=") else { return (name, []) }
         position += 1
         skip(while: \.isHTMLWhitespace)
         return (name, readAttributeValue()[...])
     }
 
     private mutating func readAttributeValue() -> [UInt8] {
-        let quote = byte.flatMap { [UInt8(ascii: "\""), UInt8(ascii: "'")].contains($0) ? $0 : nil }
+        let quote = currentByte.flatMap { [UInt8(ascii: "\""), UInt8(ascii: "'")].contains($0) ? $0 : nil }
         if quote != nil { position += 1 }
         let start = position
         skip { quote == nil ? !$0.isHTMLWhitespace && $0 != UInt8(ascii: ">") : $0 != quote }
@@ -89,7 +89,7 @@ struct EncodingPrescan {
     /// Leniently extracts the charset from a value such as `text/html; charset=iso-8859-1`.
     private static func encoding(inContent content: ArraySlice<UInt8>) -> String? {
         var rest = content
-        while let found = rest.after("charset") {
+        while let found = rest.suffix(afterFirst: "charset") {
             rest = found.drop(while: \.isHTMLWhitespace)
             guard rest.first == UInt8(ascii: "=") else { continue }
             let value = rest.dropFirst().drop(while: \.isHTMLWhitespace)
@@ -103,7 +103,7 @@ struct EncodingPrescan {
     }
 
     private mutating func skip(while isSkipped: (UInt8) -> Bool) {
-        while let byte, isSkipped(byte) { position += 1 }
+        while let currentByte, isSkipped(currentByte) { position += 1 }
     }
 
     /// Whether the input continues with `text`, ignoring case. `text` must be lowercase.

@@ -21,7 +21,7 @@ struct FileHeaders: Sendable {
     var isHTML: Bool { contentType.hasPrefix("text/html") }
 
     /// Adds the content headers and the common ones.
-    func addAll(_ head: inout ResponseHead) {
+    func addAll(to head: inout ResponseHead) {
         head.isHTML = isHTML
         if changes.keepsDefault("content-type") { head.add("Content-Type", contentType) }
         if let declaredEncoding { head.add("Content-Encoding", declaredEncoding) }

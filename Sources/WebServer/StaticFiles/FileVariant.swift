@@ -79,7 +79,7 @@ struct FileVariant: Sendable {
         var head = ResponseHead(status)
         head.add("Content-Length", String(size))
         if let coding { head.add("Content-Encoding", coding.token) }
-        headers.addAll(&head)
+        headers.addAll(to: &head)
         return head
     }
 
@@ -89,6 +89,6 @@ struct FileVariant: Sendable {
         if let coding { head.add("Content-Encoding", coding.token) }
         head.add("ETag", etag)
         head.add("Accept-Ranges", "bytes")
-        headers.addAll(&head)
+        headers.addAll(to: &head)
     }
 }

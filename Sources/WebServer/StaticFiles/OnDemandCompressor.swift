@@ -19,7 +19,7 @@ final class OnDemandCompressor: Sendable {
         guard head.range == nil, let compressed = gzipped(file) else { return nil }
         let headers = headers(of: file)
         guard let field = head.acceptEncoding,
-            AcceptEncoding(field, and: head.extraAcceptEncodings, in: bytes).weight(of: .gzip) > 0
+            AcceptEncoding(field, extraValues: head.extraAcceptEncodings, in: bytes).weight(of: .gzip) > 0
         else {
             return FileVariant(
                 file.identity.source, nil, etag: String(decoding: file.identity.etag, as: UTF8.self), headers: headers)
@@ -42,11 +42,11 @@ final class OnDemandCompressor: Sendable {
             content.readableBytes >= Self.minFileSize
         else { return nil }
         let object = file.identity.source.object
-        if let known = cache.withLock({ $0[object] }) { return known }
+        if let cached = cache.withLock({ $0[object] }) { return cached }
         let compressed = content.withUnsafeReadableBytes { OnTheFlyCompression.gzip($0) }.map { ByteBuffer(bytes: $0) }
-        cache.withLock { known in
-            if known.count >= Self.maxCacheEntries { known = [:] }
-            known[object] = .some(compressed)
+        cache.withLock { cached in
+            if cached.count >= Self.maxCacheEntries { cached = [:] }
+            cached[object] = .some(compressed)
         }
         return compressed
     }

@@ -40,7 +40,7 @@ final class PreparedFile: Sendable {
     /// compressed range. The exception is an `If-Range` that resumes a compressed variant.
     func variant(for head: RequestHead, in bytes: Span<UInt8>) -> FileVariant {
         guard !compressed.isEmpty, let field = head.acceptEncoding else { return identity }
-        let accepted = AcceptEncoding(field, and: head.extraAcceptEncodings, in: bytes)
+        let accepted = AcceptEncoding(field, extraValues: head.extraAcceptEncodings, in: bytes)
         guard head.range != nil else { return accepted.preferredVariant(of: compressed) ?? identity }
         guard head.ifRange != nil else { return identity }
         return compressed.first {

@@ -22,8 +22,8 @@ extension ServedSite {
     /// Does the slow work needed before a draft can be served. Drafts get little traffic, so their files aren't cached
     /// in memory.
     public func prepareDraft(_ manifest: Manifest, from store: ObjectStore) throws(StoreError) -> PreparedRelease {
-        if let known = drafts.withLock({ $0 }).lazy.compactMap(\.content).first(where: { $0.release == manifest.id }) {
-            return PreparedRelease(content: known)
+        if let cached = drafts.withLock({ $0 }).lazy.compactMap(\.content).first(where: { $0.release == manifest.id }) {
+            return PreparedRelease(content: cached)
         }
         try SiteContent.checkComplete(manifest, in: store)
         return PreparedRelease(

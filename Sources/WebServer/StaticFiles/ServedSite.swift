@@ -80,7 +80,7 @@ public final class ServedSite: Sendable {
     /// Activates a release that was complete when last served, even if objects have been lost since.
     ///
     /// Only the lost files fail, and the loss is reported as suspected corruption.
-    public func activateRemainder(of manifest: Manifest, in store: ObjectStore) throws(StoreError) {
+    public func activateAllowingMissingObjects(of manifest: Manifest, in store: ObjectStore) throws(StoreError) {
         activate(
             PreparedRelease(
                 content: try SiteContent(
@@ -91,7 +91,7 @@ public final class ServedSite: Sendable {
     /// Does the slow work needed before a release can be served, without activating it.
     public func prepare(_ manifest: Manifest, from store: ObjectStore) throws(StoreError) -> PreparedRelease {
         try SiteContent.checkComplete(manifest, in: store)
-        if case .active(let content) = state, content.serves(manifest, from: store) {
+        if case .active(let content) = state, content.isLoaded(from: manifest, in: store) {
             return PreparedRelease(content: content)
         }
         return PreparedRelease(
@@ -104,8 +104,10 @@ public final class ServedSite: Sendable {
     /// Stops serving hashed files from these releases, on all sites. The active release is unaffected.
     public func evict(_ releases: [ReleaseID]) {
         storage.withLock { contents in
-            if let former = contents.previous?.content, releases.contains(former.release) { contents.previous = nil }
-            if let next = contents.staged, releases.contains(next.release) { contents.staged = nil }
+            if let previous = contents.previous?.content, releases.contains(previous.release) {
+                contents.previous = nil
+            }
+            if let staged = contents.staged, releases.contains(staged.release) { contents.staged = nil }
         }
         for site in virtualHosts.withLock({ Array($0.sites.values) }) { site.evict(releases) }
     }
@@ -124,11 +126,11 @@ public final class ServedSite: Sendable {
     /// Starts serving a prepared release.
     public func activate(_ site: PreparedRelease) {
         if case .active(let content) = state, content === site.content { return }
-        replace(with: .active(site.content))
+        replaceState(with: .active(site.content))
     }
 
     /// Deactivates the site, so that every path responds with 503 and this user-facing reason.
-    public func markUnavailable(reason: String) { replace(with: .unavailable(reason)) }
+    public func markUnavailable(reason: String) { replaceState(with: .unavailable(reason)) }
 
     /// Why serving is suspended; nil if it isn't.
     public var suspensionReason: String? { storage.withLock { $0.suspensionReason } }
@@ -137,7 +139,7 @@ public final class ServedSite: Sendable {
     public func setSuspensionReason(_ reason: String?) { storage.withLock { $0.suspensionReason = reason } }
 
     /// Swaps the state. Event loops wait for the lock, so nothing else happens while it is held.
-    private func replace(with newState: SiteState) {
+    private func replaceState(with newState: SiteState) {
         var replaced: SiteContent? = storage.withLock { contents in
             defer { contents.state = newState }
             contents.staged = nil
@@ -152,7 +154,7 @@ public final class ServedSite: Sendable {
         }
     }
 
-    /// How long `replace(with:)` waits for event loops to stop using the replaced release.
+    /// How long `replaceState(with:)` waits for event loops to stop using the replaced release.
     private static let maxWaitMilliseconds = 5000
 
     /// The active release; nil if there is none.

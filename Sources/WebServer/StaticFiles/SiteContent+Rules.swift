@@ -35,7 +35,7 @@ extension SiteContent {
 
     /// Applies the redirect rules to a path without a file; nil if no rule matches.
     func resolveRule(for request: RuleRequest) throws(StoreError) -> Resolution? {
-        try redirects.decision(for: request).map { (match) throws(StoreError) in try self.outcome(match, to: request) }
+        try redirects.decision(for: request).map { (match) throws(StoreError) in try self.resolve(match, for: request) }
     }
 
     private func resolveForcedRule(for request: RuleRequest) throws(StoreError) -> Resolution? {
@@ -46,7 +46,7 @@ extension SiteContent {
             }
             return RulePath.canonical(next.utf8) == request.path
         }
-        return try match.map { (match) throws(StoreError) in try self.outcome(match, to: request) }
+        return try match.map { (match) throws(StoreError) in try self.resolve(match, for: request) }
     }
 
     /// Applies a forced rule with an error status for the file's own path, so that a removed page is gone at all of its
@@ -62,8 +62,9 @@ extension SiteContent {
     }
 
     /// Converts the outcome of a matching redirect rule to a ``Resolution``.
-    private func outcome(_ answer: RedirectRules.Decision, to request: RuleRequest) throws(StoreError) -> Resolution {
-        switch answer {
+    private func resolve(_ decision: RedirectRules.Decision, for request: RuleRequest) throws(StoreError) -> Resolution
+    {
+        switch decision {
         case .redirect(let location, let status):
             return .redirect(to: location, ResponseStatus(rawValue: status) ?? .found, appendsQuery: false)
         case .proxy(let origin, let path): return .proxy(origin, path: path)
@@ -110,7 +111,7 @@ extension SiteContent {
         let path = "/" + page.path
         // Use a separate cache key, because the page has other headers when it is requested directly.
         let key = "404 " + (headers.dependsOnHost ? host ?? "" : "") + path
-        if let known = cachedFile(key) { return .errorPage(known, .notFound) }
+        if let cached = cachedFile(key) { return .errorPage(cached, .notFound) }
         let file = try prepare(page, at: path, host: host, as: .notFound)
         cache(file, as: key)
         return .errorPage(file, .notFound)

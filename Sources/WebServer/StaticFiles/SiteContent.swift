@@ -85,7 +85,7 @@ final class SiteContent: Sendable {
     }
 
     /// Whether this content was loaded from `manifest` and `store`.
-    func serves(_ manifest: Manifest, from store: ObjectStore) -> Bool {
+    func isLoaded(from manifest: Manifest, in store: ObjectStore) -> Bool {
         release == manifest.id && self.store.path == store.path
     }
 
@@ -155,7 +155,7 @@ final class SiteContent: Sendable {
     private func prepareBase(of file: SiteFile) throws(StoreError) -> PreparedFile {
         // This key can't collide, because a decoded request path never starts with two slashes.
         let key = "//" + file.path
-        if let known = fileCache[key] { return known }
+        if let cached = fileCache[key] { return cached }
         let packed = index.compressedVariants(of: file)
         var reservations: [MemoryReservation] = []
         var content = smallFiles.content(of: file)
@@ -248,7 +248,7 @@ final class SiteContent: Sendable {
             }
         }
         return TextEncoding.contentType(
-            file.mediaType, prefixBytes: prefixBytes, isWhole: prefixBytes.count == file.size)
+            file.mediaType, prefixBytes: prefixBytes, isWholeFile: prefixBytes.count == file.size)
     }
 
     /// Opens the object that holds a variant's bytes.

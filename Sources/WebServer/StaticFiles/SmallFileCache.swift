@@ -39,7 +39,7 @@ struct SmallFileCache: Sendable {
     ) throws(StoreError) {
         locations = Array(repeating: Location(), count: manifest.files.count)
         var remaining = budget.preloadedBytes
-        var previous: (object: ObjectID, place: Location)?
+        var previous: (object: ObjectID, location: Location)?
         for candidate in Self.candidates(of: manifest, maxSize: min(budget.maxFileSize, budget.preloadedBytes)) {
             let position = Int(candidate.position)
             let file = manifest.files[position]
@@ -48,7 +48,7 @@ struct SmallFileCache: Sendable {
                 continue
             }
             if let previous, previous.object == object {
-                locations[position] = previous.place
+                locations[position] = previous.location
                 continue
             }
             remaining -= Int(candidate.size)
@@ -70,12 +70,12 @@ struct SmallFileCache: Sendable {
         var candidates: [Candidate] = []
         for (position, file) in manifest.files.enumerated() {
             let packed = manifest.compressedVariants(of: file.path)
-            let wanted = packed ?? file
-            guard wanted.size <= maxSize else { continue }
-            let hashPrefix = wanted.object.bytes.prefix(4).reduce(0) { $0 << 8 | UInt32($1) }
+            let entry = packed ?? file
+            guard entry.size <= maxSize else { continue }
+            let hashPrefix = entry.object.bytes.prefix(4).reduce(0) { $0 << 8 | UInt32($1) }
             candidates.append(
                 Candidate(
-                    size: UInt32(wanted.size), hashPrefix: hashPrefix, position: UInt32(position),
+                    size: UInt32(entry.size), hashPrefix: hashPrefix, position: UInt32(position),
                     isPacked: packed != nil))
         }
         return candidates.sorted { ($0.size, $0.hashPrefix, $0.position) < ($1.size, $1.hashPrefix, $1.position) }

@@ -14,15 +14,15 @@ enum TextEncoding {
     /// The `Content-Type` for a text file whose extension implies `mediaType`.
     ///
     /// The charset is the declared one, or else UTF-8 if the bytes are valid UTF-8. Otherwise it is omitted and the
-    /// browser guesses. `isWhole` means that `prefixBytes` is the entire file.
-    static func contentType(_ mediaType: String, prefixBytes: [UInt8], isWhole: Bool) -> String {
+    /// browser guesses. `isWholeFile` means that `prefixBytes` is the entire file.
+    static func contentType(_ mediaType: String, prefixBytes: [UInt8], isWholeFile: Bool) -> String {
         guard isText(mediaType) else { return mediaType }
         let type = String(mediaType.dropLast(utf8Suffix.count))
         let declaration = Array(prefixBytes.prefix(declarationSearchLength))
         if let encoding = encodingFromBOM(declaration) ?? declaredEncoding(in: declaration, of: type) {
             return "\(type); charset=\(encoding)"
         }
-        return isUTF8(prefixBytes, isWhole: isWhole) ? mediaType : type
+        return isUTF8(prefixBytes, isWholeFile: isWholeFile) ? mediaType : type
     }
 
     private static func encodingFromBOM(_ text: [UInt8]) -> String? {
@@ -52,7 +52,7 @@ enum TextEncoding {
     /// prescribes.
     private static func xmlDeclaredEncoding(_ text: [UInt8]) -> String? {
         guard text.starts(with: "<?xml".utf8), let end = text.firstIndex(of: UInt8(ascii: ">")),
-            var rest = text[..<end].after("encoding")
+            var rest = text[..<end].suffix(afterFirst: "encoding")
         else { return nil }
         rest = rest.drop { $0 <= 0x20 }
         guard rest.popFirst() == UInt8(ascii: "=") else { return nil }
@@ -72,20 +72,20 @@ enum TextEncoding {
         return EncodingLabels.encoding(named: label)
     }
 
-    /// Whether `text` is valid UTF-8. Unless `isWhole` is set, it may end in the middle of a character.
-    private static func isUTF8(_ text: [UInt8], isWhole: Bool) -> Bool {
+    /// Whether `text` is valid UTF-8. Unless `isWholeFile` is set, it may end in the middle of a character.
+    private static func isUTF8(_ text: [UInt8], isWholeFile: Bool) -> Bool {
         do throws(UTF8.ValidationError) {
             _ = try UTF8Span(validating: text.span)
             return true
         } catch {
-            return !isWhole && error.kind == .truncatedScalar && error.byteOffsets.upperBound == text.count
+            return !isWholeFile && error.kind == .truncatedScalar && error.byteOffsets.upperBound == text.count
         }
     }
 }
 
 extension ArraySlice<UInt8> {
     /// The bytes after the first occurrence of `marker`; nil if it doesn't occur.
-    func after(_ marker: StaticString) -> ArraySlice<UInt8>? {
+    func suffix(afterFirst marker: StaticString) -> ArraySlice<UInt8>? {
         marker.withUTF8Buffer { marker in
             indices.first { self[$0...].starts(with: marker) }.map { self[($0 + marker.count)...] }
         }

@@ -9,7 +9,7 @@ final class EventLoopCounters: Sendable {
     private let serverErrors = Atomic<UInt64>(0)
     private let bytes = Atomic<UInt64>(0)
     private let open = Atomic<Int>(0)
-    private let inFlight = Atomic<Int>(0)
+    private let busyConnections = Atomic<Int>(0)
     private let refused = Atomic<UInt64>(0)
     private let timedOut = Atomic<UInt64>(0)
 
@@ -20,8 +20,8 @@ final class EventLoopCounters: Sendable {
 
     /// Counts a response of `bytes` bytes. Responses to the node itself (`isThisNode`) are left out of `statuses`, but
     /// count in the class and byte totals.
-    func countResponse(_ status: UInt16, bytes: Int, over httpProtocol: HTTPProtocolLabel, isThisNode: Bool) {
-        if !isThisNode { statuses.count(status, over: httpProtocol) }
+    func recordResponse(_ status: UInt16, bytes: Int, over httpProtocol: HTTPProtocolLabel, isThisNode: Bool) {
+        if !isThisNode { statuses.record(status, over: httpProtocol) }
         self.bytes.add(UInt64(bytes), ordering: .relaxed)
         switch status / 100 {
         case 1: informational.add(1, ordering: .relaxed)
@@ -33,13 +33,13 @@ final class EventLoopCounters: Sendable {
     }
 
     /// Increments the number of open client connections.
-    func countOpened() { open.add(1, ordering: .relaxed) }
+    func incrementOpenConnections() { open.add(1, ordering: .relaxed) }
     /// Decrements the number of open client connections.
-    func countClosed() { open.subtract(1, ordering: .relaxed) }
+    func decrementOpenConnections() { open.subtract(1, ordering: .relaxed) }
     /// Sets the number of connections with a request or response in progress.
-    func setInFlight(_ count: Int) { inFlight.store(count, ordering: .relaxed) }
-    func countRefused() { refused.add(1, ordering: .relaxed) }
-    func countTimeout() { timedOut.add(1, ordering: .relaxed) }
+    func setBusyConnectionCount(_ count: Int) { busyConnections.store(count, ordering: .relaxed) }
+    func recordRefusedConnection() { refused.add(1, ordering: .relaxed) }
+    func recordTimeout() { timedOut.add(1, ordering: .relaxed) }
 
     /// The number of responses per status class: 1xx, 2xx, 3xx, 4xx, and all others.
     var responsesByClass: [UInt64] {
@@ -52,7 +52,7 @@ final class EventLoopCounters: Sendable {
     var sentBytes: UInt64 { bytes.load(ordering: .relaxed) }
     var openConnections: Int { open.load(ordering: .relaxed) }
     /// The number of connections with a request or response in progress. An HTTP/2 connection counts once.
-    var requestsInFlight: Int { inFlight.load(ordering: .relaxed) }
+    var requestsInFlight: Int { busyConnections.load(ordering: .relaxed) }
     var refusedConnections: UInt64 { refused.load(ordering: .relaxed) }
     var timeouts: UInt64 { timedOut.load(ordering: .relaxed) }
 }

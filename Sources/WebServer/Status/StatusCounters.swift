@@ -24,7 +24,7 @@ final class StatusCounters: Sendable {
     private let counts = InlineArray<1500, SingleWriterCounter> { _ in SingleWriterCounter() }
 
     /// Counts one response. Call only on the event loop that owns these counters.
-    func count(_ status: UInt16, over httpProtocol: HTTPProtocolLabel) {
+    func record(_ status: UInt16, over httpProtocol: HTTPProtocolLabel) {
         let index = Int(status) - Self.firstCode
         guard (0..<Self.codeCount).contains(index) else { return }
         counts[httpProtocol.rawValue * Self.codeCount + index].add()

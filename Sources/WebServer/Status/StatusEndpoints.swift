@@ -27,14 +27,14 @@ struct StatusEndpoints: Sendable {
         case "/.bramble/backup":
             let isBackup = node.isBackup() && !isAddressedToOtherHolder(client)
             return probeResponse(isBackup, isBackup ? "backup" : "not a backup")
-        case _ where !isTrusted: return forbidden(to: client)
-        case _ where UploadRequest.isUploadPath(path): return methodNotAllowed(at: path)
+        case _ where !isTrusted: return forbiddenResponse(to: client)
+        case _ where UploadRequest.isUploadPath(path): return methodNotAllowedResponse(at: path)
         case "/.bramble": return Self.trailingSlashRedirect
         case "/.bramble/":
             return makeResponse(
                 .ok, "text/html; charset=utf-8",
                 BuiltInPages.overview(node: node.nodeName, warnings: node.warnings()))
-        case "/.bramble/authority": return node.caCertificate().map(certificateDownload) ?? noCACertificate
+        case "/.bramble/authority": return node.caCertificate().map(certificateDownload) ?? noCACertificateResponse
         case "/.bramble/metrics":
             return makeResponse(.ok, "text/plain; version=0.0.4; charset=utf-8", metrics())
         case "/.bramble/api/status":
@@ -60,7 +60,7 @@ struct StatusEndpoints: Sendable {
         return Response(head, .memory(ByteBuffer(bytes: certificate)))
     }
 
-    private var noCACertificate: Response {
+    private var noCACertificateResponse: Response {
         makeResponse(
             .notFound, "text/plain; charset=utf-8",
             "This cluster has no authority of its own. Either it has just started, or the settings name other certificates.\n"
@@ -68,7 +68,7 @@ struct StatusEndpoints: Sendable {
     }
 
     /// The 405 response for `path`.
-    func methodNotAllowed(at path: String) -> Response {
+    func methodNotAllowedResponse(at path: String) -> Response {
         let allowed = UploadRequest.isUploadPath(path) ? ["PUT", "POST"] : ["GET", "HEAD"]
         let text = "Only \(allowed.joined(separator: " and ")) are allowed here."
         return BuiltInPages.response(.methodNotAllowed, text, node: node.nodeName) {
@@ -77,10 +77,10 @@ struct StatusEndpoints: Sendable {
         }
     }
 
-    private func forbidden(to client: ClientInfo) -> Response {
+    private func forbiddenResponse(to client: ClientInfo) -> Response {
         var ignoringHost = client
         ignoringHost.unverifiedHost = nil
-        guard node.isTrustedClient(ignoringHost) else { return forbidden }
+        guard node.isTrustedClient(ignoringHost) else { return forbiddenResponse }
         return makeResponse(
             .forbidden, "text/plain; charset=utf-8",
             """
@@ -91,7 +91,7 @@ struct StatusEndpoints: Sendable {
             """)
     }
 
-    private var forbidden: Response {
+    private var forbiddenResponse: Response {
         makeResponse(
             .forbidden, "text/plain; charset=utf-8",
             """

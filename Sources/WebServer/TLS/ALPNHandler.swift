@@ -50,7 +50,7 @@ final class ALPNHandler: ChannelInboundHandler, RemovableChannelHandler, ServedC
             loop.replace(self, with: connection)
             try pipeline.addHandler(connection, position: .after(self))
         } else {
-            let connection = ConnectionHandler(loop, isSecure: true)
+            let connection = HTTP1Connection(loop, isSecure: true)
             loop.replace(self, with: connection)
             try pipeline.addHandler(connection, position: .after(self))
         }
@@ -66,11 +66,11 @@ final class ALPNHandler: ChannelInboundHandler, RemovableChannelHandler, ServedC
 
     func checkDeadlines(_ now: NIODeadline) {
         guard now - acceptedAt > loop.settings.timeouts.head else { return }
-        loop.counters.countTimeout()
+        loop.counters.recordTimeout()
         abort()
     }
 
-    func stop() {}
+    func closeGracefully() {}
 
     func abort() { context?.channel.closeImmediately() }
 }

@@ -39,7 +39,7 @@ public final class ServerCertificateStore: Sendable {
 
     func sslContext(for address: IPAddress?) -> NIOSSLContext? {
         state.withLock { state in
-            if let known = state.contexts[address] { return known }
+            if let cached = state.contexts[address] { return cached }
             guard let context = try? state.source(address)?.makeSSLContext(overriddenBy: sniCertificates) else {
                 return nil
             }

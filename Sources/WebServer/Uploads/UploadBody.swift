@@ -33,10 +33,10 @@ public final class UploadBody: Sendable {
     public var isComplete: Bool { state.withLock { $0.isComplete } }
 
     /// Sends the response to the client. Only the first call has an effect.
-    public func reply(_ answer: UploadResponse) {
+    public func reply(_ response: UploadResponse) {
         // Call under the lock, because the client's event loop may shut down once the client is marked as gone.
         state.withLock { state in
-            state.respond?(answer)
+            state.respond?(response)
             state.respond = nil
         }
     }

@@ -70,7 +70,7 @@ extension Response {
 
 extension Responder {
     /// The 413 response for an upload that exceeds the size limit.
-    var uploadTooLarge: Response {
+    var uploadTooLargeResponse: Response {
         Response(
             UploadResponse(
                 .tooLarge,
@@ -78,7 +78,7 @@ extension Responder {
     }
 
     /// The 503 response for when file descriptors or the password queue are exhausted.
-    var tooBusy: Response {
+    var tooBusyResponse: Response {
         Response(
             UploadResponse(
                 .unavailable, "This node has too much to do right now. Try again in a minute.", retryAfter: 60)

@@ -26,19 +26,19 @@ struct HPACKDecoder {
         while let first = block.readInteger(as: UInt8.self) {
             let field: HPACKField
             switch first {
-            case 0x80...: field = try entry(at: Self.decodeInteger(first, bits: 7, &block))
+            case 0x80...: field = try entry(at: Self.decodeInteger(first, prefixBits: 7, &block))
             case 0x40...:
-                field = try decodeLiteral(nameIndex: Self.decodeInteger(first, bits: 6, &block), &block)
+                field = try decodeLiteral(nameIndex: Self.decodeInteger(first, prefixBits: 6, &block), &block)
                 table.append(field)
                 tableSize += field.size
                 evict()
             case 0x20...:
                 // Size updates come before all fields (§4.2).
-                tableCapacity = try Self.decodeInteger(first, bits: 5, &block)
+                tableCapacity = try Self.decodeInteger(first, prefixBits: 5, &block)
                 guard fields.isEmpty, tableCapacity <= Self.maxTableSize else { throw .connection(.compressionError) }
                 evict()
                 continue
-            default: field = try decodeLiteral(nameIndex: Self.decodeInteger(first, bits: 4, &block), &block)
+            default: field = try decodeLiteral(nameIndex: Self.decodeInteger(first, prefixBits: 4, &block), &block)
             }
             listSize += field.size
             guard listSize <= maxListSize else { throw .connection(.enhanceYourCalm) }
@@ -67,9 +67,11 @@ struct HPACKDecoder {
         table.removeFirst(count)
     }
 
-    /// Decodes an integer that starts in the lowest `bits` of `first` (§5.1).
-    private static func decodeInteger(_ first: UInt8, bits: Int, _ block: inout ByteBuffer) throws(HTTP2Error) -> Int {
-        let mask = 1 << bits - 1
+    /// Decodes an integer that starts in the lowest `prefixBits` of `first` (§5.1).
+    private static func decodeInteger(_ first: UInt8, prefixBits: Int, _ block: inout ByteBuffer) throws(HTTP2Error)
+        -> Int
+    {
+        let mask = 1 << prefixBits - 1
         var value = Int(first) & mask
         guard value == mask else { return value }
         for shift in stride(from: 0, through: 28, by: 7) {
@@ -83,7 +85,7 @@ struct HPACKDecoder {
     /// Decodes a string literal (§5.2).
     private static func decodeString(_ block: inout ByteBuffer) throws(HTTP2Error) -> [UInt8] {
         guard let first = block.readInteger(as: UInt8.self) else { throw .connection(.compressionError) }
-        let length = try decodeInteger(first, bits: 7, &block)
+        let length = try decodeInteger(first, prefixBits: 7, &block)
         let bytes = block.readSlice(length: length)?.withUnsafeReadableBytes {
             first < 0x80 ? Array($0) : Huffman.decode($0)
         }

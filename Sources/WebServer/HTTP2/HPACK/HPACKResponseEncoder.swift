@@ -11,7 +11,7 @@ enum HPACKResponseEncoder {
     /// Encodes header fields, whose names must be lowercase.
     static func encode(_ fields: [(name: String, value: String)]) -> ByteBuffer {
         var bytes = ByteBuffer()
-        for (name, value) in fields { write(Array(name.utf8), value.utf8, to: &bytes) }
+        for (name, value) in fields { writeField(Array(name.utf8), value.utf8, to: &bytes) }
         return bytes
     }
 
@@ -22,7 +22,7 @@ enum HPACKResponseEncoder {
             var start = 0
             while start < text.count, let end = text[start...].firstIndex(of: UInt8(ascii: "\r")) {
                 if let colon = text[start..<end].firstIndex(of: UInt8(ascii: ":")) {
-                    write(text[start..<colon].map(\.lowercased), text[min(colon + 2, end)..<end], to: &bytes)
+                    writeField(text[start..<colon].map(\.lowercased), text[min(colon + 2, end)..<end], to: &bytes)
                 }
                 start = end + 2
             }
@@ -31,9 +31,9 @@ enum HPACKResponseEncoder {
     }
 
     /// A literal field without indexing (RFC 7541 §6.2.2).
-    private static func write(_ name: [UInt8], _ value: some Collection<UInt8>, to bytes: inout ByteBuffer) {
+    private static func writeField(_ name: [UInt8], _ value: some Collection<UInt8>, to bytes: inout ByteBuffer) {
         let index = nameIndexes[name] ?? 0
-        write(index, bits: 4, flags: 0, to: &bytes)
+        writeInteger(index, prefixBits: 4, flags: 0, to: &bytes)
         if index == 0 { write(string: name, to: &bytes) }
         write(string: value, to: &bytes)
     }
@@ -41,17 +41,17 @@ enum HPACKResponseEncoder {
     private static func write(string: some Collection<UInt8>, to bytes: inout ByteBuffer) {
         let size = Huffman.encodedSize(of: string)
         if size < string.count {
-            write(size, bits: 7, flags: 0x80, to: &bytes)
+            writeInteger(size, prefixBits: 7, flags: 0x80, to: &bytes)
             Huffman.encode(string, to: &bytes)
         } else {
-            write(string.count, bits: 7, flags: 0, to: &bytes)
+            writeInteger(string.count, prefixBits: 7, flags: 0, to: &bytes)
             bytes.writeBytes(string)
         }
     }
 
-    /// Writes an integer with a prefix of `bits` bits (§5.1).
-    private static func write(_ value: Int, bits: Int, flags: UInt8, to bytes: inout ByteBuffer) {
-        let mask = 1 << bits - 1
+    /// Writes an integer that starts in the lowest `prefixBits` of its first byte (§5.1).
+    private static func writeInteger(_ value: Int, prefixBits: Int, flags: UInt8, to bytes: inout ByteBuffer) {
+        let mask = 1 << prefixBits - 1
         bytes.writeInteger(flags | UInt8(min(value, mask)))
         var remainder = value - mask
         while remainder >= 0x80 {

@@ -42,11 +42,11 @@ enum Huffman {
 
     /// A lookup table indexed by the next eight bits. Length 0 means a longer code. Covers letters and digits.
     private static let shortCodes: [(symbol: Int, length: Int)] = (0..<256).map { bits in
-        search(UInt32(bits) << 24).flatMap { $0.length <= 8 ? $0 : nil } ?? (0, 0)
+        decodeSymbol(UInt32(bits) << 24).flatMap { $0.length <= 8 ? $0 : nil } ?? (0, 0)
     }
 
     /// The symbol whose code starts at the highest bit.
-    private static func search(_ bits: UInt32) -> (symbol: Int, length: Int)? {
+    private static func decodeSymbol(_ bits: UInt32) -> (symbol: Int, length: Int)? {
         for group in groups {
             let offset = Int(bits >> (32 - group.length)) - Int(group.firstCode)
             if group.symbols.indices.contains(offset) { return (group.symbols[offset], group.length) }
@@ -68,7 +68,7 @@ enum Huffman {
             }
             if count < 8, bits == ~(UInt64.max >> count) { return output }
             let short = shortCodes[Int(bits >> 56)]
-            guard let (symbol, length) = short.length > 0 ? short : search(UInt32(bits >> 32)), length <= count,
+            guard let (symbol, length) = short.length > 0 ? short : decodeSymbol(UInt32(bits >> 32)), length <= count,
                 let byte = UInt8(exactly: symbol)
             else { return nil }
             output.append(byte)

@@ -1,7 +1,7 @@
 internal import NIOCore
 
 /// Suspends a request while its password is verified off the event loop.
-extension ConnectionHandler {
+extension HTTP1Connection {
     /// Starts the verification. The request stays in `input` and is parsed again when the result arrives.
     func verifyPassword(_ check: PasswordCheck, _ context: ChannelHandlerContext) {
         isVerifyingPassword = true

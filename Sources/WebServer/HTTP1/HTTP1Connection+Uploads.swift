@@ -2,7 +2,7 @@ internal import HTTPCore
 internal import NIOCore
 
 /// Uploads: streams the request body into a pipe.
-extension ConnectionHandler {
+extension HTTP1Connection {
     /// Starts streaming the request body to `consumer`.
     func startUpload(
         _ consumer: @Sendable (UploadBody) -> Void, _ head: RequestHead, _ context: ChannelHandlerContext
@@ -15,7 +15,7 @@ extension ConnectionHandler {
             if let upload = self.upload, let context = self.context { self.feedUpload(upload, context) }
         }
         upload = receiver
-        guard let receiver else { return send(loop.responder.tooBusy, to: head, context) }
+        guard let receiver else { return send(loop.responder.tooBusyResponse, to: head, context) }
         // After `100 Continue`, the client may send the body at any time.
         if head.expectsContinue, head.minorVersion > 0 { output.appendContinue() }
         consumer(receiver.body)
@@ -36,8 +36,8 @@ extension ConnectionHandler {
             reject(.badRequest(.body), context)
         case .tooLarge:
             self.upload = nil
-            loop.log(uploadLogEntry, loop.responder.uploadTooLarge)
-            writeResponse(loop.responder.uploadTooLarge, "Connection: close\r\n", context)
+            loop.log(uploadLogEntry, loop.responder.uploadTooLargeResponse)
+            writeResponse(loop.responder.uploadTooLargeResponse, "Connection: close\r\n", context)
             closeAfterWriting(context, lingers: true)
         }
     }

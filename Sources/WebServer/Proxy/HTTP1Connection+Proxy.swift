@@ -10,7 +10,7 @@ final class HTTP1ProxiedRequest {
     let wantsKeepAlive: Bool
     var log: ProxyLogRecord
     /// Decodes the request body from the connection's input.
-    var bodyReader: BodyDecoder
+    var bodyDecoder: BodyDecoder
     /// Whether the client is still waiting for `100 Continue`.
     var needsContinue: Bool
     /// Whether the response is sent with chunked encoding.
@@ -21,7 +21,7 @@ final class HTTP1ProxiedRequest {
     var hasKnownLength = true
 
     init(_ exchange: ProxyExchange, _ head: RequestHead, _ log: ProxyLogRecord) {
-        (self.exchange, self.log, bodyReader) = (exchange, log, BodyDecoder(head.body))
+        (self.exchange, self.log, bodyDecoder) = (exchange, log, BodyDecoder(head.body))
         (minorVersion, wantsKeepAlive) = (head.minorVersion, head.keepAlive)
         needsContinue = head.expectsContinue && head.minorVersion > 0
     }
@@ -37,7 +37,7 @@ struct ProxyLogRecord {
 }
 
 // Proxying for HTTP/1 clients.
-extension ConnectionHandler: Downstream {
+extension HTTP1Connection: Downstream {
     func startProxying(
         _ proxyTarget: ProxyTarget, _ head: RequestHead, in bytes: ByteBuffer, of client: ClientInfo,
         _ log: ProxyLogRecord,
@@ -55,10 +55,10 @@ extension ConnectionHandler: Downstream {
 
     /// Cancels the proxied request, if any, because the client is gone or no longer needs the response.
     func cancelProxiedRequest() {
-        guard let ended = proxiedRequest else { return }
-        if ended.log.status > 0 { _ = completeProxiedRequest() }
+        guard let proxied = proxiedRequest else { return }
+        if proxied.log.status > 0 { _ = completeProxiedRequest() }
         proxiedRequest = nil
-        ended.exchange.cancel()
+        proxied.exchange.cancel()
     }
 
     /// How long a response of unknown length may be idle after the client has half-closed: the client may be gone.
@@ -68,7 +68,7 @@ extension ConnectionHandler: Downstream {
         of proxied: HTTP1ProxiedRequest, _ now: NIODeadline, waited: TimeAmount, _ context: ChannelHandlerContext
     ) {
         if proxied.exchange.needsRequestBody, waited > loop.settings.timeouts.upload {
-            loop.counters.countTimeout()
+            loop.counters.recordTimeout()
             rejectRequestBody(.timeout, context)
         } else if isInputClosed, !proxied.hasKnownLength,
             proxied.exchange.isInactive(for: Self.halfClosedTimeout, at: now)
@@ -108,7 +108,7 @@ extension ConnectionHandler: Downstream {
         while proxiedRequest?.exchange === exchange, !exchange.isRequestComplete {
             // A copy-on-write copy, so that `input` can change while the span is borrowed.
             let bytes = input
-            switch proxiedRequest?.bodyReader.decode(bytes.readableBytesUInt8Span) {
+            switch proxiedRequest?.bodyDecoder.decode(bytes.readableBytesUInt8Span) {
             case .content(let range):
                 input.moveReaderIndex(forwardBy: range.lowerBound)
                 if let content = input.readSlice(length: range.count) { exchange.sendBody(content) }
@@ -141,16 +141,16 @@ extension ConnectionHandler: Downstream {
         proxiedRequest.hasKnownLength = hasLength && !exchange.isUpgraded
         proxiedRequest.log.status = head.status
         recordResponseStart(proxiedRequest.log)
-        output.append(to: context) { text in
-            text.writeImmutableBuffer(head.lines)
-            text.writeImmutableBuffer(loop.commonHeaderLines(isSecure: isSecure))
+        output.append(to: context) { buffer in
+            buffer.writeImmutableBuffer(head.lines)
+            buffer.writeImmutableBuffer(loop.commonHeaderLines(isSecure: isSecure))
             if exchange.isUpgraded {
-                text.writeString("Connection: Upgrade\r\nUpgrade: \(head.upgrade ?? "")\r\n")
+                buffer.writeString("Connection: Upgrade\r\nUpgrade: \(head.upgrade ?? "")\r\n")
             } else {
-                if proxiedRequest.isChunked { text.writeStaticString("Transfer-Encoding: chunked\r\n") }
-                if let line = connectionHeader(proxiedRequest) { text.writeStaticString(line) }
+                if proxiedRequest.isChunked { buffer.writeStaticString("Transfer-Encoding: chunked\r\n") }
+                if let line = connectionHeader(proxiedRequest) { buffer.writeStaticString(line) }
             }
-            text.writeStaticString("\r\n")
+            buffer.writeStaticString("\r\n")
         }
         guard exchange.isUpgraded else { return }
         output.flush(context)
@@ -185,19 +185,19 @@ extension ConnectionHandler: Downstream {
     func flushResponse(_ exchange: ProxyExchange) { if let context, isOpen { output.flush(context) } }
 
     func finishResponse(_ exchange: ProxyExchange) {
-        guard let context, let ended = completeProxiedRequest() else { return }
-        if ended.isChunked { output.append(to: context) { $0.writeStaticString("0\r\n\r\n") } }
-        continueOrClose(after: ended, context)
+        guard let context, let proxied = completeProxiedRequest() else { return }
+        if proxied.isChunked { output.append(to: context) { $0.writeStaticString("0\r\n\r\n") } }
+        continueOrClose(after: proxied, context)
     }
 
     /// Closes the connection after a proxied response, or continues with the next request.
-    private func continueOrClose(after ended: HTTP1ProxiedRequest, _ context: ChannelHandlerContext) {
-        guard ended.keepsAlive else {
-            return closeAfterWriting(context, lingers: !ended.exchange.isRequestComplete || input.readableBytes > 0)
+    private func continueOrClose(after proxied: HTTP1ProxiedRequest, _ context: ChannelHandlerContext) {
+        guard proxied.keepsAlive else {
+            return closeAfterWriting(context, lingers: !proxied.exchange.isRequestComplete || input.readableBytes > 0)
         }
         // Don't batch the flush if a pipelined request could close the connection, or a large response would make it
         // unwritable.
-        let canBatchFlush = input.readableBytes == 0 && ended.log.bodyBytes < ResponseWriter.coalescingLimit
+        let canBatchFlush = input.readableBytes == 0 && proxied.log.bodyBytes < ResponseWriter.coalescingLimit
         output.flush(context, in: canBatchFlush ? loop.upstreamPool.flushBatch : nil)
         guard isProcessingInput else { return processInput(context) }
         // The running call up the stack has already processed the input, so schedule another pass.
@@ -206,13 +206,14 @@ extension ConnectionHandler: Downstream {
 
     /// Logs and counts the current proxied request, and removes and returns it.
     private func completeProxiedRequest() -> HTTP1ProxiedRequest? {
-        guard let ended = proxiedRequest else { return nil }
+        guard let proxied = proxiedRequest else { return nil }
         proxiedRequest = nil
-        loop.counters.countResponse(
-            ended.log.status, bytes: ended.log.bodyBytes, over: isSecure ? .https : .http, isThisNode: client.isThisNode
+        loop.counters.recordResponse(
+            proxied.log.status, bytes: proxied.log.bodyBytes, over: isSecure ? .https : .http,
+            isThisNode: client.isThisNode
         )
-        loop.log(ended.log.entry, status: ended.log.status, bytes: ended.log.bodyBytes)
-        return ended
+        loop.log(proxied.log.entry, status: proxied.log.status, bytes: proxied.log.bodyBytes)
+        return proxied
     }
 
     /// Closes the connection, the only way to signal a truncated response in HTTP/1.
@@ -222,14 +223,14 @@ extension ConnectionHandler: Downstream {
     }
 
     func sendErrorResponse(_ exchange: ProxyExchange, _ failure: ProxyFailure) {
-        guard let context, let ended = proxiedRequest else { return }
+        guard let context, let proxied = proxiedRequest else { return }
         proxiedRequest = nil
-        ended.keepsAlive = shouldKeepAlive(after: ended)
+        proxied.keepsAlive = shouldKeepAlive(after: proxied)
         var response = loop.responder.respond(to: failure, of: exchange)
         if exchange.request.isHeadRequest { response = response.withoutBody }
-        loop.log(ended.log.entry, response)
-        if !client.isThisNode { loop.counters.latencies.record(.now() - ended.log.arrival) }
-        writeResponse(response, connectionHeader(ended), context)
-        continueOrClose(after: ended, context)
+        loop.log(proxied.log.entry, response)
+        if !client.isThisNode { loop.counters.latencies.record(.now() - proxied.log.arrival) }
+        writeResponse(response, connectionHeader(proxied), context)
+        continueOrClose(after: proxied, context)
     }
 }

@@ -2,7 +2,7 @@ internal import HTTPCore
 internal import NIOCore
 
 /// Timeouts and closing.
-extension ConnectionHandler {
+extension HTTP1Connection {
     /// Closes the connection if one of its timeouts has expired.
     func checkDeadlines(_ now: NIODeadline) {
         guard let context else { return }
@@ -30,12 +30,12 @@ extension ConnectionHandler {
         if let proxiedRequest { return checkDeadlines(of: proxiedRequest, now, waited: waited, context) }
         if let upload {
             guard upload.isAwaitingInput, waited > timeouts.upload else { return }
-            loop.counters.countTimeout()
+            loop.counters.recordTimeout()
             cancelUpload()
             reject(.timeout, context)
         } else if hasPartialRequest {
             guard waited > timeouts.head else { return }
-            loop.counters.countTimeout()
+            loop.counters.recordTimeout()
             // If only the body is missing, the response has been sent already.
             if bodyBytesToSkip > 0 { return closeAfterWriting(context, lingers: false) }
             reject(.timeout, context)
@@ -51,7 +51,7 @@ extension ConnectionHandler {
     }
 
     private func timeOut(_ context: ChannelHandlerContext) {
-        loop.counters.countTimeout()
+        loop.counters.recordTimeout()
         close(context)
     }
 
@@ -82,7 +82,7 @@ extension ConnectionHandler {
     }
 
     /// Closes the connection if it is idle. A busy one closes after its next response.
-    func stop() {
+    func closeGracefully() {
         guard let context, isOpen, responseCount > 0, isBetweenRequests else { return }
         if !SocketQueues.hasUnreadInput(context.channel) { closeAfterWriting(context, lingers: false) }
     }

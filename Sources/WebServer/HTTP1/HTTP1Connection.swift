@@ -6,7 +6,7 @@ internal import ReverseProxy
 ///
 /// For backpressure, it reads only when all buffered requests are answered and the channel is writable, so a client
 /// that doesn't read holds at most one full buffer. All responses to one read go out in one flush.
-final class ConnectionHandler: ChannelInboundHandler, ServedConnection {
+final class HTTP1Connection: ChannelInboundHandler, ServedConnection {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = IOData
 
@@ -124,7 +124,7 @@ final class ConnectionHandler: ChannelInboundHandler, ServedConnection {
 }
 
 // Request handling.
-extension ConnectionHandler {
+extension HTTP1Connection {
     var isOpen: Bool { if case .open = phase { true } else { false } }
 
     /// Responds to as many buffered requests as possible, flushes once, and reads more if the channel is writable.
@@ -170,20 +170,21 @@ extension ConnectionHandler {
                 hasPartialRequest = false
                 // If one request came through a proxy, the whole connection belongs to that proxy.
                 if head.cameThroughProxy { (client.cameThroughProxy, client.isThisNode) = (true, false) }
-                let requester = loop.settings.clientResolver.resolve(
+                let effectiveClient = loop.settings.clientResolver.resolve(
                     head, in: bytes.readableBytesUInt8Span, over: client)
                 let decision = loop.responder.respond(
-                    to: head, in: bytes.readableBytesUInt8Span, for: requester, after: completedPasswordCheck.take())
+                    to: head, in: bytes.readableBytesUInt8Span, for: effectiveClient,
+                    after: completedPasswordCheck.take())
                 if case .verifyPassword(let check) = decision {
                     verifyPassword(check, context)
                     return false
                 }
-                let entry = loop.makeAccessLogEntry(for: head, in: bytes.readableBytesUInt8Span, of: requester)
+                let entry = loop.makeAccessLogEntry(for: head, in: bytes.readableBytesUInt8Span, of: effectiveClient)
                 input.moveReaderIndex(forwardBy: head.length)
                 switch decision {
                 case .response(let response):
                     loop.recordRequest(
-                        response, to: head, in: bytes.readableBytesUInt8Span, of: requester, since: arrival)
+                        response, to: head, in: bytes.readableBytesUInt8Span, of: effectiveClient, since: arrival)
                     loop.log(entry, response)
                     send(response, to: head, context)
                 case .upload(let consumer):
@@ -191,7 +192,8 @@ extension ConnectionHandler {
                     startUpload(consumer, head, context)
                 case .proxy(let target):
                     startProxying(
-                        target, head, in: bytes, of: requester, ProxyLogRecord(entry: entry, arrival: arrival), context)
+                        target, head, in: bytes, of: effectiveClient, ProxyLogRecord(entry: entry, arrival: arrival),
+                        context)
                 case .verifyPassword: break
                 }
             }
@@ -239,7 +241,7 @@ extension ConnectionHandler {
 
     func writeResponse(_ response: Response, _ connectionHeader: StaticString?, _ context: ChannelHandlerContext) {
         responseCount &+= 1
-        loop.counters.countResponse(
+        loop.counters.recordResponse(
             response.head.status.rawValue, bytes: response.head.bytes.readableBytes + response.bodySize,
             over: isSecure ? .https : .http, isThisNode: client.isThisNode)
         let fileSent = output.append(
