@@ -46,19 +46,21 @@ enum HashedFileName {
         }
         let (hash, first) = (stem.suffix(minHashLength), stem.prefix { !separators.contains($0) })
         let classes = Set(hash.map(characterClass))
-        if classes.isSubset(of: [0, 2]) {
+        if classes.isSubset(of: [.digit, .uppercase]) {
             // The style of esbuild and Angular. Without a digit, it could be a word.
             return classes.count == 2 && bundleNames.contains { first.elementsEqual($0.utf8) }
         }
-        return bundlerFolders.contains(where: folder.hasSuffix) && classes.contains(2)
+        return bundlerFolders.contains(where: folder.hasSuffix) && classes.contains(.uppercase)
             && !hash.contains(UInt8(ascii: "."))
-            && classTransitions(in: hash) >= (classes.contains(0) ? 4 : 6) && !(classes.contains(3) && hasWord(hash))
+            && classTransitions(in: hash) >= (classes.contains(.digit) ? 4 : 6)
+            && !(classes.contains(.other) && hasWord(hash))
     }
 
     /// Whether an uppercase letter is followed by two lowercase ones, as in `Top-Menu`.
     private static func hasWord(_ text: Substring.UTF8View) -> Bool {
-        let classes = text.map { $0 == UInt8(ascii: "_") ? 3 : characterClass($0) }
-        return classes.indices.contains { classes[$0...].starts(with: [2, 1, 1]) }
+        let classes = text.map { $0 == UInt8(ascii: "_") ? CharacterClass.other : characterClass($0) }
+        let word: [CharacterClass] = [.uppercase, .lowercase, .lowercase]
+        return classes.indices.contains { classes[$0...].starts(with: word) }
     }
 
     /// The names that bundlers give to their output files.
@@ -77,7 +79,7 @@ enum HashedFileName {
     /// Whether `segment` is a hexadecimal hash in the style of webpack, Hugo and Rails.
     private static func isHexadecimalHash(_ segment: Substring.UTF8View) -> Bool {
         guard segment.count >= minHashLength,
-            segment.allSatisfy({ characterClass($0) == 0 || ("a"..."f").contains(UnicodeScalar($0)) })
+            segment.allSatisfy({ characterClass($0) == .digit || ("a"..."f").contains(UnicodeScalar($0)) })
         else {
             return false
         }
@@ -88,7 +90,9 @@ enum HashedFileName {
     /// optionally lowercase letters.
     private static func isShortHash(_ segment: Substring.UTF8View) -> Bool {
         let classes = segment.map(characterClass)
-        guard segment.count == minHashLength, !classes.contains(3), classes.contains(0), classes.contains(2) else {
+        guard segment.count == minHashLength, !classes.contains(.other), classes.contains(.digit),
+            classes.contains(.uppercase)
+        else {
             return false
         }
         // Four characters of one class in a row suggest a word or a year.
@@ -101,13 +105,15 @@ enum HashedFileName {
         zip(segment, segment.dropFirst()).count { characterClass($0) != characterClass($1) }
     }
 
-    /// 0 for a digit, 1 for a lowercase letter or underscore, 2 for an uppercase letter, 3 for anything else.
-    private static func characterClass(_ byte: UInt8) -> Int {
+    private enum CharacterClass { case digit, lowercase, uppercase, other }
+
+    /// An underscore counts as a lowercase letter.
+    private static func characterClass(_ byte: UInt8) -> CharacterClass {
         switch byte {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): 0
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "_"): 1
-        case UInt8(ascii: "A")...UInt8(ascii: "Z"): 2
-        default: 3
+        case UInt8(ascii: "0")...UInt8(ascii: "9"): .digit
+        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "_"): .lowercase
+        case UInt8(ascii: "A")...UInt8(ascii: "Z"): .uppercase
+        default: .other
         }
     }
 
