@@ -16,6 +16,7 @@ package struct BodyDecoder {
     private enum State {
         /// This many content bytes remain in the body or the current chunk.
         case content(UInt64, isChunk: Bool)
+        /// Inside a chunk's hexadecimal size: the value and the number of digits so far.
         case size(UInt64, digits: Int)
         /// Inside the chunk extensions.
         case extensions(UInt64)
@@ -89,6 +90,7 @@ package struct BodyDecoder {
         }
     }
 
+    /// Skips an extension or trailer byte and returns `next`; nil if the byte is invalid or over the limit.
     private mutating func skip(_ byte: UInt8, to next: State) -> State? {
         skippedBytes += 1
         return byte.isControl || skippedBytes > Self.maxSkippedBytes ? nil : next

@@ -23,9 +23,10 @@ public struct ClientInfo: Hashable, Sendable {
     package var forwardedPort: String?
     /// How far the connection's remote end is trusted as a proxy.
     package var proxyTrust = ProxyTrust.none
-    /// Whether any sign-in proxy is configured, whether or not this request came through one.
+    /// Whether any authenticating proxy is configured, whether or not this request came through one.
     package var hasSignInProxies = false
-    /// The `Host` of a status request over plain HTTP, without its port; nil if DNS rebinding is ruled out.
+    /// The `Host` of a plain HTTP request for a status page, without its port. It must be checked against the node's
+    /// names, to prevent DNS rebinding. Nil if no check is needed.
     public var unverifiedHost: String?
 
     /// Creates a client from its addresses and flags.

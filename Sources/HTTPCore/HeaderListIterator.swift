@@ -4,6 +4,7 @@
 
     @inlinable package init(_ value: Range<Int>) { remaining = value }
 
+    /// The range of the next element; nil at the end of the list.
     @inlinable package mutating func next(in bytes: Span<UInt8>) -> Range<Int>? {
         while !remaining.isEmpty {
             let end = bytes.firstIndex(of: UInt8(ascii: ","), in: remaining) ?? remaining.upperBound

@@ -4,6 +4,7 @@
     case none
     /// Listed in `trusted_proxies`: may forward the client's address, scheme and host.
     case trusted
-    /// Listed in `sign_in_proxies`: may also name the signed-in user.
+    /// Listed in `sign_in_proxies`: an authenticating proxy, such as oauth2-proxy, that may also name the signed-in
+    /// user.
     case signIn
 }

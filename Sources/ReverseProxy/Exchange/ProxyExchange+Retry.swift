@@ -41,6 +41,7 @@ extension ProxyExchange {
         return true
     }
 
+    /// Closes the current connection and tries the next upstream. A non-nil `problem` marks this one as down.
     private func abandonAndRetry(_ upstream: Upstream, _ problem: UpstreamProblem?, isHostUnreachable: Bool = false) {
         failedAttempts += 1
         connection?.close()

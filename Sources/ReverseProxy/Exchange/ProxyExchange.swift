@@ -20,12 +20,13 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
     private(set) var queuedSince: NIODeadline?
     /// The upstream whose attempt just failed, until the next one is selected.
     private var failedUpstream: Upstream?
+    /// The upstreams that have already failed this request.
     private(set) var triedUpstreams: [ObjectIdentifier] = []
     /// How many attempts failed after the request was sent and before a response started.
     var failedAttempts = 0
     /// Whether the upstream may have received part of the request body.
     private(set) var hasSentBody = false
-    /// Private, with getters: each access to a variable that other modules see gets a runtime exclusivity check.
+    /// Private, with getters, because each access to a `package` variable gets a runtime exclusivity check.
     private var progress = (isRequestComplete: false, hasResponseStarted: false, isUpgraded: false)
     /// When data was last sent to or received from the upstream.
     private(set) var lastActivity: NIODeadline
@@ -63,6 +64,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         }
     }
 
+    /// Takes an in-flight slot at `upstream`, and sends the request over a pooled or a new connection.
     private func send(to upstream: Upstream) {
         if case .external = upstream.address, request.hopCount >= UpstreamRequest.maxHopCount {
             return fail(.loopDetected)
@@ -81,6 +83,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         connect(to: upstream)
     }
 
+    /// Opens a new connection. `isReconnect` means that a pooled connection to the same upstream has just failed.
     private func connect(to upstream: Upstream, isReconnect: Bool = false) {
         let timeout = TimeAmount(app.route.connectTimeout)
         // A dead host sends no reset, so use a short timeout if there is another upstream to try.
@@ -127,6 +130,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         start()
     }
 
+    /// Frees this request's in-flight slot at its upstream, and wakes a queued request.
     private func releaseUpstream(isFailure: Bool) {
         pool.stopMonitoring(self)
         guard let upstream else { return }
@@ -136,6 +140,7 @@ package final class ProxyExchange: UpstreamConnectionDelegate {
         app.wakeQueuedRequests()
     }
 
+    /// Ends the exchange with an error page, or aborts the response if it has started.
     func fail(_ failure: ProxyFailure) {
         // A failure at an upstream is counted on that upstream's meter instead.
         if upstream == nil, failedUpstream == nil { app.state.meter.add(.rejected) }
@@ -208,6 +213,7 @@ extension ProxyExchange {
     /// Whether the request body is incomplete and the upstream is ready for more.
     package var needsRequestBody: Bool { !isRequestComplete && isUpstreamWritable }
 
+    /// Writes a part of the request body, or bytes of an upgraded protocol, without flushing.
     package func sendBody(_ content: ByteBuffer) {
         hasSentBody = true
         lastActivity = .now()

@@ -35,6 +35,7 @@ final class ExternalHostResolver: Resolver, Sendable {
         }
     }
 
+    /// The addresses of a host name in one family; empty if the lookup fails. This call blocks.
     static func addresses(of name: String, _ family: CInt) -> [IPAddress] {
         var hints = addrinfo()
         (hints.ai_family, hints.ai_socktype) = (family, CInt(SOCK_STREAM.rawValue))

@@ -1,6 +1,6 @@
 internal import HTTPCore
 
-/// The cookie that records which draft a browser has opened.
+/// The cookie that records which draft (an unpublished preview of a site) a browser has opened.
 package enum DraftCookie {
     package static let name = "bramble-draft"
 

@@ -84,10 +84,11 @@ package struct ForwardedHeaderCache {
         String(decoding: host.utf8.filter { $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\") }, as: UTF8.self)
     }
 
+    /// The port in `host:port`; nil if there is none.
     private static func port(of host: String) -> String? {
         host.lastIndex(of: ":").flatMap { UInt16(host[host.index(after: $0)...]) }.map(String.init)
     }
 
-    /// An IPv6 address needs brackets and quotes (RFC 7239 §6).
+    /// Formats an address for `for=`. An IPv6 address needs brackets and quotes (RFC 7239 §6).
     private static func quoted(_ address: String) -> String { address.contains(":") ? "\"[\(address)]\"" : address }
 }

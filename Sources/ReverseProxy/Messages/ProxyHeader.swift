@@ -7,8 +7,8 @@ enum ProxyHeader {
     case rewritten
     /// Forwarded only from a peer with at least this trust level.
     case allowed(from: ProxyTrust)
-    /// Names a user behind a sign-in proxy, but is also sent by API clients. Treated as an identity header only if a
-    /// sign-in proxy is configured.
+    /// Names the user behind an authenticating proxy, but is also sent by API clients. Treated as an identity header
+    /// only if such a proxy is configured.
     case genericIdentity(isUnderscoreVariant: Bool)
     /// Repeats the client's address. Tunnel services pass it on unchecked, so it is forwarded only if it is correct.
     case clientAddress
@@ -42,7 +42,7 @@ enum ProxyHeader {
         "-name", "-uid", "-upn", "-sub", "forwarded-id",
     ]
 
-    /// Nil for an ordinary header.
+    /// Classifies a header by its name; nil for an ordinary header.
     init?(_ name: Range<Int>, in bytes: Span<UInt8>) {
         guard Self.isCandidate(name, in: bytes) else { return nil }
         let originalName = bytes.text(name).lowercased()

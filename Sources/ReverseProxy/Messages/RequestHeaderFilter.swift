@@ -4,6 +4,7 @@ internal import Wire
 
 /// Iterates over the header lines of a request head that has already been validated.
 struct HeaderLineIterator {
+    /// The ranges of one header line, without its CR LF, and of its name and trimmed value.
     struct Field {
         let line: Range<Int>
         let name: Range<Int>

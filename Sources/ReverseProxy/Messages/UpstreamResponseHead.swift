@@ -74,7 +74,7 @@ struct UpstreamResponseParser {
 
     /// The offset at which the search for the end of the head resumes.
     private var scanOffset = 0
-    /// Whether the upstream's `Date` header is forwarded, as it is while this server doesn't know the time.
+    /// Whether the upstream's `Date` header is forwarded. It is while this node's clock isn't set.
     private let keepsDate: Bool
     /// A run of consecutive header lines that are forwarded unchanged and have not been copied yet.
     private var pendingLines = 0..<0
@@ -102,7 +102,8 @@ struct UpstreamResponseParser {
         return .head(head, end)
     }
 
-    /// Returns the offset after the empty line. A bare LF is accepted, because such lines are rewritten.
+    /// The offset after the empty line; nil if it hasn't arrived. A bare LF is accepted, because such lines are
+    /// rewritten.
     private mutating func findHeadEnd(of bytes: Span<UInt8>) -> Int? {
         let newline = UInt8(ascii: "\n")
         while let index = bytes.firstIndex(of: newline, in: scanOffset..<bytes.count) {

@@ -4,7 +4,8 @@ internal import NIOCore
 public import Synchronization
 public import Wire
 
-/// The apps behind the reverse proxy and the health of their upstreams. Safe to use from any thread.
+/// The apps (the HTTP services behind the reverse proxy) and the health of their upstreams. Safe to use from any
+/// thread.
 public final class AppRegistry: Sendable {
     private struct Contents {
         var routes: [AppRoute] = []
@@ -106,8 +107,8 @@ public final class AppRegistry: Sendable {
         }
     }
 
-    /// Sets whether the local instance of an app is being replaced. Meanwhile, requests with no other upstream are
-    /// queued.
+    /// Sets whether the local instance of an app is being restarted for an update. Meanwhile, requests with no other
+    /// upstream are queued.
     public func setUpdating(_ app: String, _ isUpdating: Bool) {
         update { contents in
             if isUpdating { contents.updatingApps.insert(app) } else { contents.updatingApps.remove(app) }

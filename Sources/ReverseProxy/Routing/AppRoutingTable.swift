@@ -18,7 +18,9 @@ package final class ProxiedApp: Sendable {
     /// The result of selecting an upstream for a request.
     enum Selection {
         case upstream(Upstream)
+        /// The eligible upstreams are at their concurrency limit.
         case allBusy
+        /// No upstream or backup is healthy and untried.
         case unavailable
     }
 

@@ -26,8 +26,9 @@ internal import SiteRules
         return range.count == bytes.count || path[range.lowerBound + bytes.count] == UInt8(ascii: "/")
     }
 
-    /// What follows the prefix in a path as the client sent it. The prefix may be percent-encoded there, or have doubled slashes.
-    /// The rest is not normalized: `/https://example.org` and `%2F` mean something to apps.
+    /// The range after the prefix in a path as the client sent it, where the prefix may be percent-encoded or have
+    /// doubled slashes. The remainder is not normalized, because `/https://example.org` and `%2F` mean something to
+    /// apps.
     package func remainder(of range: Range<Int>, in raw: Span<UInt8>) -> Range<Int> {
         var (index, matched) = (range.lowerBound, 0)
         while matched < bytes.count, index < range.upperBound {

@@ -22,7 +22,7 @@ package struct ProxyTarget {
 
     /// Rewrites a client's request and creates its exchange, which the caller must start.
     ///
-    /// A method borrows its arguments. An initializer in another module would need a retained copy of each.
+    /// This is a method because methods borrow their arguments. An initializer in another module would retain each.
     package func makeExchange(
         _ head: RequestHead, in bytes: Span<UInt8>, of client: ClientInfo, forwardedHeaders: ByteBuffer,
         over pool: UpstreamConnectionPool, to downstream: any Downstream, streamID: UInt32 = 0, arrival: NIODeadline

@@ -15,7 +15,7 @@ package final class UpstreamConnectionPool {
     /// The number of open or opening connections. It is limited because each uses a file descriptor.
     private var connectionCount = 0
     private let maxConnections: Int
-    /// Whether this server knows the time. If it doesn't, responses keep the upstream's `Date` header.
+    /// Whether the wall clock is set. If it isn't, responses keep the upstream's `Date` header.
     private let isClockSet: () -> Bool
     /// Exchanges with a remote upstream, which can go down without closing the connection. They are polled.
     private var monitoredExchanges: [ObjectIdentifier: ProxyExchange] = [:]

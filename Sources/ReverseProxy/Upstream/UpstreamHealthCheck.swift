@@ -12,7 +12,7 @@ public struct UpstreamHealthCheck: Hashable, Sendable {
     private var hosts: [String]
     private var hasPassed = false
     private let isSecure: Bool
-    /// The machine's own address, for programs that don't listen on localhost.
+    /// This node's network address, tried if the app doesn't listen on localhost.
     public var address: IPAddress?
     /// The highest status code that counts as healthy.
     public var maxStatus: UInt16 = 399
@@ -45,7 +45,8 @@ public struct UpstreamHealthCheck: Hashable, Sendable {
         [AF_INET, AF_INET6].flatMap { ExternalHostResolver.addresses(of: backup.host, $0) }
     }
 
-    /// Tries the hosts in order until the app accepts one. If none passes, reports the problem of the first.
+    /// Tries the hosts in order until the app accepts one, and returns nil with that host's index. If none passes,
+    /// returns the problem of the first.
     private func checkHosts(from index: Int) -> EventLoopFuture<(UpstreamProblem?, Int)> {
         let attempt = check(host: hosts[index])
         return attempt.flatMap { problem in

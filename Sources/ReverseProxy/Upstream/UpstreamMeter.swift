@@ -15,6 +15,7 @@ final class UpstreamMeter: Sendable {
     /// The end of the cooldown after a failure, in monotonic nanoseconds. Until then, other upstreams are preferred.
     private let cooldownEnd = Atomic<UInt64>(0)
     private let lastProblem = Mutex<UpstreamProblem?>(nil)
+    /// The highest in-flight count since the last reading.
     private let peak = Atomic<Int>(0)
     /// One slot for each `UpstreamMetrics.Counter`, with some to spare.
     private let counts = InlineArray<32, AtomicCounter> { _ in AtomicCounter() }
@@ -40,6 +41,7 @@ final class UpstreamMeter: Sendable {
     func endRequest() { activeRequests.subtract(1, ordering: .relaxed) }
 
     func add(_ counter: UpstreamMetrics.Counter, _ count: Int = 1) { counts[counter.rawValue].add(count) }
+    /// Adds a duration, in microseconds.
     func add(_ counter: UpstreamMetrics.Counter, _ time: TimeAmount) { add(counter, Int(time.nanoseconds / 1000)) }
 
     subscript(kind: UpstreamMetrics.Counter) -> UInt64 { counts[kind.rawValue].read() }

@@ -17,8 +17,8 @@ extension ClientInfo {
             address: address, connectedTo: localAddress, isThisNode: address != nil && ownAddresses.contains(address))
     }
 
-    /// A copy with ``unverifiedHost`` set. Over TLS it stays nil, because the browser has checked the host against the
-    /// certificate.
+    /// A copy with `unverifiedHost` set, for the check against DNS rebinding. It stays nil over TLS, where the browser
+    /// has checked the host against the certificate, and for Prometheus.
     func withUnverifiedHost(_ head: RequestHead, in bytes: Span<UInt8>) -> ClientInfo {
         guard !isSecure, let host = head.host else { return self }
         // A script can't remove Accept-Language from a browser's request. Prometheus doesn't send it.

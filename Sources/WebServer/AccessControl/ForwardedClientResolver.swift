@@ -9,7 +9,7 @@ struct ForwardedClientResolver {
     private let trusted: [IPNetwork]
     private let signIn: [IPNetwork]
 
-    /// Sign-in proxies are trusted, too.
+    /// `signIn` lists the authenticating proxies, which count as trusted too.
     init(trusted: [IPNetwork], signIn: [IPNetwork] = []) { (self.trusted, self.signIn) = (trusted + signIn, signIn) }
 
     /// The client of one request, given the remote end of its connection.

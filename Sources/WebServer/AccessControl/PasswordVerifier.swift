@@ -73,7 +73,7 @@ final class PasswordVerifier: Sendable {
         return state.withLock { Self.cachedResult(fingerprint, check.clientAddress, $0) }
     }
 
-    /// Checks the rate limit before the cache, which would otherwise be a fast way to keep guessing.
+    /// Consults the rate limit first, so that a blocked client can't use the cache to keep guessing.
     private static func cachedResult(_ fingerprint: Fingerprint, _ clientAddress: IPAddress, _ state: State)
         -> PasswordCheckResult?
     {
@@ -136,6 +136,7 @@ final class PasswordVerifier: Sendable {
         }
     }
 
+    /// Records the result of a check, and returns the completions that wait for it.
     private func finish(_ fingerprint: Fingerprint, _ check: PasswordCheck, _ isCorrect: Bool) -> [Completion] {
         state.withLock { state in
             state.running -= 1

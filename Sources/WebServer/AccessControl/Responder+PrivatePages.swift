@@ -30,6 +30,7 @@ extension Responder {
         // Browsers send one area's password to other areas too. That grants no access, but must not count as a failed
         // guess.
         let hash = area.users[name] ?? privatePages.passwordHash(forUser: name)
+        // An unknown user's password is checked against the decoy hash, so that timing doesn't reveal user names.
         let check = PasswordCheck(
             password: Array(userAndPassword[(colon + 1)...]), hash: hash ?? decoy, isUnknownUser: hash == nil,
             clientAddress: clientAddress)

@@ -31,6 +31,7 @@ final class BodyStreamer {
     private let eventLoop: any EventLoop
     /// When the current run of chunks without yielding to the event loop started.
     private var sliceStart = NIODeadline.now()
+    /// Whether a call to `send` is on the stack.
     private var isSending = false
     private let completion: EventLoopPromise<Void>
 
@@ -74,6 +75,7 @@ final class BodyStreamer {
         isSending = wasSending
     }
 
+    /// Sends the next chunk at once, or later if the time slice is used up or the last write was asynchronous.
     private func continueOrYield() {
         if isSending, .now() - sliceStart < TimeSlice.maxDuration { return sendNextChunk() }
         let resume = {

@@ -76,6 +76,7 @@ final class ConnectionLimiter: Sendable {
         return false
     }
 
+    /// Frees a slot taken by ``acquire(isThisNode:for:)``.
     func release(for client: IPAddress?) {
         state.withLock { state in
             state.openCount -= 1

@@ -31,7 +31,7 @@ struct WriteProgress {
     /// The number of bytes a client must read within the write timeout, if that many are buffered.
     static let minBytes = 4 << 10
 
-    /// The bytes sent at the last checkpoint, how many more must follow, and the checkpoint's time.
+    /// The bytes sent at the last checkpoint, how many more must be sent to reach the next, and the checkpoint's time.
     private var checkpoint: (sentBytes: UInt64, requiredBytes: UInt64, since: NIODeadline)?
 
     /// When the client last made enough progress; nil if nothing is buffered.

@@ -135,6 +135,7 @@ final class EventLoopState {
         sweepTask = eventLoop.assumeIsolated().scheduleTask(in: interval) { self.sweep() }
     }
 
+    /// The periodic pass over all connections: enforces timeouts and the buffer limit, and updates the metrics.
     private func sweep() {
         // Reschedule first, so that closing the last connection cancels the new timer.
         scheduleSweep()
@@ -194,6 +195,7 @@ final class EventLoopState {
         for connection in openConnections where !connection.isBusy { connection.closeGracefully() }
     }
 
+    /// Closes the idle connections, and restarts the sweep timer.
     private func beginGracefulClose() {
         for connection in openConnections { connection.closeGracefully() }
         upstreamPool.closeIdleConnections()

@@ -24,6 +24,7 @@ extension HTTP1Connection {
         }
     }
 
+    /// Enforces the timeout for whatever the server is waiting for: a body, a head or the next request.
     private func checkRequestDeadline(_ now: NIODeadline, buffered: Int, _ context: ChannelHandlerContext) {
         let timeouts = loop.settings.timeouts
         let waited = now - waitingSince

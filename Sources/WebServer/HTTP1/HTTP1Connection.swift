@@ -16,7 +16,7 @@ final class HTTP1Connection: ChannelInboundHandler, ServedConnection {
         /// The last response is being written to the socket.
         case closing
         /// Lingering close: all output is written, and input is discarded so that the client can read the last
-        /// response.
+        /// response. With `untilAcknowledged`, it lasts until the client's TCP stack has acknowledged all output.
         case lingering(since: NIODeadline, untilAcknowledged: Bool)
         case closed
     }
@@ -28,6 +28,7 @@ final class HTTP1Connection: ChannelInboundHandler, ServedConnection {
     var input = ByteBuffer()
     /// The number of bytes of the last request's body that are still to be discarded.
     var bodyBytesToSkip: UInt64 = 0
+    /// Whether the client has half-closed the connection.
     var isInputClosed = false
     let output: ResponseWriter
     let isSecure: Bool
@@ -35,6 +36,8 @@ final class HTTP1Connection: ChannelInboundHandler, ServedConnection {
     private(set) var isProcessingInput = false
     /// When the server started waiting for the next request, or for the rest of the current one.
     var waitingSince = NIODeadline.now()
+    /// Whether part of a request had arrived at the last read, so that the head timeout applies instead of the idle
+    /// one.
     var hasPartialRequest = false
     var writeProgress = WriteProgress()
     /// The upload that is being received or is waiting for its response.
@@ -201,6 +204,7 @@ extension HTTP1Connection {
         return false
     }
 
+    /// Writes the response to a request, then keeps the connection alive or closes it.
     func send(_ response: Response, to head: RequestHead, _ context: ChannelHandlerContext) {
         let canSkipBody = prepareToSkipBody(head)
         let keepsAlive = head.keepAlive && canSkipBody && !loop.isClosing
@@ -239,6 +243,7 @@ extension HTTP1Connection {
         closeAfterWriting(context, lingers: true)
     }
 
+    /// Records a response in the metrics and appends it to the output. `connectionHeader` is a whole header line.
     func writeResponse(_ response: Response, _ connectionHeader: StaticString?, _ context: ChannelHandlerContext) {
         responseCount &+= 1
         loop.counters.recordResponse(
@@ -264,6 +269,7 @@ extension HTTP1Connection {
         context.read()
     }
 
+    /// Whether no request is being received, uploaded or proxied.
     var isBetweenRequests: Bool {
         !parser.hasPartialHead && bodyBytesToSkip == 0 && input.readableBytes == 0 && upload == nil
             && proxiedRequest == nil

@@ -1,7 +1,7 @@
 internal import HTTPCore
 
 extension RequestHead {
-    /// Parses `method SP target SP version` (RFC 9112 §3), allowing only single spaces.
+    /// Parses `method SP target SP version` (RFC 9112 §3), allowing only single spaces. Returns nil if it is valid.
     mutating func parseRequestLine(_ line: Range<Int>, of bytes: Span<UInt8>) -> RequestRejection? {
         let space = UInt8(ascii: " ")
         guard let first = bytes.firstIndex(of: space, in: line),
@@ -15,6 +15,7 @@ extension RequestHead {
         return parseTarget(target, of: bytes, isConnect: isConnect) ? nil : .badRequest(.target)
     }
 
+    /// Sets `method`. Returns false if the name isn't a token.
     private mutating func parseMethod(_ name: Range<Int>, of bytes: Span<UInt8>) -> Bool {
         guard !name.isEmpty else { return false }
         for index in name where !bytes[index].isTokenCharacter { return false }
@@ -57,7 +58,7 @@ extension RequestHead {
         return nil
     }
 
-    /// Parses the four target forms of RFC 9112 §3.2.
+    /// Parses the four target forms of RFC 9112 §3.2. Returns false if the target is malformed.
     private mutating func parseTarget(_ target: Range<Int>, of bytes: Span<UInt8>, isConnect: Bool) -> Bool {
         if isConnect {
             targetForm = .authority
@@ -74,6 +75,7 @@ extension RequestHead {
         return parseAbsoluteForm(target, of: bytes)
     }
 
+    /// Parses `http://host/path?query`. Returns false if the target is malformed.
     private mutating func parseAbsoluteForm(_ target: Range<Int>, of bytes: Span<UInt8>) -> Bool {
         let start = target.lowerBound
         let schemeLength: Int

@@ -12,7 +12,7 @@ struct RequestHeaderParser {
     private var wantsClose = false
     private var wantsKeepAlive = false
 
-    /// Parses one `name: value` line. `limit` is the maximum number of headers.
+    /// Parses one `name: value` line, and returns nil if it is valid. `limit` is the maximum number of headers.
     mutating func parse(_ line: Range<Int>, of bytes: Span<UInt8>, limit: Int) -> RequestRejection? {
         guard headerCount < limit else { return .tooManyHeaders }
         headerCount += 1

@@ -18,7 +18,7 @@ final class ResponseWriter {
     private var bytesFlushed: UInt64 = 0
     /// The number of bytes written to the channel.
     private(set) var bytesWritten: UInt64 = 0
-    /// Whether a file is being sent. Only one is sent at a time, because each holds a file descriptor.
+    /// Whether a file or a streamed body is being sent. Only one is sent at a time, because a file holds a descriptor.
     private(set) var isSendingFile = false
 
     /// `isEncrypted` means that the channel uses TLS, so it accepts only byte buffers and no file regions.
@@ -98,6 +98,7 @@ final class ResponseWriter {
         return promise.futureResult.always { _ in withExtendedLifetime(file) {} }
     }
 
+    /// Sends a body in chunks, for TLS. The future completes when the last chunk is written.
     private func stream(
         _ range: Range<Int>, of source: @escaping BodyStreamer.Source, to context: ChannelHandlerContext
     ) -> EventLoopFuture<Void> {

@@ -104,6 +104,7 @@ extension HTTP2Connection {
         processIO()
     }
 
+    /// Sends the final GOAWAY and closes, if the connection is draining and has no open streams.
     func closeIfDrained(_ context: ChannelHandlerContext) {
         guard phase == .draining, session.streams.isEmpty else { return }
         session.sendGoAway(after: session.lastStreamID)

@@ -6,6 +6,7 @@ extension HTTP2Connection {
     /// The header block of a `100 Continue` response.
     static let continueHeaderBlock = HPACKResponseEncoder.encode([(":status", "100")])
 
+    /// Starts streaming the request body to `consumer`.
     func startUpload(
         _ consumer: @Sendable (UploadBody) -> Void, _ head: RequestHead, _ request: Request, _ entry: AccessLogEntry?
     ) {

@@ -55,7 +55,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
 
     /// When the client last sent a request or body data, or accepted response data.
     var lastProgress = NIODeadline.now()
-    /// The flow control credit received since credit last counted as progress.
+    /// The bytes by which the send windows have grown since a window update last counted as progress.
     private var windowCredit = 0
     var writeProgress = WriteProgress()
     /// The total number of bytes written to the channel.
@@ -227,6 +227,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
         while !deferredRequests.isEmpty, !isAtFileLimit { respond(deferredRequests.removeFirst()) }
     }
 
+    /// Whether another file response would exceed ``maxOpenFiles``.
     private var isAtFileLimit: Bool {
         let files = responseBodies.lazy.filter(\.isFile)
         return files.count { !session.isBlocked($0.stream) } >= Self.maxOpenFiles.sending
@@ -236,6 +237,7 @@ final class HTTP2Connection: ChannelInboundHandler, ServedConnection {
 
 // Request handling.
 extension HTTP2Connection {
+    /// Parses, routes and answers a request. `completedCheck` is set when it resumes after password verification.
     func respond(_ request: Request, _ completedCheck: CompletedPasswordCheck? = nil) {
         var parser = RequestParser(loop.settings.requestLimits)
         let http1Head = request.http1Head
@@ -276,6 +278,7 @@ extension HTTP2Connection {
         }
     }
 
+    /// Records a response in the metrics and sends its head. A body that doesn't fit into one frame now is queued.
     func send(_ response: Response, on stream: HTTP2StreamID) {
         loop.counters.recordResponse(
             response.head.status.rawValue, bytes: response.head.bytes.readableBytes + response.bodySize, over: .http2,

@@ -24,6 +24,7 @@ struct HTTP2ReceiveBudget {
 
     private var borrowed: [MemoryReservation] = []
 
+    /// The budget in bytes.
     private var size: Int { Self.initialWindow + borrowed.count * Self.borrowUnit }
 
     /// Whether the budget holds memory from the shared pool.
@@ -60,6 +61,8 @@ struct HTTP2ReceiveBudget {
         }
     }
 
+    /// Borrows memory until the budget reaches `targetSize`, leaving `reserve` bytes in the pool. Returns whether it
+    /// did.
     private mutating func grow(to targetSize: Int, from pool: MemoryQuota, leaving reserve: Int) -> Bool {
         while size < targetSize, let reservation = pool.reserve(Self.borrowUnit, leaving: reserve) {
             borrowed.append(reservation)

@@ -20,6 +20,7 @@ struct HTTP2RequestTranslator {
         return translator.finish()
     }
 
+    /// Adds a field to the head. Returns false if it makes the request malformed.
     private mutating func add(_ field: HPACKField) -> Bool {
         let (name, value) = (field.name, field.value)
         if name.first == UInt8(ascii: ":") {
@@ -56,6 +57,7 @@ struct HTTP2RequestTranslator {
         head.writeStaticString("\r\n")
     }
 
+    /// Writes the request line and `Host`. Returns false if a pseudo-header is missing or invalid.
     private mutating func writeRequestLine() -> Bool {
         hasRequestLine = true
         guard let method, let path, scheme != nil, !path.isEmpty, !method.isEmpty,

@@ -25,6 +25,7 @@ extension HTTP2Session {
         if endStream { endResponse(on: stream) }
     }
 
+    /// Splits a header block into a HEADERS frame and CONTINUATION frames.
     private mutating func sendWithContinuations(_ head: inout ByteBuffer, on stream: HTTP2StreamID, _ flags: UInt8) {
         var (kind, flags) = (HTTP2FrameHeader.FrameType.headers, flags)
         while let chunk = head.readSlice(length: min(head.readableBytes, HTTP2FrameHeader.maxPayloadLength)),

@@ -110,6 +110,7 @@ struct HTTP2Session {
         return true
     }
 
+    /// Applies a frame, and returns its event; nil if the caller needn't act on it.
     private mutating func receiveFrame(_ frame: HTTP2FrameHeader, _ payload: ByteBuffer) throws(HTTP2Error) -> Event? {
         // No frame may interrupt a header block (§6.10) or precede the first SETTINGS (§3.4).
         if let pendingHeaderBlock, frame.kind != .continuation || frame.stream != pendingHeaderBlock.stream {
@@ -155,6 +156,7 @@ struct HTTP2Session {
     /// Starts a new flood protection interval. Call about once a second.
     mutating func resetFloodCounter() { overheadFrames = 0 }
 
+    /// Sends GOAWAY for a connection error, and stops processing input.
     private mutating func fail(_ code: HTTP2ErrorCode) {
         sendGoAway(after: lastStreamID, code)
         hasFailed = true

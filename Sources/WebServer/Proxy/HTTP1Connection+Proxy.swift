@@ -38,6 +38,7 @@ struct ProxyLogRecord {
 
 // Proxying for HTTP/1 clients.
 extension HTTP1Connection: Downstream {
+    /// Rewrites the request for its upstream and starts the exchange.
     func startProxying(
         _ proxyTarget: ProxyTarget, _ head: RequestHead, in bytes: ByteBuffer, of client: ClientInfo,
         _ log: ProxyLogRecord,
@@ -64,6 +65,7 @@ extension HTTP1Connection: Downstream {
     /// How long a response of unknown length may be idle after the client has half-closed: the client may be gone.
     private static let halfClosedTimeout = TimeAmount.seconds(5)
 
+    /// Enforces the timeouts of a proxied request. `waited` is the time since the server began to wait for input.
     func checkDeadlines(
         of proxied: HTTP1ProxiedRequest, _ now: NIODeadline, waited: TimeAmount, _ context: ChannelHandlerContext
     ) {
@@ -162,6 +164,7 @@ extension HTTP1Connection: Downstream {
         proxied.wantsKeepAlive && proxied.exchange.isRequestComplete && !loop.isClosing
     }
 
+    /// The `Connection` header line; nil if HTTP/1.1's default of keep-alive applies.
     private func connectionHeader(_ proxied: HTTP1ProxiedRequest) -> StaticString? {
         guard proxied.keepsAlive else { return "Connection: close\r\n" }
         return proxied.minorVersion == 0 ? "Connection: keep-alive\r\n" : nil

@@ -22,6 +22,7 @@ struct HTTP2ProxiedStream {
 
 // Proxying for HTTP/2 clients.
 extension HTTP2Connection: Downstream {
+    /// Rewrites the request for its upstream and starts the exchange.
     func startProxying(
         _ proxyTarget: ProxyTarget, _ head: RequestHead, in http1Head: ByteBuffer, of client: ClientInfo,
         _ request: Request,
@@ -56,6 +57,7 @@ extension HTTP2Connection: Downstream {
         loop.log(log.entry, status: log.status, bytes: log.bodyBytes)
     }
 
+    /// Enforces each exchange's timeouts, and resets the streams whose client has stopped reading or sending.
     func checkProxyDeadlines(_ now: NIODeadline) {
         for (stream, proxied) in proxiedStreams {
             proxied.exchange.checkDeadlines(now)

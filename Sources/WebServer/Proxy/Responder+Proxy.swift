@@ -72,7 +72,7 @@ extension Responder {
         return .proxy(proxyTarget)
     }
 
-    /// Routes a request to an external server for a site's proxy rule, after checking passwords.
+    /// Checks passwords for a site's proxy rule. Returns a rejection, or a placeholder response with `proxyTarget` set.
     func routeToExternalServer(
         _ target: String, from origin: WebOrigin, _ head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo,
         of content: SiteContent
@@ -116,7 +116,7 @@ extension Responder {
         return !path.isEmpty
     }
 
-    /// The decoded path; nil if it is malformed.
+    /// The decoded path that is matched against the apps' prefixes; nil if it is malformed.
     private static func routingPath(_ range: Range<Int>, of bytes: Span<UInt8>) -> String? {
         switch DecodedPath(range, of: bytes) {
         case .malformed: return nil

@@ -67,6 +67,7 @@ extension Responder {
         )
     }
 
+    /// Builds the response for a resolved path, after checking passwords.
     private func respond(
         to head: RequestHead, in bytes: Span<UInt8>, for client: ClientInfo, with resolution: SiteContent.Resolution,
         of content: SiteContent
@@ -129,6 +130,7 @@ extension Responder {
         return unauthorizedResponse
     }
 
+    /// Sends a file, after content negotiation, preconditions and `Range`.
     private func serveFile(
         _ file: PreparedFile, to head: RequestHead, in bytes: Span<UInt8>, from content: SiteContent
     ) -> Response {

@@ -133,6 +133,7 @@ struct Responder: Sendable {
         return rules.changes(for: request.path, host: request.host).fieldsForNonFileResponse(isPrivate: isPrivate)
     }
 
+    /// Responds from the main site, a virtual host's site or a draft, after the HTTPS redirect and access checks.
     private func serveSite(
         _ head: RequestHead, in bytes: Span<UInt8>, at path: String?, for client: ClientInfo
     ) -> Response {
@@ -169,6 +170,7 @@ struct Responder: Sendable {
         }
     }
 
+    /// Logs a file that can't be read, and returns the 500 response.
     func handleReadError(_ error: StoreError) -> Response {
         logger.error("A file of the site can't be read.", metadata: ["reason": "\(error)"])
         return fileUnreadableResponse

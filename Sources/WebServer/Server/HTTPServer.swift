@@ -49,7 +49,7 @@ public struct HTTPServer: Service {
         public var uploadTimeout: Duration = .seconds(60)
         /// The proxies whose forwarding headers are trusted to identify the client.
         public var trustedProxies: [IPNetwork] = []
-        /// The proxies that may also tell apps which user has signed in.
+        /// The authenticating proxies, which may also tell apps which user has signed in.
         public var signInProxies: [IPNetwork] = []
         /// Whether files without precompressed variants are compressed on demand. Suitable only for low traffic.
         public var compressesOnDemand = false
@@ -233,7 +233,7 @@ private final class SharedServerState: Sendable {
     }
 }
 
-/// A request to drain the server's connections.
+/// The parameters of a drain in progress, kept so that a restarted server drains too.
 struct ConnectionDrain: Sendable {
     /// The time after which the remaining connections are aborted; nil for no limit.
     let gracePeriod: Duration?

@@ -7,6 +7,7 @@ final class CorruptionReporter: Sendable {
 
     func setHandler(_ handler: @escaping @Sendable (ObjectID, Bool) -> Void) { self.handler.withLock { $0 = handler } }
 
+    /// `isBroken` means that reading the object failed. Otherwise it only hasn't been verified yet.
     func report(_ object: ObjectID, isBroken: Bool) { handler.withLock { $0 }?(object, isBroken) }
 }
 

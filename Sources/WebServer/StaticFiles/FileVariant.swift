@@ -5,7 +5,8 @@ internal import Releases
 struct FileVariant: Sendable {
     /// The location of the variant's bytes.
     struct Source: Sendable {
-        /// The file's path without a leading slash; empty for a part of a packed object.
+        /// The file's path without a leading slash; empty for a part of a packed object (a file's compressed variants,
+        /// stored as one object).
         let path: String
         let object: ObjectID
         let objectSize: UInt64

@@ -98,7 +98,7 @@ public final class ServedSite: Sendable {
             content: try SiteContent(manifest, from: store, budget: budget, corruptionReporter: corruptionReporter))
     }
 
-    /// Announces the next release, so that its files with hashed names are served already.
+    /// Registers the next release before it is activated, so that its files with hashed names are served already.
     public func stage(_ site: PreparedRelease) { storage.withLock { $0.staged = site.content } }
 
     /// Stops serving hashed files from these releases, on all sites. The active release is unaffected.
@@ -112,7 +112,7 @@ public final class ServedSite: Sendable {
         for site in virtualHosts.withLock({ Array($0.sites.values) }) { site.evict(releases) }
     }
 
-    /// Looks up a file with a hashed name in the staged or the previous release.
+    /// Looks up a file with a hashed name in the staged or the previous release; nil if neither has it.
     func fileInAdjacentRelease(at path: String) throws(StoreError) -> (file: PreparedFile, content: SiteContent)? {
         guard HashedFileName.mayContainHash(in: path) else { return nil }
         let (staged, previous) = storage.withLock { ($0.staged, $0.previous) }

@@ -38,6 +38,7 @@ extension SiteContent {
         try redirects.decision(for: request).map { (match) throws(StoreError) in try self.resolve(match, for: request) }
     }
 
+    /// Applies the forced rules (`!` in `_redirects`), which take precedence over files; nil if none matches.
     private func resolveForcedRule(for request: RuleRequest) throws(StoreError) -> Resolution? {
         let match = redirects.decision(for: request, onlyForced: true) { [index] target in
             // Avoid a redirect loop between a rule and the trailing-slash redirect, such as `/a` to `/a/` and back.
@@ -61,7 +62,7 @@ extension SiteContent {
         return try resolveForcedRule(for: fileRequest)
     }
 
-    /// Converts the outcome of a matching redirect rule to a ``Resolution``.
+    /// Converts the decision of a matching redirect rule to a ``Resolution``.
     private func resolve(_ decision: RedirectRules.Decision, for request: RuleRequest) throws(StoreError) -> Resolution
     {
         switch decision {

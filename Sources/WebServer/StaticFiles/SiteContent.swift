@@ -179,6 +179,7 @@ final class SiteContent: Sendable {
         return prepared
     }
 
+    /// The variants that the header of a file's packed object lists. `bytes` is that object, if it is in memory.
     private func compressedVariants(
         of file: SiteFile, _ packed: Manifest.Entry, _ bytes: ByteBuffer?, _ fileHeaders: FileHeaders
     ) throws(StoreError) -> [FileVariant] {
@@ -220,6 +221,7 @@ final class SiteContent: Sendable {
     /// The size of the largest blocking read on an event loop.
     private static let maxInlineReadSize: UInt64 = 256 << 10
 
+    /// Verifies a small file's hash now, by reading it, and reports a large one for verification in the background.
     private func verifyIntegrity(_ file: SiteFile) throws(StoreError) {
         guard file.size <= Self.maxInlineVerifySize else {
             return corruptionReporter.report(file.object, isBroken: false)

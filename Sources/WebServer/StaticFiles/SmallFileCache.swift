@@ -7,6 +7,7 @@ internal import Releases
 /// slow client retains only one block and not the whole cache.
 struct SmallFileCache: Sendable {
     private struct Location {
+        /// The index in `blocks`; `.max` if the file isn't cached.
         var block = UInt16.max
         var offset: UInt16 = 0
         /// Whether the bytes are the file's packed compressed variants, which browsers request instead of the original.

@@ -10,13 +10,14 @@ public struct NodeEndpoints: Sendable {
     /// Whether a client may see details of the node and its cluster. Other clients see only the site and the health,
     /// leader and backup endpoints.
     public var isTrustedClient: @Sendable (ClientInfo) -> Bool
-    /// Whether the wall clock is set; otherwise responses have no `Date`. Each thread calls it at most once a second.
+    /// Whether the wall clock is set; otherwise responses have no `Date`. Each event loop calls it once a second at
+    /// most, and for each new upstream connection.
     public var isClockSet: @Sendable () -> Bool
     /// Whether this node can serve, with a user-facing reason.
     public var health: @Sendable () -> (serving: Bool, reason: String)
-    /// Whether this node is Active: the holder of a floating address.
+    /// Whether this node holds a floating address (VRRP's Active state).
     public var isLeader: @Sendable () -> Bool
-    /// Whether this node stands by as Backup.
+    /// Whether this node stands by to take over a floating address (VRRP's Backup state).
     public var isBackup: @Sendable () -> Bool
     /// Whether another node holds this floating address. A leader or backup query sent to such an address refers to the
     /// holder.

@@ -32,9 +32,7 @@ final class EventLoopCounters: Sendable {
         }
     }
 
-    /// Increments the number of open client connections.
     func incrementOpenConnections() { open.add(1, ordering: .relaxed) }
-    /// Decrements the number of open client connections.
     func decrementOpenConnections() { open.subtract(1, ordering: .relaxed) }
     /// Sets the number of connections with a request or response in progress.
     func setBusyConnectionCount(_ count: Int) { busyConnections.store(count, ordering: .relaxed) }

@@ -77,6 +77,7 @@ struct StatusEndpoints: Sendable {
         }
     }
 
+    /// The 403 response, with a hint if the client is untrusted only because of the host name that it used.
     private func forbiddenResponse(to client: ClientInfo) -> Response {
         var ignoringHost = client
         ignoringHost.unverifiedHost = nil
@@ -109,6 +110,7 @@ struct StatusEndpoints: Sendable {
         return Response(head)
     }()
 
+    /// The plain-text answer to a load balancer's probe: 200 if `isOK`, otherwise 503.
     private func probeResponse(_ isOK: Bool, _ text: String) -> Response {
         makeResponse(isOK ? .ok : .serviceUnavailable, "text/plain; charset=utf-8", text + "\n")
     }

@@ -70,6 +70,7 @@ final class ALPNHandler: ChannelInboundHandler, RemovableChannelHandler, ServedC
         abort()
     }
 
+    /// Does nothing: the handshake continues, and the HTTP handler closes after its first response.
     func closeGracefully() {}
 
     func abort() { context?.channel.closeImmediately() }

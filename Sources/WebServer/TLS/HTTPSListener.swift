@@ -29,6 +29,7 @@ final class HTTPSListener: Sendable {
         channels.withLock { $0.compactMap { $0.localAddress.flatMap(Wire.SocketAddress.init) } }
     }
 
+    /// Binds the port, retrying until that succeeds or the task is cancelled.
     func run() async {
         var lastError: BindError?
         while !Task.isCancelled {

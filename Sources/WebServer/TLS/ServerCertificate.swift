@@ -77,6 +77,7 @@ public struct ServerCertificate: Hashable, Sendable {
         return try NIOSSLContext(configuration: configuration)
     }
 
+    /// The parsed chain and key, in the form that NIOSSL's configuration takes.
     func sslSources() throws -> (chain: [NIOSSLCertificateSource], key: NIOSSLPrivateKeySource) {
         let (chain, key) = try load()
         return (chain.map { .certificate($0) }, .privateKey(key))

@@ -37,6 +37,7 @@ public final class ServerCertificateStore: Sendable {
     /// Whether ``setSource(_:)`` has been called.
     var hasSource: Bool { state.withLock { $0.hasSource } }
 
+    /// The cached TLS context for connections to a local address; nil if there is no usable certificate.
     func sslContext(for address: IPAddress?) -> NIOSSLContext? {
         state.withLock { state in
             if let cached = state.contexts[address] { return cached }
@@ -53,6 +54,7 @@ public final class ServerCertificateStore: Sendable {
 final class SNICertificates: Sendable {
     private let overrides = Mutex<[String: NIOSSLContextConfigurationOverride]>([:])
 
+    /// Maps `names` to the certificate. Returns false if it can't be loaded.
     func install(_ certificate: ServerCertificate, for names: [String], keepingExisting: Bool) -> Bool {
         guard let sources = try? certificate.sslSources() else { return false }
         var configuration = NIOSSLContextConfigurationOverride()

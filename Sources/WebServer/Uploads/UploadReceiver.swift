@@ -24,11 +24,13 @@ final class UploadReceiver {
     let body: UploadBody
     private var decoder: BodyDecoder
     private var pipe: (any Channel)?
+    /// Whether a write to the pipe is pending. Also true until the pipe is open.
     private var isWriting = true
     private var isClosed = false
     /// Whether ``consume(_:)`` is running, during which a write may complete synchronously.
     private var isConsuming = false
     private let onWritable: () -> Void
+    /// Whether the body has no declared length, so that the end of the HTTP/2 stream completes it.
     private let endsWithStream: Bool
     /// How many more bytes the size limit allows.
     private var remainingAllowance: UInt64

@@ -6,7 +6,7 @@ public struct UploadRequest: Hashable, Sendable {
     public var path: String
     /// The virtual host to publish to, as the client wrote it; nil for the main site.
     public var site: String?
-    /// Whether the query has `force`.
+    /// Whether the query has the parameter `force`, which overrides the node's safety checks for a publish.
     public var isForced = false
     /// The token from `Authorization: Bearer …`; nil if the header is missing or repeated.
     public var token: String?

@@ -28,8 +28,8 @@ struct HeavyHitters: Sendable {
     }
 }
 
-/// ``HeavyHitters`` with a limit on the new names per visitor, so that a scanner probing thousands of paths doesn't
-/// make the counts inexact.
+/// ``HeavyHitters`` with a limit on the new names (paths or referrers) per visitor, so that a scanner probing thousands
+/// of paths doesn't make the counts inexact.
 struct VisitorLimitedHeavyHitters: Sendable {
     /// A person rarely opens more pages in an hour that nobody else has opened.
     static let maxNewNamesPerVisitor: UInt8 = 100

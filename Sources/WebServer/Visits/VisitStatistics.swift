@@ -51,6 +51,7 @@ struct VisitBuffer {
         if visits.count.isMultiple(of: 64) { flush() }
     }
 
+    /// Passes the batch to the statistics. A small batch is kept for later if their lock is busy.
     mutating func flush() {
         guard let statistics, !visits.isEmpty else { return }
         if statistics.add(visits, waitsForLock: visits.count >= 512) { visits.removeAll(keepingCapacity: true) }

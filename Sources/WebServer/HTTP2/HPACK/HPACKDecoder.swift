@@ -47,6 +47,7 @@ struct HPACKDecoder {
         return fields
     }
 
+    /// The field at a one-based index: the static table comes first, then the dynamic one, newest first (§2.3.3).
     private func entry(at index: Int) throws(HTTP2Error) -> HPACKField {
         let staticTable = HPACKField.staticTable
         guard (1...staticTable.count + table.count).contains(index) else { throw .connection(.compressionError) }
@@ -58,6 +59,7 @@ struct HPACKDecoder {
         return HPACKField(name: name, value: try Self.decodeString(&block))
     }
 
+    /// Drops the oldest entries until the dynamic table fits its capacity (§4.4).
     private mutating func evict() {
         var count = 0
         while tableSize > tableCapacity {

@@ -30,7 +30,7 @@ enum HPACKResponseEncoder {
         return bytes
     }
 
-    /// A literal field without indexing (RFC 7541 §6.2.2).
+    /// Writes a literal field without indexing (RFC 7541 §6.2.2).
     private static func writeField(_ name: [UInt8], _ value: some Collection<UInt8>, to bytes: inout ByteBuffer) {
         let index = nameIndexes[name] ?? 0
         writeInteger(index, prefixBits: 4, flags: 0, to: &bytes)
@@ -38,6 +38,7 @@ enum HPACKResponseEncoder {
         write(string: value, to: &bytes)
     }
 
+    /// Writes a string literal, Huffman-coded if that is shorter (§5.2).
     private static func write(string: some Collection<UInt8>, to bytes: inout ByteBuffer) {
         let size = Huffman.encodedSize(of: string)
         if size < string.count {

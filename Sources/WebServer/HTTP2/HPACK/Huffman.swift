@@ -54,7 +54,7 @@ enum Huffman {
         return nil
     }
 
-    /// Nil if the input contains EOS, or its padding is longer than seven bits or not all ones.
+    /// Decodes a string; nil if it contains EOS, or its padding is longer than seven bits or not all ones.
     static func decode(_ input: UnsafeRawBufferPointer) -> [UInt8]? {
         let shortCodes = shortCodes
         var output: [UInt8] = []
