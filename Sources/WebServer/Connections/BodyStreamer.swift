@@ -27,7 +27,7 @@ final class BodyStreamer {
 
     private let read: Source
     private var remaining: Range<Int>
-    private let send: (_ chunk: ByteBuffer, _ isLast: Bool, _ sent: EventLoopPromise<Void>) -> Void
+    private let send: (_ chunk: ByteBuffer, _ sent: EventLoopPromise<Void>) -> Void
     private let eventLoop: any EventLoop
     /// When the current run of chunks without yielding to the event loop started.
     private var sliceStart = NIODeadline.now()
@@ -38,7 +38,7 @@ final class BodyStreamer {
     /// `send` writes one chunk to the connection.
     init(
         _ range: Range<Int>, of read: @escaping Source, on eventLoop: any EventLoop,
-        send: @escaping (ByteBuffer, Bool, EventLoopPromise<Void>) -> Void
+        send: @escaping (ByteBuffer, EventLoopPromise<Void>) -> Void
     ) {
         (self.read, remaining, self.eventLoop, self.send) = (read, range, eventLoop, send)
         completion = eventLoop.makePromise()
@@ -71,7 +71,7 @@ final class BodyStreamer {
         // This can be called reentrantly from the previous write.
         let wasSending = isSending
         isSending = true
-        send(chunk, isLast, sent)
+        send(chunk, sent)
         isSending = wasSending
     }
 

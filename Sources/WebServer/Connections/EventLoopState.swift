@@ -76,12 +76,6 @@ final class EventLoopState {
         return isSecure ? commonHeaders.http1SecureLines : commonHeaders.http1Lines
     }
 
-    /// Whether the wall clock is set, so that the common headers include `Date`.
-    var isClockSet: Bool {
-        commonHeaders.refresh()
-        return commonHeaders.hasDate
-    }
-
     /// The current ``CommonHeaders`` for HTTP/2. Pass `omittingHSTS` if the response has its own HSTS header.
     func commonHTTP2Fields(omittingHSTS hasOwnHSTS: Bool = false) -> ByteBuffer {
         commonHeaders.refresh()

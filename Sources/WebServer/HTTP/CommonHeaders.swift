@@ -10,7 +10,6 @@ struct CommonHeaders {
     private let isClockSet: @Sendable () -> Bool
     private var cachedSecond: Int = .min
     private(set) var http1Lines = ByteBuffer()
-    private(set) var hasDate = false
     /// The HTTP/1 header lines for HTTPS, with HSTS if it is enabled.
     private(set) var http1SecureLines = ByteBuffer()
     /// The HPACK-encoded headers for HTTP/2, with HSTS if it is enabled.
@@ -37,8 +36,7 @@ struct CommonHeaders {
         cachedSecond = now.tv_sec
         var fields = [(name: "x-served-by", value: servedBy)]
         var lines = "X-Served-By: \(servedBy)\r\n"
-        hasDate = isClockSet()
-        if hasDate {
+        if isClockSet() {
             let date = Self.httpDate(cachedSecond)
             fields.append(("date", date))
             lines += "Date: \(date)\r\n"

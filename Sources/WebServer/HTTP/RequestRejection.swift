@@ -1,5 +1,5 @@
 /// Why a request is rejected. The connection closes after the response, because the next request's start is unknown.
-enum RequestRejection: Equatable, Sendable {
+enum RequestRejection: Error, Equatable {
     case badRequest(BadRequestReason)
     case requestLineTooLong
     case headTooLong

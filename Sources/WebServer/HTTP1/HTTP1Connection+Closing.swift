@@ -7,7 +7,7 @@ extension HTTP1Connection {
     func checkDeadlines(_ now: NIODeadline) {
         guard let context else { return }
         let timeouts = loop.settings.timeouts
-        let buffered = (try? context.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
+        let buffered = writeBufferBytes
         if writeProgress.checkForStall(
             buffered: buffered, written: output.bytesWritten, now: now, timeout: timeouts.write)
         {
@@ -56,10 +56,13 @@ extension HTTP1Connection {
         close(context)
     }
 
+    /// The bytes in the channel's write buffer.
+    private var writeBufferBytes: Int { (try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0 }
+
     var bufferedByteCount: Int {
         // With `sendfile`, the kernel reads the file on demand, so nothing is buffered here.
         if output.isSendingFile, !isSecure { return 0 }
-        let buffered = (try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
+        let buffered = writeBufferBytes
         // Cached bodies are shared between clients, unless each needs its own encrypted copy.
         return isSecure || proxiedRequest != nil ? buffered : min(buffered, ResponseWriter.coalescingLimit)
     }
@@ -74,8 +77,7 @@ extension HTTP1Connection {
         case .closing: return true
         case .lingering: return SocketQueues.hasUnacknowledgedOutput(context.channel)
         case .open:
-            let buffered = (try? context.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
-            return !isBetweenRequests || output.isSendingFile || buffered > 0
+            return !isBetweenRequests || output.isSendingFile || writeBufferBytes > 0
                 // Query the kernel only while closing: otherwise there are many idle connections and nobody waits for
                 // them.
                 || (loop.isClosing && SocketQueues.hasUnacknowledgedOutput(context.channel))

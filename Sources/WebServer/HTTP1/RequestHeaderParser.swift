@@ -100,5 +100,3 @@ struct RequestHeaderParser {
         return .success(head)
     }
 }
-
-extension RequestRejection: Error {}

@@ -105,7 +105,7 @@ final class ResponseWriter {
         isSendingFile = true
         Self.setCorked(true, context.channel)
         writeBuffered(to: context)
-        let streamer = BodyStreamer(range, of: source, on: context.eventLoop) { chunk, _, sent in
+        let streamer = BodyStreamer(range, of: source, on: context.eventLoop) { chunk, sent in
             self.bytesWritten += UInt64(chunk.readableBytes)
             context.writeAndFlush(self.wrap(chunk), promise: sent)
         }

@@ -28,7 +28,7 @@ extension Responder {
         guard let draft = site.draft(key.dropFirst()) else {
             return BuiltInPages.response(
                 .notFound, "There is no draft at this address. It may have been published or removed.",
-                node: endpoints.node.nodeName
+                node: nodeName
             ) { $0.add("Cache-Control", "no-store") }
         }
         return redirectToRoot(setting: "\(DraftCookie.name)=\(draft.key)")

@@ -8,11 +8,8 @@ extension Responder {
     func directoryListing(of path: String, at host: String?, in content: SiteContent) -> Response? {
         guard path.hasSuffix("/") else {
             guard !content.index.children(of: path + "/", atMost: 1).isEmpty else { return nil }
-            var head = ResponseHead(.movedPermanently)
-            head.add("Content-Length", "0")
-            head.add("Location", RulePath.canonical(decoded: path) + "/")
-            head.add("Cache-Control", content.cacheControl())
-            return Response(head).withReleaseHeader(content)
+            let location = RulePath.canonical(decoded: path) + "/"
+            return redirect(to: location, .movedPermanently, content.cacheControl()).withReleaseHeader(content)
         }
         let children = content.index.children(of: path, atMost: Self.maxListingEntries)
         guard !children.isEmpty else { return nil }

@@ -76,9 +76,7 @@ struct Responder: Sendable {
         if head.method == .unknown {
             return BuiltInPages.response(.notImplemented, "This server doesn't support this method.", node: nodeName)
         }
-        guard head.targetForm == .path else {
-            return head.method == .options ? optionsResponse : methodNotAllowedResponse
-        }
+        guard head.targetForm == .path else { return optionsOrMethodNotAllowed(head) }
         switch DecodedPath(head.path, of: bytes) {
         case .malformed: return respond(to: .badRequest(.percentEncoding))
         case .unrepresentable: return route(head, in: bytes, at: nil, for: client)

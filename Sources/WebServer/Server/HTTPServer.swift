@@ -165,9 +165,6 @@ public struct HTTPServer: Service {
         shared.server.withLock { $0 }?.endDrain()
     }
 
-    /// The number of connections with a request or response in flight (``TrafficStatistics/requestsInFlight``).
-    public var requestsInFlight: Int { traffic.requestsInFlight }
-
     /// Serves until the task is cancelled or a graceful shutdown begins. A graceful shutdown lets in-flight responses
     /// finish.
     ///

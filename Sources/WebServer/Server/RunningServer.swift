@@ -87,9 +87,6 @@ struct RunningServer: Sendable {
     /// Binds the HTTPS port, retrying until that succeeds or the task is cancelled.
     func bindHTTPS() async { await httpsListener?.run() }
 
-    /// The addresses on which the server currently listens for HTTPS.
-    var httpsAddresses: [Wire.SocketAddress] { httpsListener?.addresses ?? [] }
-
     /// Whether every event loop has started to stop, so that each further response closes its connection.
     var isStopping: Bool {
         get async {

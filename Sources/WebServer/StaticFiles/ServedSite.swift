@@ -163,12 +163,6 @@ public final class ServedSite: Sendable {
         return content.release
     }
 
-    /// Why there is no active release; nil if there is one. Ignores suspension.
-    public var unavailabilityReason: String? {
-        guard case .unavailable(let reason) = state else { return nil }
-        return reason
-    }
-
     /// Why clients get 503, whether the site is unavailable or suspended; nil if it is being served.
     public var notServingReason: String? {
         guard case .unavailable(let reason) = effectiveState else { return nil }

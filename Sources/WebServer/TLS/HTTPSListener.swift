@@ -25,7 +25,7 @@ final class HTTPSListener: Sendable {
         (self.group, self.exhaustionMonitor, self.initializer) = (group, exhaustionMonitor, initializer)
     }
 
-    var addresses: [Wire.SocketAddress] {
+    private var addresses: [Wire.SocketAddress] {
         channels.withLock { $0.compactMap { $0.localAddress.flatMap(Wire.SocketAddress.init) } }
     }
 
