@@ -44,12 +44,12 @@ struct CampaignCommand: AsyncParsableCommand {
         guard seed == nil || (seeds == nil && from == nil) else {
             throw ValidationError("--seed runs one seed alone: leave --seeds and --from out, or --seed")
         }
-        guard count > 0, jobs > 0 else { throw ValidationError("--seeds and --jobs are 1 or more") }
-        guard first.addingReportingOverflow(count).overflow == false else {
+        guard seedCount > 0, jobs > 0 else { throw ValidationError("--seeds and --jobs are 1 or more") }
+        guard firstSeed.addingReportingOverflow(seedCount).overflow == false else {
             throw ValidationError("--from and --seeds together are too large")
         }
-        for kind in try kinds() where faults != nil && kind.leastNodes > nodes.range.upperBound {
-            throw ValidationError("\(kind.rawValue) takes \(kind.leastNodes) nodes or more")
+        for kind in try kinds() where faults != nil && kind.minNodes > nodes.range.upperBound {
+            throw ValidationError("\(kind.rawValue) takes \(kind.minNodes) nodes or more")
         }
     }
 
@@ -62,8 +62,8 @@ struct CampaignCommand: AsyncParsableCommand {
         }
     }
 
-    private var count: UInt64 { seeds ?? 100 }
-    private var first: UInt64 { from ?? 1 }
+    private var seedCount: UInt64 { seeds ?? 100 }
+    private var firstSeed: UInt64 { from ?? 1 }
 
     private func kinds() throws -> [FaultKind] {
         guard let faults else { return FaultKind.allCases }
@@ -84,44 +84,44 @@ struct CampaignCommand: AsyncParsableCommand {
             print("\n" + (failure.split(separator: "\nreplay:").first.map(String.init) ?? failure))
             throw ExitCode.failure
         }
-        if run.isIdle {
+        if run.noFaultOccurred {
             print("\nseed \(seed): nothing happened, so it shows nothing")
             throw ExitCode.failure
         }
-        print("\nseed \(seed): \(run.nodes) nodes, \(run.virtual.wholeSeconds) s: every promise was kept")
+        print("\nseed \(seed): \(run.nodes) nodes, \(run.virtualTime.wholeSeconds) s: every promise was kept")
     }
 
     private func runAll(_ campaign: Campaign) async throws {
         let begin = ContinuousClock.now
-        var progress = Progress(total: count)
-        let tally = await campaign.runAll(first..<(first + count), jobs: jobs) { tally in
+        var progress = Progress(total: seedCount)
+        let tally = await campaign.runAll(firstSeed..<(firstSeed + seedCount), jobs: jobs) { tally in
             progress.show(tally)
         }
         progress.end()
-        let unseen =
-            count >= 100
-            ? campaign.kinds.filter { tally.count(of: $0) == 0 && $0.leastNodes <= nodes.range.upperBound } : []
+        let missingKinds =
+            seedCount >= 100
+            ? campaign.kinds.filter { tally.count(of: $0) == 0 && $0.minNodes <= nodes.range.upperBound } : []
         let report = CampaignReport(
-            campaign: campaign, tally: tally, unseen: unseen, elapsed: ContinuousClock.now - begin)
+            campaign: campaign, tally: tally, missingKinds: missingKinds, elapsed: ContinuousClock.now - begin)
         print(json ? try report.json : report.text)
-        if !tally.failed.isEmpty || !unseen.isEmpty { throw ExitCode.failure }
+        if !tally.failed.isEmpty || !missingKinds.isEmpty { throw ExitCode.failure }
     }
 }
 
 extension Campaign {
     /// Runs these seeds, so many at once, and shows what came of them so far after each.
-    func runAll(_ seeds: Range<UInt64>, jobs: Int, show: (CampaignTally) -> Void) async -> CampaignTally {
+    func runAll(_ seeds: Range<UInt64>, jobs: Int, onProgress: (CampaignTally) -> Void) async -> CampaignTally {
         await withTaskGroup(of: CampaignRun.self) { group in
-            var waiting = seeds.makeIterator()
+            var remaining = seeds.makeIterator()
             for _ in 0..<jobs {
-                guard let seed = waiting.next() else { break }
+                guard let seed = remaining.next() else { break }
                 group.addTask { run(seed: seed) }
             }
             var tally = CampaignTally()
             while let done = await group.next() {
                 tally.add(done)
-                show(tally)
-                if let seed = waiting.next() { group.addTask { run(seed: seed) } }
+                onProgress(tally)
+                if let seed = remaining.next() { group.addTask { run(seed: seed) } }
             }
             return tally
         }

@@ -6,7 +6,7 @@ struct CampaignReport {
     let campaign: Campaign
     let tally: CampaignTally
     /// Kinds of trouble that were asked for and never happened.
-    let unseen: [FaultKind]
+    let missingKinds: [FaultKind]
     let elapsed: Duration
 
     var text: String {
@@ -15,10 +15,10 @@ struct CampaignReport {
         lines += campaign.kinds.map { "  \($0.rawValue.padded(to: width))\(tally.count(of: $0))" }
         for run in tally.failed {
             lines.append("")
-            lines.append("seed \(run.seed), \(run.nodes) nodes" + (run.isIdle ? ": nothing happened" : ""))
-            lines.append(run.failure ?? "replay: \(campaign.replay(run.seed))")
+            lines.append("seed \(run.seed), \(run.nodes) nodes" + (run.noFaultOccurred ? ": nothing happened" : ""))
+            lines.append(run.failure ?? "replay: \(campaign.replayCommand(run.seed))")
         }
-        lines += unseen.map { "no run had any trouble of the kind \"\($0.rawValue)\"" }
+        lines += missingKinds.map { "no run had any trouble of the kind \"\($0.rawValue)\"" }
         let hours = Double(tally.nodeTime.wholeSeconds) / 3600
         lines.append("")
         let settling = tally.settling
@@ -54,10 +54,10 @@ struct CampaignReport {
                 seeds: tally.runs, passed: tally.runs - tally.failed.count, nodeSeconds: tally.nodeTime.wholeSeconds,
                 datagrams: tally.datagrams, seconds: elapsed.wholeSeconds,
                 settlingMilliseconds: [tally.settling.median, tally.settling.longest].map(\.wholeMilliseconds),
-                happened: Dictionary(counts, uniquingKeysWith: +), unseen: unseen.map(\.rawValue),
+                happened: Dictionary(counts, uniquingKeysWith: +), unseen: missingKinds.map(\.rawValue),
                 failed: tally.failed.map { run in
                     Failed(
-                        seed: run.seed, nodes: run.nodes, replay: campaign.replay(run.seed),
+                        seed: run.seed, nodes: run.nodes, replay: campaign.replayCommand(run.seed),
                         account: run.failure ?? "nothing happened")
                 })
             let encoder = JSONEncoder()

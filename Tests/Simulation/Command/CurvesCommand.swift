@@ -33,8 +33,8 @@ struct CurvesCommand: AsyncParsableCommand {
 
     /// In larger clusters bad weather takes too long to simulate; in those of more than ten nodes it is looked at for about as
     /// many hours of nodes as in those.
-    private static let largestInWeather = 100
-    private static let largestWithAllSeeds = 10
+    private static let maxNodesWithImpairment = 100
+    private static let maxNodesWithAllSeeds = 10
 
     private var sizes: [Int]? {
         let numbers = nodes.split(separator: ",").map { Int($0) }
@@ -44,34 +44,36 @@ struct CurvesCommand: AsyncParsableCommand {
     func run() async throws {
         let small = (sizes ?? []).filter { $0 <= 10 }
         let curves = ClusterCurves(seeds: seeds)
-        let weather = Duration.seconds(weather)
+        let length = Duration.seconds(weather)
         var report = CurvesReport(seeds: seeds)
         // The largest first, so that no processor waits for it in the end.
         let points = await inParallel((sizes ?? []).sorted(by: >)) { size in
-            let point = curves.point(nodes: size)
-            Self.tell("\(size) nodes measured")
+            let point = curves.measurePoint(nodes: size)
+            Self.printProgress("\(size) nodes measured")
             return point
         }
         report.curves = points.sorted { $0.nodes < $1.nodes }.map(CurvesReport.Point.init)
         let cases = small.flatMap { size in (1..<size).map { (size, $0) } }
         report.correlated = await inParallel(cases) { size, crashes in
             CurvesReport.Correlated(
-                nodes: size, crashes: crashes, deaths: curves.correlated(nodes: size, crashes: crashes))
+                nodes: size, crashes: crashes, deaths: curves.measureCorrelatedCrashes(nodes: size, crashes: crashes))
         }
         report.correlated.sort { ($0.nodes, $0.crashes) < ($1.nodes, $1.crashes) }
-        let skies = (sizes ?? []).filter { $0 <= Self.largestInWeather }.flatMap { size in
-            FalseDeaths.Weather.allCases.flatMap { sky in FalseDeaths.Rules.allCases.map { (size, sky, $0) } }
+        let combinations = (sizes ?? []).filter { $0 <= Self.maxNodesWithImpairment }.flatMap { size in
+            FalseDeaths.Impairment.allCases.flatMap { impairment in
+                FalseDeaths.Variant.allCases.map { (size, impairment, $0) }
+            }
         }
-        let counts = await inParallel(skies) { size, sky, rules in
-            let seeds = max(1, min(seeds, seeds * Self.largestWithAllSeeds / size))
-            let count = FalseDeaths(seeds: seeds, length: weather).count(rules, sky, nodes: size)
-            Self.tell("\(rules.rawValue), \(size) nodes, \(sky.rawValue): measured")
+        let counts = await inParallel(combinations) { size, impairment, variant in
+            let seeds = max(1, min(seeds, seeds * Self.maxNodesWithAllSeeds / size))
+            let count = FalseDeaths(seeds: seeds, length: length).measure(variant, impairment, nodes: size)
+            Self.printProgress("\(variant.rawValue), \(size) nodes, \(impairment.rawValue): measured")
             return count
         }
-        let order = FalseDeaths.Weather.allCases
+        let order = FalseDeaths.Impairment.allCases
         report.falseDeaths = counts.sorted {
-            (order.firstIndex(of: $0.weather) ?? 0, $0.nodes, $0.rules.rawValue)
-                < (order.firstIndex(of: $1.weather) ?? 0, $1.nodes, $1.rules.rawValue)
+            (order.firstIndex(of: $0.impairment) ?? 0, $0.nodes, $0.variant.rawValue)
+                < (order.firstIndex(of: $1.impairment) ?? 0, $1.nodes, $1.variant.rawValue)
         }.map(CurvesReport.FalseDeath.init)
         try write(report)
     }
@@ -86,7 +88,7 @@ struct CurvesCommand: AsyncParsableCommand {
         try data.write(to: file)
     }
 
-    private static func tell(_ text: String) { FileHandle.standardError.write(Data((text + "\n").utf8)) }
+    private static func printProgress(_ text: String) { FileHandle.standardError.write(Data((text + "\n").utf8)) }
 }
 
 /// Does this for each, as many at once as there are processors, and answers in the order in which they were done.
@@ -94,15 +96,15 @@ private func inParallel<Input: Sendable, Output: Sendable>(
     _ inputs: [Input], _ work: @escaping @Sendable (Input) -> Output
 ) async -> [Output] {
     await withTaskGroup(of: Output.self) { group in
-        var waiting = inputs.makeIterator()
+        var remaining = inputs.makeIterator()
         for _ in 0..<ProcessInfo.processInfo.activeProcessorCount {
-            guard let input = waiting.next() else { break }
+            guard let input = remaining.next() else { break }
             group.addTask { work(input) }
         }
         var done: [Output] = []
         while let output = await group.next() {
             done.append(output)
-            if let input = waiting.next() { group.addTask { work(input) } }
+            if let input = remaining.next() { group.addTask { work(input) } }
         }
         return done
     }

@@ -3,7 +3,7 @@ import Wire
 
 /// What the curves are written as; times are in milliseconds of virtual time.
 struct CurvesReport: Encodable {
-    struct Spread: Encodable {
+    struct Summary: Encodable {
         let median: Double
         let max: Double
 
@@ -19,20 +19,20 @@ struct CurvesReport: Encodable {
     struct Point: Encodable {
         let nodes: Int
         let runs: Int
-        let firstSuspicion: Spread?
-        let confirmedDeath: Spread?
-        let join: Spread?
-        let heal: Spread?
+        let firstSuspicion: Summary?
+        let confirmedDeath: Summary?
+        let join: Summary?
+        let heal: Summary?
         let bytesPerSecond: Double
         let packetsPerSecond: Double
 
         init(_ point: ClusterCurves.Point) {
             nodes = point.nodes
             runs = point.runs
-            firstSuspicion = Spread(point.firstSuspicion)
-            confirmedDeath = Spread(point.confirmedDeath)
-            join = Spread(point.join)
-            heal = Spread(point.heal)
+            firstSuspicion = Summary(point.firstSuspicion)
+            confirmedDeath = Summary(point.confirmedDeath)
+            join = Summary(point.join)
+            heal = Summary(point.heal)
             bytesPerSecond = point.bytesPerSecond
             packetsPerSecond = point.packetsPerSecond
         }
@@ -42,13 +42,13 @@ struct CurvesReport: Encodable {
         let nodes: Int
         let crashes: Int
         let runs: Int
-        let confirmedDeath: Spread?
+        let confirmedDeath: Summary?
 
         init(nodes: Int, crashes: Int, deaths: [Duration]) {
             self.nodes = nodes
             self.crashes = crashes
             runs = deaths.count
-            confirmedDeath = Spread(deaths)
+            confirmedDeath = Summary(deaths)
         }
     }
 
@@ -60,13 +60,13 @@ struct CurvesReport: Encodable {
         let suspicions: Int
         let falseDeaths: Int
 
-        init(_ count: FalseDeaths.Count) {
-            `protocol` = count.rules.rawValue
-            weather = count.weather.rawValue
-            nodes = count.nodes
-            nodeHours = count.nodeTime.milliseconds / 3_600_000
-            suspicions = count.suspicions
-            falseDeaths = count.deaths
+        init(_ counts: FalseDeaths.Counts) {
+            `protocol` = counts.variant.rawValue
+            weather = counts.impairment.rawValue
+            nodes = counts.nodes
+            nodeHours = counts.nodeTime.milliseconds / 3_600_000
+            suspicions = counts.suspicions
+            falseDeaths = counts.deaths
         }
     }
 

@@ -5,13 +5,13 @@ import Simulator
 struct Progress {
     private let total: UInt64
     private let isTerminal = isatty(STDERR_FILENO) != 0
-    private var next = ContinuousClock.now
+    private var nextUpdate = ContinuousClock.now
 
     init(total: UInt64) { self.total = total }
 
     mutating func show(_ tally: CampaignTally) {
-        guard ContinuousClock.now >= next || tally.runs == Int(total) else { return }
-        next = .now + (isTerminal ? .milliseconds(200) : .seconds(30))
+        guard ContinuousClock.now >= nextUpdate || tally.runs == Int(total) else { return }
+        nextUpdate = .now + (isTerminal ? .milliseconds(200) : .seconds(30))
         // By name, so that a long run that is broken off has not been for nothing.
         let seeds = tally.failed.prefix(10).map { "\($0.seed)" } + (tally.failed.count > 10 ? ["…"] : [])
         let names = seeds.isEmpty ? "" : ": " + seeds.joined(separator: ", ")

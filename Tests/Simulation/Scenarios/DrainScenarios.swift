@@ -7,7 +7,7 @@ import Wire
 
 extension SimulatedNetwork where Host == NodeHost {
     fileprivate mutating func setLoad(_ load: DrainReporter.Load, on id: HostID) {
-        command(id) { host, _ in
+        withHost(id) { host, _ in
             host.drain?.load = load
             return []
         }
@@ -34,12 +34,12 @@ struct DrainScenarios {
         NodeNetwork.ofNodes(count, seed: seed, drainTimeout: Self.timeout)
     }
 
-    @Test("a drained leader hands over at once, and is busy until its last request ends", arguments: Seeds.fewer)
+    @Test("a drained leader hands over at once, and is busy until its last request ends", arguments: Seeds.firstHalf)
     func drain(_ seed: UInt64) throws {
         var network = cluster(seed: seed)
         let leader = try network.leader()
         network.setLoad(.init(requests: 2), on: leader)
-        network.apply(.meddle(.drain, leader))
+        network.apply(.intervene(.drain, leader))
         network.run(for: .milliseconds(200))
         #expect(network.holders.count == 1 && network.holders != [leader], network.report)
         network.run(for: .seconds(2))
@@ -55,14 +55,14 @@ struct DrainScenarios {
         var network = cluster()
         let leader = try network.leader()
         network.setLoad(.init(requests: requests), on: leader)
-        network.apply(.meddle(.drain, leader))
+        network.apply(.intervene(.drain, leader))
         network.run(for: .seconds(1))
         #expect(network.isBusy(leader) == (requests > 0), network.report)
-        network.apply(.meddle(.resume, leader))
+        network.apply(.intervene(.resume, leader))
         network.setLoad(.init(), on: leader)
         network.run(for: .seconds(1))
         #expect(network.peersSeeingBusy(leader) == network.peers(of: leader), network.report)
-        for id in network.peers(of: leader) { network.apply(.meddle(.drain, id)) }
+        for id in network.peers(of: leader) { network.apply(.intervene(.drain, id)) }
         network.run(for: .seconds(1))
         #expect(network.holders == [leader], network.report)
         network.expectOneCluster()
@@ -72,10 +72,10 @@ struct DrainScenarios {
     func drainOfLastHost(hosts: Int) throws {
         var network = cluster(of: hosts)
         let last = try network.leader()
-        for id in network.peers(of: last) { network.apply(.meddle(.drain, id)) }
+        for id in network.peers(of: last) { network.apply(.intervene(.drain, id)) }
         network.run(for: .seconds(1))
         network.setLoad(.init(requests: 1), on: last)
-        network.apply(.meddle(.drain, last))
+        network.apply(.intervene(.drain, last))
         network.run(for: .seconds(2))
         #expect(network.holders.isEmpty && network.isBusy(last) == true, network.report)
         network.setLoad(.init(), on: last)
@@ -84,16 +84,18 @@ struct DrainScenarios {
         network.expectNoViolation()
     }
 
-    @Test("an idle leader exits only after the address has moved and clients could learn of it", arguments: Seeds.fewer)
+    @Test(
+        "an idle leader exits only after the address has moved and clients could learn of it",
+        arguments: Seeds.firstHalf)
     func idleStop(_ seed: UInt64) throws {
         var network = cluster(seed: seed)
         let leader = try network.leader()
         network.apply(.stop(leader))
         network.run(for: Node.minDrainDuration - .milliseconds(1))
-        #expect(network.process(of: leader) == .running, network.report)
+        #expect(network.processState(of: leader) == .running, network.report)
         #expect(network.holders.count == 1 && network.holders != [leader], network.report)
         network.run(for: .milliseconds(300))
-        #expect(network.process(of: leader) == .dead, network.report)
+        #expect(network.processState(of: leader) == .dead, network.report)
         network.expectNoViolation()
     }
 
@@ -106,11 +108,11 @@ struct DrainScenarios {
         network.setLoad(load, on: leader)
         network.apply(.stop(leader))
         network.run(for: .seconds(2))
-        #expect(network.process(of: leader) == .running && network.holders != [leader], network.report)
+        #expect(network.processState(of: leader) == .running && network.holders != [leader], network.report)
         network.expectOneCluster()
         network.setLoad(.init(), on: leader)
         network.run(for: .milliseconds(300))
-        #expect(network.process(of: leader) == .dead, network.report)
+        #expect(network.processState(of: leader) == .dead, network.report)
         expectLeft(leader, &network)
     }
 
@@ -123,9 +125,9 @@ struct DrainScenarios {
         network.setLoad(load, on: leader)
         network.apply(.stop(leader))
         network.run(for: Self.timeout)
-        #expect(network.process(of: leader) == .running, network.report)
+        #expect(network.processState(of: leader) == .running, network.report)
         network.run(for: .milliseconds(300))
-        #expect(network.process(of: leader) == .dead, network.report)
+        #expect(network.processState(of: leader) == .dead, network.report)
         expectLeft(leader, &network)
     }
 
@@ -135,7 +137,7 @@ struct DrainScenarios {
         let only = try network.leader()
         network.setLoad(.init(connections: 2), on: only)
         network.apply(.stop(only))
-        #expect(network.process(of: only) == .dead && network.holders.isEmpty, network.report)
+        #expect(network.processState(of: only) == .dead && network.holders.isEmpty, network.report)
         network.expectNoViolation()
     }
 

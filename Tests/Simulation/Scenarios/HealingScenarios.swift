@@ -20,8 +20,8 @@ struct HealingScenarios {
         network.run(for: .seconds(seconds))
         for id in network.hosts { #expect(network.clusterView(of: id).count < hosts) }
         network.apply(.heal)
-        let time = network.timeUntilWhole(atMost: .seconds(60))
-        #expect(time <= NodeBounds.settling, network.report)
+        let time = network.runUntilConverged(atMost: .seconds(60))
+        #expect(time <= NodeBounds.rediscovery, network.report)
         network.run(for: .seconds(3))
         network.expectOneCluster()
     }
@@ -32,9 +32,9 @@ struct HealingScenarios {
         network.apply(Self.halves(hosts))
         network.startAll()
         network.run(for: .seconds(30))
-        #expect(network.active.count == 2, network.report)
+        #expect(network.activeHosts.count == 2, network.report)
         network.apply(.heal)
-        #expect(network.timeUntilWhole(atMost: .seconds(60)) <= NodeBounds.settling, network.report)
+        #expect(network.runUntilConverged(atMost: .seconds(60)) <= NodeBounds.rediscovery, network.report)
         network.run(for: .seconds(3))
         network.expectOneCluster()
     }
@@ -45,11 +45,11 @@ struct HealingScenarios {
         var network = NodeNetwork.ofNodes(hosts)
         for id in network.hosts { network.apply(.powerOff(id)) }
         for id in network.hosts {
-            network.apply(.move(id))
+            network.apply(.changeAddress(id))
             network.apply(.start(id, keepingDisk: keepingDisk))
         }
         #expect(network.counters.restarts == hosts)
-        #expect(network.timeUntilWhole(atMost: .seconds(60)) < .seconds(2), network.report)
+        #expect(network.runUntilConverged(atMost: .seconds(60)) < .seconds(2), network.report)
         network.run(for: .seconds(3))
         network.expectOneCluster()
     }
@@ -57,12 +57,12 @@ struct HealingScenarios {
     @Test(
         "the network's DHCP server gave every node another address, while they ran, and each knows it or none does",
         arguments: [2, 3, 5, 10], [true, false])
-    func readdressed(_ hosts: Int, isTold: Bool) throws {
+    func readdressed(_ hosts: Int, isNotified: Bool) throws {
         var network = NodeNetwork.ofNodes(hosts)
-        if isTold, hosts > 2 { network.checkers.append(NobodyIsDead()) }
-        for id in network.hosts { network.apply(.move(id, isTold: isTold)) }
+        if isNotified, hosts > 2 { network.checkers.append(NobodyIsDead()) }
+        for id in network.hosts { network.apply(.changeAddress(id, isNotified: isNotified)) }
         // Of ten, the last address was seen to take more than five seconds to get to all.
-        network.run(for: isTold ? .seconds(10) : NodeBounds.settling + .seconds(5))
+        network.run(for: isNotified ? .seconds(10) : NodeBounds.rediscovery + .seconds(5))
         for id in network.hosts {
             let known = try #require(network.snapshot(of: id)).members.filter { $0.info.name != "\(id)" }
             #expect(Set(known.map(\.address)) == Set(network.hosts.filter { $0 != id }.map { network.address(of: $0) }))
@@ -75,7 +75,7 @@ struct HealingScenarios {
         var network = NodeNetwork.ofNodes(hosts)
         network.checkers.append(NobodyIsDead())
         let leader = try network.leader()
-        network.apply(.move(leader, isTold: false))
+        network.apply(.changeAddress(leader, isNotified: false))
         network.run(for: .seconds(2))
         for id in network.hosts where id != leader {
             let known = try #require(network.snapshot(of: id)).members.first { $0.info.name == "\(leader)" }
@@ -91,9 +91,9 @@ struct HealingScenarios {
         for id in dying { network.apply(.powerOff(id)) }
         network.run(for: .milliseconds(1500))
         for id in dying { #expect(network.state(of: id, seenBy: HostID(0)) == [.dead], network.report) }
-        #expect(network.active == [HostID(0)])
+        #expect(network.activeHosts == [HostID(0)])
         network.startAll()
-        #expect(network.timeUntilWhole(atMost: .seconds(60)) < .seconds(2), network.report)
+        #expect(network.runUntilConverged(atMost: .seconds(60)) < .seconds(2), network.report)
         network.run(for: .seconds(3))
         network.expectOneCluster()
     }
@@ -108,7 +108,7 @@ struct HealingScenarios {
         for id in network.hosts { network.apply(.powerOff(id)) }
         network.run(for: .seconds(60))
         for id in network.hosts { network.apply(.start(id, keepingDisk: keepingDisk)) }
-        let time = network.timeUntilWhole(atMost: .seconds(60))
+        let time = network.runUntilConverged(atMost: .seconds(60))
         #expect(keepingDisk ? time < .seconds(2) : time >= .seconds(60), network.report)
     }
 
@@ -116,7 +116,7 @@ struct HealingScenarios {
     func called(_ hosts: Int) throws {
         // An advertisement a second: with the default interval there would be nothing to see but more of them.
         var network = NodeNetwork.ofNodes(hosts, interval: 100, started: false)
-        network.checkers = [OneClusterAfterHeal(bound: NodeBounds.cluster)]
+        network.checkers = [OneClusterAfterHeal(bound: NodeBounds.convergence)]
         network.startAll()
         network.run(for: .seconds(6))
         network.carriesBroadcasts = false
@@ -125,7 +125,7 @@ struct HealingScenarios {
         for id in network.hosts { #expect(network.clusterView(of: id).count < hosts) }
         network.apply(.heal)
         // Dead peers are called every half minute, give or take a quarter.
-        #expect(network.timeUntilWhole(atMost: .seconds(60)) < .seconds(40), network.report)
+        #expect(network.runUntilConverged(atMost: .seconds(60)) < .seconds(40), network.report)
         network.run(for: .seconds(10))
         network.expectOneCluster()
     }
@@ -135,16 +135,16 @@ struct HealingScenarios {
         // An advertisement every forty seconds: with the default interval there would be nothing to see but more of them.
         var network = NodeNetwork.ofNodes(2, interval: 4000, started: false)
         network.checkers = [
-            NoAddressLeftBehind(bound: NodeBounds.release), OneClusterAfterHeal(bound: NodeBounds.cluster),
+            NoAddressLeftBehind(bound: NodeBounds.addressRelease), OneClusterAfterHeal(bound: NodeBounds.convergence),
         ]
         network.startAll()
         network.run(for: .seconds(300))
-        #expect(network.active.count == 1)
-        let away = try #require(network.hosts.first { !network.active.contains($0) })
+        #expect(network.activeHosts.count == 1)
+        let away = try #require(network.hosts.first { !network.activeHosts.contains($0) })
         network.apply(.powerOff(away))
         network.run(for: .seconds(7 * 24 * 3600))
         network.startAll()
-        #expect(network.timeUntilWhole(atMost: .seconds(60)) <= NodeBounds.settling, network.report)
+        #expect(network.runUntilConverged(atMost: .seconds(60)) <= NodeBounds.rediscovery, network.report)
         network.run(for: .seconds(300))
         network.expectOneCluster()
     }
@@ -152,7 +152,7 @@ struct HealingScenarios {
 
 extension SimulatedNetwork where Host == NodeHost {
     /// Runs until every node sees all others, and answers how long that took; no longer than `bound`, plus a little.
-    fileprivate mutating func timeUntilWhole(atMost bound: Duration) -> Duration {
+    fileprivate mutating func runUntilConverged(atMost bound: Duration) -> Duration {
         let begin = now
         while begin.duration(to: now) <= bound, hosts.contains(where: { clusterView(of: $0).count != hosts.count }) {
             run(for: .milliseconds(50))

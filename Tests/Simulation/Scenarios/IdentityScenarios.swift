@@ -14,7 +14,7 @@ struct IdentityScenarios {
     func copiedCard(_ earlierStarts: Int) throws {
         var network = NodeNetwork.ofNodes(3)
         let (original, copy) = (HostID(0), HostID(2))
-        network.slots[copy.index].disk = network.slots[original.index].disk
+        network.machines[copy.index].disk = network.machines[original.index].disk
         for _ in 0..<earlierStarts { network.apply(.start(original, keepingDisk: true)) }
         network.apply(.start(copy, keepingDisk: true))
         network.run(for: .seconds(1))
@@ -30,7 +30,7 @@ struct IdentityScenarios {
         network.expectOneCluster()
         let identities = network.hosts.compactMap { network.snapshot(of: $0)?.session.node }
         #expect(Set(identities).count == 3, network.report)
-        let stored = network.hosts.map { network.slots[$0.index].disk["identity"] }
+        let stored = network.hosts.map { network.machines[$0.index].disk["identity"] }
         #expect(Set(stored).count == 3)
         if earlierStarts > 0 {
             #expect(network.trace.lines.contains { $0.contains("host2 takes a new identity") }, network.report)
@@ -40,19 +40,19 @@ struct IdentityScenarios {
     @Test("a card that was restored from an older copy is not shut out for good")
     func restoredCard() throws {
         var network = NodeNetwork.ofNodes(3)
-        let old = network.slots[0].disk
+        let old = network.machines[0].disk
         for _ in 0..<2 {
             network.apply(.start(HostID(0), keepingDisk: true))
             network.run(for: .seconds(3))
         }
         let identity = network.snapshot(of: HostID(0))?.session.node
         // The bound is for those who could hear each other: the old run is waited for first.
-        network.checkers = [NoAddressLeftBehind(bound: NodeBounds.release), NothingChangesWithoutTheKey()]
-        network.slots[0].disk = old
+        network.checkers = [NoAddressLeftBehind(bound: NodeBounds.addressRelease), NothingChangesWithoutTheKey()]
+        network.machines[0].disk = old
         network.apply(.start(HostID(0), keepingDisk: true))
         network.run(for: .seconds(2))
         #expect(network.drops(.retired) > 10, network.report)
-        network.run(for: .seconds(60) + NodeBounds.cluster)
+        network.run(for: .seconds(60) + NodeBounds.convergence)
         network.expectOneCluster()
         #expect(network.snapshot(of: HostID(0))?.session.node != identity)
     }
@@ -66,17 +66,17 @@ struct IdentityScenarios {
                 boot, ClusterSettings(sealingKeys: SealingKeys(sampleKey(isFirst ? 1 : 2)), floating: [address]))
         }
         network.checkers = [
-            OneActivePerPartition(bound: NodeBounds.election), NoAddressLeftBehind(bound: NodeBounds.release),
+            OneActivePerPartition(bound: NodeBounds.election), NoAddressLeftBehind(bound: NodeBounds.addressRelease),
             LightsTellTheTruth(bound: NodeBounds.election),
         ]
         network.startAll()
         network.run(for: .seconds(5))
-        let leader = try #require(network.active.first)
+        let leader = try #require(network.activeHosts.first)
         network.apply(.crash(leader))
         network.run(for: .seconds(5))
         network.apply(.start(leader, keepingDisk: true))
         network.run(for: .seconds(5))
-        #expect(network.active.count == 2, network.report)
+        #expect(network.activeHosts.count == 2, network.report)
         for id in network.hosts {
             let own = network.hosts.filter { ($0.index < 3) == (id.index < 3) }
             #expect(network.clusterView(of: id) == own.map(\.description), network.report)
@@ -89,10 +89,10 @@ struct IdentityScenarios {
     func replayedRun() {
         var network = NodeNetwork.ofNodes(3, started: false)
         network.startAll()
-        var recorded = network.overheard
+        var recorded = network.capturedDatagrams
         for _ in 0..<60 {
             network.run(for: .milliseconds(50))
-            recorded += network.overheard.suffix(20)
+            recorded += network.capturedDatagrams.suffix(20)
         }
         for id in network.hosts { network.apply(.crash(id)) }
         network.startAll()
@@ -119,13 +119,15 @@ struct IdentityScenarios {
                     UInt8.random(in: .min ... .max, using: &random)
                 }
                 network.forge(noise, from: id.address, to: id)
-                if let old = network.overheard.first { network.forge(old.bytes, from: old.from.address, to: old.to) }
+                if let old = network.capturedDatagrams.first {
+                    network.forge(old.bytes, from: old.from.address, to: old.to)
+                }
             }
             network.run(for: .milliseconds(5))
         }
         #expect(network.counters.forged > 4000)
         #expect(network.drops(.forged) > 200 && network.drops(.notBramble) > 500 && network.drops(.replayed) > 500)
-        #expect(network.active == [leader], network.report)
+        #expect(network.activeHosts == [leader], network.report)
         network.expectOneCluster()
     }
 
@@ -133,14 +135,14 @@ struct IdentityScenarios {
     func replayedResignation() throws {
         var network = NodeNetwork.ofNodes(3)
         let first = try network.leader()
-        network.command(first) { host, now in host.setDraining(true, at: now) }
-        let resignation = network.overheard.suffix(6)
-        network.command(first) { host, now in host.setDraining(false, at: now) }
+        network.withHost(first) { host, now in host.setDraining(true, at: now) }
+        let resignation = network.capturedDatagrams.suffix(6)
+        network.withHost(first) { host, now in host.setDraining(false, at: now) }
         network.run(for: .seconds(1))
         let second = try network.leader()
         for datagram in resignation { network.forge(datagram.bytes, from: datagram.from.address, to: datagram.to) }
         network.run(for: .seconds(1))
-        #expect(network.active == [second])
+        #expect(network.activeHosts == [second])
         #expect(network.drops(.replayed) >= 4)
         network.expectOneCluster()
     }
@@ -154,14 +156,14 @@ struct IdentityScenarios {
         for keys in [[old, new], [new, old], [new]] {
             let sealingKeys = try SealingKeys(newestFirst: keys)
             for id in network.hosts {
-                network.command(id) { host, now in host.rotate(to: sealingKeys, at: now) }
+                network.withHost(id) { host, now in host.rotate(to: sealingKeys, at: now) }
                 network.run(for: .seconds(2))
             }
         }
-        #expect(network.active == [leader], network.report)
+        #expect(network.activeHosts == [leader], network.report)
         #expect(network.drops(.otherCluster) == 0 && network.drops(.forged) == 0)
         network.expectOneCluster()
-        network.command(leader) { host, now in host.rotate(to: SealingKeys(old), at: now) }
+        network.withHost(leader) { host, now in host.rotate(to: SealingKeys(old), at: now) }
         network.run(for: .seconds(2))
         #expect(network.drops(.otherCluster) > 100, "the old key opens nothing any more")
     }

@@ -9,7 +9,7 @@ import Wire
 extension SimulatedNetwork where Host == NodeHost {
     /// A person runs `bramble key rotate` on this host.
     mutating func rotateKey(on id: HostID, to number: UInt64) {
-        command(id) { host, now in
+        withHost(id) { host, now in
             host.changeKeys(at: now) { (node) throws(KeyRotationError) in
                 try node.rotateKey(to: sampleKey(number), at: now)
             }
@@ -18,7 +18,7 @@ extension SimulatedNetwork where Host == NodeHost {
 
     /// A person runs `bramble key drop` on this host.
     mutating func dropKeys(on id: HostID, force: Bool = false) {
-        command(id) { host, now in
+        withHost(id) { host, now in
             host.changeKeys(at: now) { (node) throws(KeyRotationError) in try node.dropOldKeys(force: force, at: now) }
         }
     }
@@ -39,8 +39,8 @@ extension SimulatedNetwork where Host == NodeHost {
     /// Whether every running host has this one as its newest key, and seals with it.
     func allSeal(with key: ClusterKey) -> Bool {
         hosts.allSatisfy { id in
-            guard process(of: id) == .running, let snapshot = snapshot(of: id) else {
-                return process(of: id) != .running
+            guard processState(of: id) == .running, let snapshot = snapshot(of: id) else {
+                return processState(of: id) != .running
             }
             return snapshot.keyRing.newest.key == key && snapshot.keysAreConverged
         }
@@ -84,14 +84,14 @@ struct KeyScenarios {
         #expect(network.lockouts == 0, network.report)
         network.apply(.conditions(.lan))
         network.runUntilSettled()
-        if loss < 0.1 { #expect(network.active == [leader], network.report) }
+        if loss < 0.1 { #expect(network.activeHosts == [leader], network.report) }
         network.expectOneCluster()
     }
 
     @Test("one that was away comes back with the old key, and is given the new one", arguments: [true, false])
     func away(keepingDisk: Bool) throws {
         var network = NodeNetwork.ofNodes(3)
-        let away = try #require(network.hosts.first { $0 != network.active.first })
+        let away = try #require(network.hosts.first { $0 != network.activeHosts.first })
         network.apply(.powerOff(away))
         network.run(for: .seconds(5))
         let asked = try #require(network.hosts.first { $0 != away })
@@ -114,8 +114,8 @@ struct KeyScenarios {
         "one that was away when the old key was dropped is shut out, both sides see it, and its file lets it in again")
     func awayTooLong() throws {
         var network = NodeNetwork.ofNodes(3)
-        network.checkers = [NoAddressLeftBehind(bound: NodeBounds.release), NothingChangesWithoutTheKey()]
-        let away = try #require(network.hosts.first { $0 != network.active.first })
+        network.checkers = [NoAddressLeftBehind(bound: NodeBounds.addressRelease), NothingChangesWithoutTheKey()]
+        let away = try #require(network.hosts.first { $0 != network.activeHosts.first })
         let asked = try #require(network.hosts.first { $0 != away })
         network.apply(.powerOff(away))
         network.run(for: .seconds(5))
@@ -135,7 +135,7 @@ struct KeyScenarios {
             #expect((inside + outside).allSatisfy { $0.text.contains("bramble key show") })
             #expect(inside.allSatisfy { $0.text.contains("\(away)") && $0.text.contains("\(away.address.ip)") })
         }
-        network.command(away) { host, now in host.rotate(to: SealingKeys(sampleKey(43)), at: now) }
+        network.withHost(away) { host, now in host.rotate(to: SealingKeys(sampleKey(43)), at: now) }
         network.runUntilSettled()
         #expect(network.allSeal(with: sampleKey(43)))
         network.expectOneCluster()
@@ -144,7 +144,7 @@ struct KeyScenarios {
 
     @Test("nobody speaks of a neighbour's cluster, be it ever so large", arguments: [2, 5])
     func neighbours(count: Int) throws {
-        var network = NodeNetwork.ofNodes(count) { $0 == HostID(0) ? .otherKey : nil }
+        var network = NodeNetwork.ofNodes(count) { $0 == HostID(0) ? .wrongKey : nil }
         network.checkers = []
         network.run(for: .seconds(120))
         #expect(network.drops(.otherCluster) > 20, "they hear each other")
@@ -182,7 +182,7 @@ struct KeyScenarios {
         "the power fails when a key is on the disk and not in use yet, at one of them or at all",
         arguments: [[0], [1], [1, 2], [0, 1, 2]], [50, 250, 450, 650])
     func powerLoss(off: [Int], milliseconds: Int) throws {
-        var network = NodeNetwork.ofNodes(3, keyDelay: .milliseconds(200))
+        var network = NodeNetwork.ofNodes(3, keyStoreDelay: .milliseconds(200))
         network.rotateKey(on: HostID(0), to: 43)
         network.run(for: .milliseconds(milliseconds))
         for id in off { network.apply(.powerOff(HostID(id))) }
@@ -221,7 +221,7 @@ struct KeyScenarios {
         network.expectOneCluster()
     }
 
-    @Test("two people rotate at once on two nodes: one key is the newest everywhere", arguments: Seeds.fewer)
+    @Test("two people rotate at once on two nodes: one key is the newest everywhere", arguments: Seeds.firstHalf)
     func twoAtOnce(seed: UInt64) throws {
         var network = NodeNetwork.ofNodes(3 + Int(seed % 3), seed: seed)
         network.checkers.append(NobodyIsLost())
@@ -272,7 +272,7 @@ struct KeyScenarios {
     func replay() throws {
         var network = NodeNetwork.ofNodes(3)
         network.rotateKey(on: HostID(0), to: 43)
-        let heard = network.overheard
+        let heard = network.capturedDatagrams
         network.run(for: .seconds(5))
         network.dropKeys(on: HostID(0))
         network.run(for: .seconds(15))

@@ -29,7 +29,7 @@ struct NodeScenarios {
     func alone() {
         var network = NodeNetwork.ofNodes(1, seed: 3)
         network.run(for: .seconds(5))
-        #expect(network.active == [HostID(0)])
+        #expect(network.activeHosts == [HostID(0)])
         #expect(network.lights(of: HostID(0)) == "alone")
         network.expectNoViolation()
     }
@@ -85,7 +85,7 @@ struct NodeScenarios {
         let second = try network.leader()
         #expect(network.snapshot(of: second)?.floatingAddresses.first?.history.last?.reason == .activeEnded)
         network.run(for: .milliseconds(100))
-        #expect(network.active == [second], network.report)
+        #expect(network.activeHosts == [second], network.report)
         network.expectNoViolation()
     }
 
@@ -114,7 +114,7 @@ struct NodeScenarios {
             network.run(for: .milliseconds(37))
         }
         #expect(network.counters.lifelinesBroken == 100)
-        #expect(network.active == [leader], network.report)
+        #expect(network.activeHosts == [leader], network.report)
         #expect(
             network.snapshot(of: leader)?.floatingAddresses.first?.transitionCount == 2, "Backup, Active, and no more")
         network.expectNoViolation()
@@ -130,8 +130,8 @@ struct NodeScenarios {
             network.apply(.resume(leader))
             network.run(for: .milliseconds(300))
         }
-        #expect(network.counters.signsOfLife > 0 || milliseconds < 50)
-        #expect(network.active == [leader], network.report)
+        #expect(network.counters.livenessReplies > 0 || milliseconds < 50)
+        #expect(network.activeHosts == [leader], network.report)
         #expect(
             network.snapshot(of: leader)?.floatingAddresses.first?.transitionCount == 2, "Backup, Active, and no more")
         network.expectNoViolation()
@@ -145,9 +145,9 @@ struct NodeScenarios {
         let leader = try network.leader()
         network.apply(hangs ? .hang(leader) : .powerOff(leader))
         network.run(for: .milliseconds(hangs ? 80 : 57))
-        #expect(network.active.count == (hangs ? 0 : 1), network.report)
+        #expect(network.activeHosts.count == (hangs ? 0 : 1), network.report)
         network.run(for: .milliseconds(30))
-        #expect(network.active.count == 1 && network.active != [leader], network.report)
+        #expect(network.activeHosts.count == 1 && network.activeHosts != [leader], network.report)
         network.run(for: .seconds(2))
         network.expectNoViolation()
     }
@@ -160,7 +160,7 @@ struct NodeScenarios {
         network.run(for: .milliseconds(milliseconds))
         for id in network.hosts { network.apply(.resume(id)) }
         network.run(for: .seconds(2))
-        #expect(network.counters.resumes == 3 && network.active == [leader], network.report)
+        #expect(network.counters.resumes == 3 && network.activeHosts == [leader], network.report)
         #expect(
             network.snapshot(of: leader)?.floatingAddresses.first?.transitionCount == 2, "Backup, Active, and no more")
         network.expectNoViolation()
@@ -173,14 +173,14 @@ struct NodeScenarios {
         network.apply(.stop(first))
         #expect(network.holds(first, sampleAddress), "until another has it")
         network.run(for: .milliseconds(30))
-        #expect(!network.holds(first, sampleAddress) && network.process(of: first) == .dead)
+        #expect(!network.holds(first, sampleAddress) && network.processState(of: first) == .dead)
         let second = try network.leader()
         #expect(network.holds(second, sampleAddress))
         network.run(for: .seconds(10))
         for id in network.hosts where id != first {
             #expect(network.state(of: first, seenBy: id) == [.left], network.report)
         }
-        #expect(network.active == [second])
+        #expect(network.activeHosts == [second])
         network.expectNoViolation()
     }
 
@@ -188,7 +188,7 @@ struct NodeScenarios {
     func unhealthy() throws {
         var network = NodeNetwork.ofNodes(3)
         let first = try network.leader()
-        network.command(first) { host, now in
+        network.withHost(first) { host, now in
             host.setHealth(Health([.noSite("the site is gone")]), at: now)
         }
         network.run(for: .milliseconds(30))
@@ -202,7 +202,7 @@ struct NodeScenarios {
     func drained() throws {
         var network = NodeNetwork.ofNodes(3)
         let first = try network.leader()
-        network.command(first) { host, now in host.setDraining(true, at: now) }
+        network.withHost(first) { host, now in host.setDraining(true, at: now) }
         network.run(for: .seconds(2))
         let second = try network.leader()
         #expect(second != first, network.report)

@@ -11,15 +11,15 @@ extension SimulatedNetwork where Host == NodeHost {
     fileprivate static func keyless(_ count: Int, seed: UInt64) -> NodeNetwork {
         var network = NodeNetwork.ofNodes(count, seed: seed, started: false, isKeyless: true)
         network.checkers = [
-            OneActivePerPartition(bound: .seconds(25)), NoAddressLeftBehind(bound: NodeBounds.release),
-            OneClusterAfterHeal(bound: NodeBounds.cluster),
+            OneActivePerPartition(bound: .seconds(25)), NoAddressLeftBehind(bound: NodeBounds.addressRelease),
+            OneClusterAfterHeal(bound: NodeBounds.convergence),
         ]
         return network
     }
 
     /// The keys that the running hosts seal with.
     fileprivate var keysThatSeal: Set<ClusterKey> {
-        Set(hosts.filter { process(of: $0) == .running }.compactMap { snapshot(of: $0)?.keyRing.newest.key })
+        Set(hosts.filter { processState(of: $0) == .running }.compactMap { snapshot(of: $0)?.keyRing.newest.key })
     }
 
     fileprivate func standing(of id: HostID) -> PairingRecord.State? { snapshot(of: id)?.pairing?.state }
@@ -28,7 +28,7 @@ extension SimulatedNetwork where Host == NodeHost {
     fileprivate mutating func pair(
         on id: HostID, _ change: @escaping @Sendable (inout Node, Instant) throws(PairingError) -> [Action]
     ) {
-        command(id) { host, now in
+        withHost(id) { host, now in
             host.pair(at: now) { (node) throws(PairingError) in try change(&node, now) }
         }
     }
@@ -56,7 +56,7 @@ struct PairingScenarios {
         network.run(for: .seconds(weather.loss > 0.5 ? 30 : 8))
         #expect(network.keysThatSeal.count == 1, network.report)
         network.apply(.conditions(.lan))
-        network.runUntilSettled(for: PairedDisk.window)
+        network.runUntilSettled(for: StoredPairing.window)
         network.expectOneCluster()
         for id in network.hosts { #expect(network.standing(of: id) == .closed, network.report) }
         // The key is on the disks.
@@ -77,7 +77,7 @@ struct PairingScenarios {
         let dead = HostID(Int(seed) % 3)
         network.apply(.powerOff(dead))
         network.run(for: .seconds(8))
-        #expect(network.keysThatSeal.count == 1 && network.active.count == 1, network.report)
+        #expect(network.keysThatSeal.count == 1 && network.activeHosts.count == 1, network.report)
         network.apply(.start(dead, keepingDisk: true))
         network.run(for: .seconds(5))
         network.runUntilSettled(for: .seconds(1))
@@ -116,32 +116,32 @@ struct PairingScenarios {
     @Test("one that was off when its cluster was complete gathers nobody when it is back")
     func backInCompleteCluster() {
         var network = NodeNetwork.keyless(3, seed: 3)
-        network.checkers = [NoAddressLeftBehind(bound: NodeBounds.release)]
+        network.checkers = [NoAddressLeftBehind(bound: NodeBounds.addressRelease)]
         network.apply(.start(HostID(0), keepingDisk: true))
         network.apply(.start(HostID(1), keepingDisk: true))
         network.run(for: .seconds(6))
         network.apply(.powerOff(HostID(1)))
-        network.run(for: PairedDisk.window * 5 / 4)
+        network.run(for: StoredPairing.window * 5 / 4)
         #expect(network.standing(of: HostID(0)) == .closed)
         network.apply(.start(HostID(1), keepingDisk: true))
         network.run(for: .seconds(6))
         #expect(network.standing(of: HostID(1)) == .closed, network.report)
         network.apply(.start(HostID(2), keepingDisk: true))
-        network.run(for: PairedDisk.window * 5 / 4)
+        network.run(for: StoredPairing.window * 5 / 4)
         #expect(network.keysThatSeal.count == 2, "the newcomer is let in by nobody\n\(network.report)")
     }
 
     @Test("a cluster that is complete lets nobody in by itself, and a person lets one in", arguments: [1, 2])
     func admit(seed: UInt64) throws {
         var network = NodeNetwork.keyless(3, seed: seed)
-        network.checkers = [NoAddressLeftBehind(bound: NodeBounds.release)]
+        network.checkers = [NoAddressLeftBehind(bound: NodeBounds.addressRelease)]
         let late = HostID(2)
         network.apply(.start(HostID(0), keepingDisk: true))
         network.apply(.start(HostID(1), keepingDisk: true))
-        network.run(for: PairedDisk.window * 5 / 4)
+        network.run(for: StoredPairing.window * 5 / 4)
         #expect(network.standing(of: HostID(0)) == .closed)
         network.apply(.start(late, keepingDisk: true))
-        network.run(for: PairedDisk.window * 5 / 4)
+        network.run(for: StoredPairing.window * 5 / 4)
         #expect(network.keysThatSeal.count == 2 && network.standing(of: late) == .alone, network.report)
         #expect(network.lights(of: late) == "asking", network.report)
         #expect(network.snapshot(of: HostID(0))?.pairing?.awaitingAdmission.count == 1, network.report)
@@ -157,11 +157,11 @@ struct PairingScenarios {
         arguments: [(4, 1), (6, 2)] as [(Int, UInt64)])
     func merge(count: Int, seed: UInt64) {
         var network = NodeNetwork.keyless(count, seed: seed)
-        network.checkers = [NoAddressLeftBehind(bound: NodeBounds.release)]
+        network.checkers = [NoAddressLeftBehind(bound: NodeBounds.addressRelease)]
         let (one, other) = (Array(network.hosts.prefix(2)), Array(network.hosts.dropFirst(2)))
         network.apply(.partition([one, other]))
         network.startAll()
-        network.run(for: PairedDisk.window * 3 / 2)
+        network.run(for: StoredPairing.window * 3 / 2)
         #expect(network.keysThatSeal.count == 2, network.report)
         network.apply(.heal)
         network.run(for: .seconds(6))
@@ -181,11 +181,11 @@ struct PairingScenarios {
     @Test("a node that has restarted alone and joins takes those along that it has not heard yet", arguments: [1, 2])
     func mergeAfterRestart(seed: UInt64) {
         var network = NodeNetwork.keyless(4, seed: seed)
-        network.checkers = [NoAddressLeftBehind(bound: NodeBounds.release)]
+        network.checkers = [NoAddressLeftBehind(bound: NodeBounds.addressRelease)]
         let (one, other) = (Array(network.hosts.prefix(2)), Array(network.hosts.dropFirst(2)))
         network.apply(.partition([one, other]))
         network.startAll()
-        network.run(for: PairedDisk.window * 3 / 2)
+        network.run(for: StoredPairing.window * 3 / 2)
         network.apply(.heal)
         for id in other { network.apply(.powerOff(id)) }
         network.apply(.start(other[0], keepingDisk: true))

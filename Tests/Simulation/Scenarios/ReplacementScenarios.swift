@@ -20,7 +20,7 @@ struct ReplacementScenarios {
         #expect(Self.well.contains(network.lights(of: id)), network.report)
     }
 
-    @Test("a Pi with a new card takes its own place, also for one that was away meanwhile", arguments: Seeds.fewer)
+    @Test("a Pi with a new card takes its own place, also for one that was away meanwhile", arguments: Seeds.firstHalf)
     func newCard(_ seed: UInt64) throws {
         var network = NodeNetwork.ofNodes(4, seed: seed)
         let (pi, away) = (HostID(3), HostID(2))
@@ -37,7 +37,9 @@ struct ReplacementScenarios {
         for id in network.hosts { Self.expect(network.hosts, onListOf: id, in: network) }
     }
 
-    @Test("who is forgotten stays so, whoever was away, and is a member again when it is back", arguments: Seeds.fewer)
+    @Test(
+        "who is forgotten stays so, whoever was away, and is a member again when it is back", arguments: Seeds.firstHalf
+    )
     func forgotten(_ seed: UInt64) throws {
         var network = NodeNetwork.ofNodes(4, seed: seed)
         let (gone, away) = (HostID(3), HostID(2))
@@ -47,7 +49,7 @@ struct ReplacementScenarios {
         network.run(for: .seconds(10))
         for id in rest { #expect(network.state(of: gone, seenBy: id) == [.dead], network.report) }
         network.apply(.partition([[HostID(0), HostID(1), gone], [away]]))
-        network.command(HostID(0)) { host, now in host.forget(identity, at: now) }
+        network.withHost(HostID(0)) { host, now in host.forget(identity, at: now) }
         // Known peers are written once a minute at most.
         network.run(for: .seconds(70))
         // All that know it from one another begin anew; the one that was away goes on with what it knows.
@@ -64,13 +66,13 @@ struct ReplacementScenarios {
         #expect(try Self.identity(of: gone, in: network) == identity)
     }
 
-    @Test("a node that only one side of a split has forgotten was never gone", arguments: Seeds.fewer)
+    @Test("a node that only one side of a split has forgotten was never gone", arguments: Seeds.firstHalf)
     func beyondSplit(_ seed: UInt64) throws {
         var network = NodeNetwork.ofNodes(4, seed: seed)
         let identity = try Self.identity(of: HostID(3), in: network)
         network.apply(.partition([[HostID(0), HostID(1)], [HostID(2), HostID(3)]]))
         network.run(for: .seconds(10))
-        network.command(HostID(0)) { host, now in host.forget(identity, at: now) }
+        network.withHost(HostID(0)) { host, now in host.forget(identity, at: now) }
         network.run(for: .seconds(5))
         #expect(network.state(of: HostID(3), seenBy: HostID(1)) == [], "both have forgotten it")
         network.apply(.heal)

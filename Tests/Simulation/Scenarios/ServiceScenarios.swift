@@ -12,12 +12,12 @@ struct ServiceScenarios {
     private let third = HostID(2)
 
     private func say(_ draining: Bool, of id: HostID, on speaker: HostID, _ network: inout NodeNetwork) {
-        network.command(speaker) { host, now in host.setDraining(draining, of: id, at: now) }
+        network.withHost(speaker) { host, now in host.setDraining(draining, of: id, at: now) }
     }
 
     private func isOut(_ id: HostID, _ network: NodeNetwork) -> Bool? { network.snapshot(of: id)?.isDraining }
 
-    @Test("a host that was off hears it before it runs for leader", arguments: Seeds.fewer)
+    @Test("a host that was off hears it before it runs for leader", arguments: Seeds.firstHalf)
     func whileOff(_ seed: UInt64) throws {
         var network = NodeNetwork.ofNodes(3, seed: seed)
         network.apply(.powerOff(third))
@@ -26,10 +26,10 @@ struct ServiceScenarios {
         network.run(for: .seconds(1))
         network.apply(.start(third, keepingDisk: true))
         // Nobody else wants the address from now on.
-        for id in [first, second] { network.command(id) { host, now in host.setDraining(true, at: now) } }
+        for id in [first, second] { network.withHost(id) { host, now in host.setDraining(true, at: now) } }
         for _ in 0..<300 {
             network.run(for: .milliseconds(10))
-            #expect(!network.active.contains(third), network.report)
+            #expect(!network.activeHosts.contains(third), network.report)
         }
         #expect(isOut(third, network) == true, network.report)
         // The other way round, and from the host that was not told before.
@@ -40,7 +40,7 @@ struct ServiceScenarios {
         network.apply(.start(third, keepingDisk: true))
         network.run(for: .seconds(4))
         #expect(isOut(third, network) == false, network.report)
-        #expect(network.active == [third])
+        #expect(network.activeHosts == [third])
     }
 
     /// Words from all hosts on one that is switched off and on, on a bad network: after each, all that run agree with the last.
@@ -74,7 +74,7 @@ struct ServiceScenarios {
         return nil
     }
 
-    @Test("whatever is lost on the way, and whenever the power fails", arguments: Seeds.fewer)
+    @Test("whatever is lost on the way, and whenever the power fails", arguments: Seeds.firstHalf)
     func lastWord(_ seed: UInt64) {
         let wrong = misheard(seed: seed)
         #expect(wrong == nil, "\(wrong ?? "")")
@@ -82,7 +82,7 @@ struct ServiceScenarios {
 
     @Test("hosts that lose their own note of it are found out")
     func forgetting() {
-        #expect((1...10).contains { misheard(seed: $0, flaw: .forgetsItsService) != nil })
+        #expect((1...10).contains { misheard(seed: $0, flaw: .losesDrainState) != nil })
     }
 
     @Test("a host with a new card is in service, and nothing is left of what was said of the old one")
@@ -97,7 +97,7 @@ struct ServiceScenarios {
         network.apply(.start(third, keepingDisk: false))
         network.run(for: .seconds(10))
         #expect(isOut(third, network) == false, network.report)
-        network.command(first) { host, _ in
+        network.withHost(first) { host, _ in
             #expect(host.node.records[.drain(of: old)] == nil)
             return []
         }

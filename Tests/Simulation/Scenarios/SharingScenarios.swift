@@ -10,7 +10,7 @@ struct SharingScenarios {
     /// The hosts that the leader leads new connections to.
     private func takers(_ network: NodeNetwork) throws -> [HostID] {
         let plan = try #require(network.sharePlan(of: try network.leader()))
-        return plan.members.filter { $0.weight > 0 }.compactMap { $0.address.ipv4.flatMap(HostID.init(knownAt:)) }
+        return plan.members.filter { $0.weight > 0 }.compactMap { $0.address.ipv4.flatMap(HostID.init(ip:)) }
             .sorted()
     }
 
@@ -38,7 +38,7 @@ struct SharingScenarios {
         var network = NodeNetwork.ofNodes(4)
         let former = try network.leader()
         network.apply(.powerOff(former))
-        while network.active.isEmpty { network.run(for: .milliseconds(1)) }
+        while network.activeHosts.isEmpty { network.run(for: .milliseconds(1)) }
         #expect(try takers(network) == network.hosts.filter { $0 != former }, network.report)
         network.run(for: .seconds(3))
         network.expectNoViolation()
@@ -51,7 +51,7 @@ struct SharingScenarios {
         network.apply(.powerOff(last))
         network.run(for: .seconds(5))
         // Not even for a moment: a packet that gets to the wrong host ends its connection.
-        network.checkers = [ConnectionsFindTheirOwner(beginning: .zero, underWay: .zero)]
+        network.checkers = [ConnectionsFindTheirOwner(newBound: .zero, establishedBound: .zero)]
         network.apply(.start(last, keepingDisk: true))
         network.run(for: .seconds(5))
         #expect(try takers(network) == network.hosts, network.report)
@@ -62,7 +62,7 @@ struct SharingScenarios {
     func draining() throws {
         var network = NodeNetwork.ofNodes(3)
         let out = try #require(try others(network).first)
-        network.command(out) { host, now in host.setDraining(true, at: now) }
+        network.withHost(out) { host, now in host.setDraining(true, at: now) }
         network.run(for: .milliseconds(50))
         #expect(try takers(network) == network.hosts.filter { $0 != out }, network.report)
         #expect(try #require(network.sharePlan(of: try network.leader())).members.count == 3)
@@ -72,11 +72,11 @@ struct SharingScenarios {
 
     @Test("where the network drops what a host sends from the address, it answers while it holds it, and no longer")
     func refusal() throws {
-        var network = NodeNetwork.ofNodes(3) { $0 == HostID(1) ? .isCutOffFromSharing : nil }
+        var network = NodeNetwork.ofNodes(3) { $0 == HostID(1) ? .dropsSharedAddressPackets : nil }
         network.run(for: .seconds(5))
         let cutOff = HostID(1)
         if try network.leader() == cutOff {
-            network.command(cutOff) { host, now in host.carryOut(host.node.resign(at: now) ?? [], at: now) }
+            network.withHost(cutOff) { host, now in host.execute(host.node.resign(at: now) ?? [], at: now) }
         }
         network.run(for: .seconds(5))
         #expect(try takers(network) == [HostID(0), HostID(2)], network.report)

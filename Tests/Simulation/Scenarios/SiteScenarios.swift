@@ -10,12 +10,12 @@ struct SiteScenarios {
     private let first = HostID(0)
 
     private func publish(_ number: UInt64, on id: HostID, of network: inout NodeNetwork) {
-        network.command(id) { host, now in host.publish(sampleRelease(number), at: now) }
+        network.withHost(id) { host, now in host.publish(sampleRelease(number), at: now) }
     }
 
     /// The releases that the hosts answer with.
     private func served(by network: NodeNetwork) -> Set<String> {
-        Set(network.hosts.map { network.site(of: $0).isAnswering ? network.site(of: $0).content : "nothing" })
+        Set(network.hosts.map { network.site(of: $0).isServing ? network.site(of: $0).fileName : "nothing" })
     }
 
     @Test(
@@ -26,13 +26,13 @@ struct SiteScenarios {
         publish(1, on: first, of: &network)
         // Fetches may take a second and a half.
         network.run(for: .seconds(3))
-        #expect(served(by: network) == [NodeSite.name(of: sampleRelease(1))], network.report)
+        #expect(served(by: network) == [SiteStore.fileName(of: sampleRelease(1))], network.report)
         network.expectNoViolation()
     }
 
     @Test(
         "a publisher that dies before anybody has the release leaves the old site, also when it comes back",
-        arguments: Seeds.fewer)
+        arguments: Seeds.firstHalf)
     func halfPublished(_ seed: UInt64) {
         var network = NodeNetwork.ofNodes(3, seed: seed)
         publish(1, on: first, of: &network)
@@ -44,7 +44,7 @@ struct SiteScenarios {
         #expect(network.hosts.dropFirst().allSatisfy { network.site(of: $0).edition?.release == sampleRelease(1) })
         network.apply(.start(first, keepingDisk: true))
         network.run(for: .seconds(20))
-        #expect(served(by: network) == [NodeSite.name(of: sampleRelease(1))], network.report)
+        #expect(served(by: network) == [SiteStore.fileName(of: sampleRelease(1))], network.report)
         network.expectOneCluster()
     }
 
@@ -61,7 +61,7 @@ struct SiteScenarios {
         }
         network.apply(.heal)
         network.run(for: .seconds(20))
-        #expect(served(by: network) == [NodeSite.name(of: sampleRelease(3))], network.report)
+        #expect(served(by: network) == [SiteStore.fileName(of: sampleRelease(3))], network.report)
         let listed = network.snapshot(of: HostID(3))?.site.releases.map(\.edition.release) ?? []
         #expect(Set(listed).isSuperset(of: [sampleRelease(1), sampleRelease(2), sampleRelease(3)]))
         network.expectOneCluster()
@@ -77,25 +77,27 @@ struct SiteScenarios {
         network.run(for: .seconds(10))
         publish(2, on: first, of: &network)
         network.run(for: .seconds(3))
-        network.command(first) { host, now in host.meddle(.sicken, at: now) }
+        network.withHost(first) { host, now in host.intervene(.sicken, at: now) }
         for id in others {
             network.apply(.start(id, keepingDisk: true))
             // So they can't get it.
-            network.command(id) { host, now in host.meddle(.fillDisk, at: now) }
+            network.withHost(id) { host, now in host.intervene(.fillDisk, at: now) }
         }
         for _ in 0..<500 {
             network.run(for: .milliseconds(20))
-            #expect(others.allSatisfy { !network.site(of: $0).isAnswering }, network.report)
+            #expect(others.allSatisfy { !network.site(of: $0).isServing }, network.report)
         }
-        #expect(network.active.isEmpty)
+        #expect(network.activeHosts.isEmpty)
         network.apply(.powerOff(first))
         network.run(for: .seconds(15))
-        #expect(network.active.count == 1, network.report)
-        #expect(others.allSatisfy { network.site(of: $0).isAnswering })
+        #expect(network.activeHosts.count == 1, network.report)
+        #expect(others.allSatisfy { network.site(of: $0).isServing })
         #expect(others.allSatisfy { network.site(of: $0).edition?.release == sampleRelease(1) })
     }
 
-    @Test("an earlier release outlives the host that published it, and a new host has it, too", arguments: Seeds.fewer)
+    @Test(
+        "an earlier release outlives the host that published it, and a new host has it, too", arguments: Seeds.firstHalf
+    )
     func olderReleases(_ seed: UInt64) {
         var network = NodeNetwork.ofNodes(3, seed: seed)
         for number in 1...3 as ClosedRange<UInt64> {
@@ -108,9 +110,9 @@ struct SiteScenarios {
         network.apply(.powerOff(first))
         network.apply(.powerOff(HostID(1)))
         network.run(for: .seconds(10))
-        network.command(HostID(2)) { host, now in host.rollBack(at: now) }
+        network.withHost(HostID(2)) { host, now in host.rollBack(at: now) }
         network.run(for: .seconds(5))
-        #expect(network.site(of: HostID(2)).content == NodeSite.name(of: sampleRelease(2)), network.report)
+        #expect(network.site(of: HostID(2)).fileName == SiteStore.fileName(of: sampleRelease(2)), network.report)
     }
 
     @Test("a host with an empty disk gets the site before it answers")
@@ -123,8 +125,8 @@ struct SiteScenarios {
         for _ in 0..<200 {
             network.run(for: .milliseconds(20))
             let site = network.site(of: HostID(2))
-            #expect(!site.isAnswering || site.edition?.release == sampleRelease(1))
+            #expect(!site.isServing || site.edition?.release == sampleRelease(1))
         }
-        #expect(served(by: network) == [NodeSite.name(of: sampleRelease(1))], network.report)
+        #expect(served(by: network) == [SiteStore.fileName(of: sampleRelease(1))], network.report)
     }
 }

@@ -20,15 +20,15 @@ struct SpreadScenarios {
                     sealingKeys: SealingKeys(sampleKey()), floating: floating, priority: priority, interval: 20))
         }
         network.checkers = [
-            OneActivePerPartition(bound: .seconds(4)), NoAddressLeftBehind(bound: NodeBounds.release),
-            NoBlackHole(bound: NodeBounds.pointing),
+            OneActivePerPartition(bound: .seconds(4)), NoAddressLeftBehind(bound: NodeBounds.addressRelease),
+            NoBlackHole(bound: NodeBounds.neighbourUpdate),
         ]
         return network
     }
 
     /// How many addresses each running host is Active for.
     private func loads(_ network: NodeNetwork) -> [Int] {
-        network.hosts.filter { network.process(of: $0) == .running }.map { id in
+        network.hosts.filter { network.processState(of: $0) == .running }.map { id in
             network.snapshot(of: id)?.floatingAddresses.count { $0.state == .active } ?? 0
         }
     }
@@ -82,10 +82,10 @@ struct SpreadScenarios {
         var network = network(hosts: 3, addresses: 6)
         network.startAll()
         network.run(for: .seconds(60))
-        network.command(HostID(0)) { host, now in host.setDraining(true, at: now) }
+        network.withHost(HostID(0)) { host, now in host.setDraining(true, at: now) }
         network.run(for: .seconds(40))
         #expect(loads(network) == [0, 3, 3], network.report)
-        network.command(HostID(0)) { host, now in host.setDraining(false, at: now) }
+        network.withHost(HostID(0)) { host, now in host.setDraining(false, at: now) }
         network.run(for: .seconds(60))
         #expect(loads(network) == [2, 2, 2], network.report)
         network.apply(.powerOff(HostID(1)))

@@ -19,7 +19,7 @@ struct TroubleScenarios {
         #expect(network.counters.leasesExpired == 1)
         network.apply(.resume(first))
         network.run(for: .seconds(3))
-        #expect(network.active == [second], network.report)
+        #expect(network.activeHosts == [second], network.report)
         #expect(network.lights(of: first) == "member")
         network.expectOneCluster()
     }
@@ -34,7 +34,7 @@ struct TroubleScenarios {
         #expect(network.state(of: backup, seenBy: leader) == [.dead], network.report)
         network.apply(.resume(backup))
         network.run(for: .seconds(3))
-        #expect(network.active == [leader], network.report)
+        #expect(network.activeHosts == [leader], network.report)
         #expect(
             network.snapshot(of: leader)?.floatingAddresses.first?.transitionCount == 2, "Backup, Active, and no more")
         network.expectOneCluster()
@@ -51,7 +51,7 @@ struct TroubleScenarios {
         var network = NodeNetwork.ofNodes(3)
         network.apply(fault)
         network.run(for: .seconds(10))
-        #expect(network.counters.knocks > 0)
+        #expect(network.counters.tcpProbes > 0)
         for id in [HostID(0), HostID(1)] {
             let snapshot = try #require(network.snapshot(of: id), network.report)
             let member = try #require(snapshot.members.first { $0.info.name == "host2" }).id
@@ -103,8 +103,8 @@ struct TroubleScenarios {
         let leader = try network.leader()
         network.apply(.conditions(LinkConditions(loss: 0.05)))
         network.run(for: .seconds(300))
-        #expect(network.counters.lost > 1000 && network.counters.signsOfLife > 20)
-        #expect(network.active == [leader], network.report)
+        #expect(network.counters.lost > 1000 && network.counters.livenessReplies > 20)
+        #expect(network.activeHosts == [leader], network.report)
         #expect(
             network.snapshot(of: leader)?.floatingAddresses.first?.transitionCount == 2, "Backup, Active, and no more")
         network.expectNoViolation()
@@ -115,7 +115,7 @@ struct TroubleScenarios {
         var network = NodeNetwork.ofNodes(4)
         network.apply(.partition([[HostID(0), HostID(1)], [HostID(2), HostID(3)]]))
         network.run(for: .seconds(10))
-        #expect(network.active.count == 2)
+        #expect(network.activeHosts.count == 2)
         network.apply(.heal)
         network.run(for: .milliseconds(100))
         _ = try network.leader()
@@ -126,7 +126,7 @@ struct TroubleScenarios {
     @Test("after a split heals no one is sent to a holder of before")
     func pointing() {
         var network = NodeNetwork.ofNodes(3)
-        network.checkers.append(NoBlackHole(bound: NodeBounds.pointing))
+        network.checkers.append(NoBlackHole(bound: NodeBounds.neighbourUpdate))
         network.apply(.partition([[HostID(0)], [HostID(1), HostID(2)]]))
         network.run(for: .seconds(5))
         network.apply(.heal)
@@ -139,15 +139,15 @@ struct TroubleScenarios {
         // An advertisement a second: with the default interval there would be nothing to see but more of them.
         var network = NodeNetwork.ofNodes(2, interval: 100, started: false)
         network.checkers = [
-            OneActivePerPartition(bound: .seconds(6)), NoAddressLeftBehind(bound: NodeBounds.release),
-            OneClusterAfterHeal(bound: NodeBounds.cluster), LightsTellTheTruth(bound: .seconds(6)),
+            OneActivePerPartition(bound: .seconds(6)), NoAddressLeftBehind(bound: NodeBounds.addressRelease),
+            OneClusterAfterHeal(bound: NodeBounds.convergence), LightsTellTheTruth(bound: .seconds(6)),
         ]
         network.startAll()
         network.run(for: .seconds(6))
         network.expectOneCluster()
         network.apply(.partition([[HostID(0)], [HostID(1)]]))
         network.run(for: .seconds(1800))
-        #expect(network.active.count == 2)
+        #expect(network.activeHosts.count == 2)
         for id in network.hosts { #expect(network.lights(of: id) == "isolated") }
         network.apply(.heal)
         network.runUntilSettled()

@@ -15,11 +15,13 @@ struct VersionScenarios {
     private static func network(seed: UInt64) -> NodeNetwork {
         var network = NodeNetwork.ofNodes(3, seed: seed, started: false, versions: { $0.id == next ? 1...2 : 1...1 })
         network.startAll()
-        network.command(next) { host, now in host.becomeNext(at: now) }
+        network.withHost(next) { host, now in host.becomeNext(at: now) }
         return network
     }
 
-    @Test("they are one cluster with one leader, whichever leads, and are so when leaders die", arguments: Seeds.fewer)
+    @Test(
+        "they are one cluster with one leader, whichever leads, and are so when leaders die", arguments: Seeds.firstHalf
+    )
     func together(_ seed: UInt64) throws {
         var network = Self.network(seed: seed)
         network.runNext(Self.next, for: .seconds(3))
@@ -29,7 +31,7 @@ struct VersionScenarios {
             network.runNext(Self.next, for: .seconds(3))
             #expect(dying.contains(try network.leader()) == false, network.report)
             for id in dying { network.apply(.start(id, keepingDisk: true)) }
-            network.command(Self.next) { host, now in host.becomeNext(at: now) }
+            network.withHost(Self.next) { host, now in host.becomeNext(at: now) }
             network.runNext(Self.next, for: .seconds(4))
             network.expectOneCluster()
         }
@@ -74,7 +76,7 @@ struct VersionScenarios {
 
     @Test("a cluster is updated node by node, speaks the next version then, and the page stays")
     func rolling() throws {
-        var network = NodeNetwork.ofNodes(3, seed: 3, versions: { $0.boots > 1 ? 1...2 : 1...1 })
+        var network = NodeNetwork.ofNodes(3, seed: 3, versions: { $0.bootCount > 1 ? 1...2 : 1...1 })
         for id in network.hosts {
             network.apply(.stop(id))
             network.run(for: .seconds(2))
@@ -92,7 +94,8 @@ struct VersionScenarios {
     }
 
     @Test(
-        "who speaks no version in common is named on both sides, and the address has one holder", arguments: Seeds.fewer
+        "who speaks no version in common is named on both sides, and the address has one holder",
+        arguments: Seeds.firstHalf
     )
     func nothingInCommon(_ seed: UInt64) throws {
         var network = NodeNetwork.ofNodes(
@@ -157,7 +160,7 @@ extension SimulatedNetwork where Host == NodeHost {
     fileprivate mutating func runNext(_ id: HostID, for duration: Duration) {
         let end = now.advanced(by: duration)
         while now < end {
-            command(id) { host, now in host.saySomethingNew(at: now) }
+            withHost(id) { host, now in host.saySomethingNew(at: now) }
             run(for: .milliseconds(100))
         }
     }

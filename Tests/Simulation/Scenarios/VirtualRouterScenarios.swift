@@ -86,8 +86,8 @@ struct VirtualRouterScenarios {
         var network = network(seed, hosts: 4)
         let kinds: [FaultKind] = [.crash, .power, .hang, .stop, .partition, .oneway, .loss]
         network.run(FaultPlan.random(seed: seed, hosts: 4, length: .seconds(30), kinds: kinds))
-        #expect(!network.counters.isIdle(kinds), network.report)
-        network.calm()
+        #expect(!network.counters.noFaultOccurred(kinds), network.report)
+        network.endAllFaults()
         // Nothing is sealed here, so a replayed advertisement disturbs until the last one has come.
         network.run(for: LinkConditions.rough.replayDelay + .seconds(1))
         #expect(active(network).count == 1, network.report)

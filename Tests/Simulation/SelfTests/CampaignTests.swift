@@ -9,7 +9,7 @@ struct CampaignTests {
     func promises(seed: UInt64) {
         let run = Campaign().run(seed: seed)
         #expect(run.failure == nil, "\(run.failure ?? "")")
-        #expect(!run.isIdle)
+        #expect(!run.noFaultOccurred)
     }
 
     @Test(
@@ -24,8 +24,8 @@ struct CampaignTests {
     func happens(_ kind: FaultKind) {
         let campaign = Campaign(nodes: 3...3, kinds: [kind])
         let runs = (1...3).map { campaign.run(seed: $0) }
-        #expect(runs.map { $0.counters[keyPath: kind.evidence] }.reduce(0, +) > 0)
-        #expect(runs.contains { !$0.isIdle })
+        #expect(runs.map { $0.counters[keyPath: kind.counterKeyPath] }.reduce(0, +) > 0)
+        #expect(runs.contains { !$0.noFaultOccurred })
         for run in runs { #expect(run.failure == nil, "\(run.failure ?? "")") }
     }
 
@@ -34,14 +34,14 @@ struct CampaignTests {
         arguments: FaultKind.allCases)
     func counters(_ kind: FaultKind) {
         let run = Campaign(nodes: 3...3, kinds: FaultKind.allCases.filter { $0 != kind }).run(seed: 1)
-        #expect(run.counters[keyPath: kind.evidence] == 0)
-        #expect(!run.isIdle)
+        #expect(run.counters[keyPath: kind.counterKeyPath] == 0)
+        #expect(!run.noFaultOccurred)
     }
 
     @Test("a run in which nothing happened is told from one that went well, and fails the campaign")
     func idle() {
         let run = Campaign(length: .milliseconds(1)).run(seed: 1)
-        #expect(run.isIdle && run.failure == nil)
+        #expect(run.noFaultOccurred && run.failure == nil)
         var tally = CampaignTally()
         tally.add(run)
         #expect(tally.failed.map(\.seed) == [1])
@@ -64,8 +64,9 @@ struct CampaignTests {
         "nodes that break a rule are found out",
         arguments: [
             (.neverClaims, "OneActivePerPartition"), (.neverRenews, "OneActivePerPartition"),
-            (.neverLetsGo, "NoAddressLeftBehind"), (.frozenLights, "LightsTellTheTruth"), (.otherKey, "Settles"),
-            (.deafenedByJunk, "Settles"), (.boastsOfReleases, "NoHalfRelease"), (.forgetsReleases, "NoOldRelease"),
+            (.neverReleasesAddress, "NoAddressLeftBehind"), (.frozenLights, "LightsTellTheTruth"),
+            (.wrongKey, "Settles"),
+            (.stopsReceivingAfterJunk, "Settles"), (.fakesFetches, "NoHalfRelease"), (.losesSiteWrites, "NoOldRelease"),
         ] as [(Flaw, String)])
     func flaws(_ flaw: Flaw, checker: String) {
         var campaign = Campaign()
@@ -75,8 +76,8 @@ struct CampaignTests {
 
     @Test("how to run a seed again names what was not as usual")
     func replay() {
-        #expect(Campaign().replay(7) == "make simulate SEED=7")
+        #expect(Campaign().replayCommand(7) == "make simulate SEED=7")
         let campaign = Campaign(nodes: 20...50, length: .seconds(60), kinds: [.hang, .loss])
-        #expect(campaign.replay(7) == "make simulate SEED=7 NODES=20-50 LENGTH=60 FAULTS=hang,loss")
+        #expect(campaign.replayCommand(7) == "make simulate SEED=7 NODES=20-50 LENGTH=60 FAULTS=hang,loss")
     }
 }

@@ -14,7 +14,7 @@ struct CheckerTests {
     func network(_ checker: any Checker) -> SimulatedNetwork<PuppetHost> {
         var network = SimulatedNetwork(seed: 1, hosts: 2, floatingAddresses: [sampleAddress]) { _ in PuppetHost() }
         network.startAll()
-        network.command(first) { host, _ in
+        network.withHost(first) { host, _ in
             host.claims = [sampleAddress]
             return [.claim(sampleAddress), .announce(sampleAddress)]
         }
@@ -39,7 +39,7 @@ struct CheckerTests {
     @Test("two holders")
     func twoHolders() {
         var network = network(OneActivePerPartition(bound: .milliseconds(500)))
-        network.command(second) { host, _ in
+        network.withHost(second) { host, _ in
             host.claims = [sampleAddress]
             return [.claim(sampleAddress)]
         }
@@ -49,7 +49,7 @@ struct CheckerTests {
     @Test("no holder")
     func noHolder() {
         var network = network(OneActivePerPartition(bound: .milliseconds(500)))
-        network.command(first) { host, _ in
+        network.withHost(first) { host, _ in
             host.claims = []
             return [.release(sampleAddress)]
         }
@@ -59,7 +59,7 @@ struct CheckerTests {
     @Test("no holder, counted from an instant restart of the hosts")
     func noHolderAfterRestart() {
         var network = network(OneActivePerPartition(bound: .milliseconds(500)))
-        network.command(first) { host, _ in
+        network.withHost(first) { host, _ in
             host.claims = []
             return [.release(sampleAddress)]
         }
@@ -78,20 +78,20 @@ struct CheckerTests {
     @Test("but a partition without a healthy host, or one that is open in one direction, is not judged")
     func notJudged() {
         var network = network(OneActivePerPartition(bound: .milliseconds(500)))
-        network.command(second) { host, _ in
+        network.withHost(second) { host, _ in
             host.isHealthy = false
             return []
         }
         network.apply(.partition([[first], [second]]))
         network.run(for: .seconds(2))
         #expect(network.violations.isEmpty, network.report)
-        network.command(second) { host, _ in
+        network.withHost(second) { host, _ in
             host.isHealthy = true
             return []
         }
         network.apply(.heal)
         network.apply(.cutOneWay(from: second, to: first))
-        network.command(second) { host, _ in
+        network.withHost(second) { host, _ in
             host.claims = [sampleAddress]
             return []
         }
@@ -102,7 +102,7 @@ struct CheckerTests {
     @Test("an address that stays on an unhealthy host, or one whose lease never ends")
     func leftBehind() {
         var network = network(NoAddressLeftBehind(bound: .milliseconds(500)))
-        network.command(first) { host, _ in
+        network.withHost(first) { host, _ in
             host.isHealthy = false
             return []
         }
@@ -137,7 +137,7 @@ struct CheckerTests {
                 address: ShareAddress(ipv4: host.address.ip, ipv6: nil))
         }
         for id in [first, second] {
-            network.command(id) { host, _ in
+            network.withHost(id) { host, _ in
                 host.sharePlan = SharePlan(
                     of: NodeID(high: 0, low: UInt64(id.index)), members: members)
                 return []
@@ -147,11 +147,11 @@ struct CheckerTests {
 
     @Test("new connections that are led to a host that can't serve")
     func lostBeginnings() {
-        var network = network(ConnectionsFindTheirOwner(beginning: .milliseconds(500), underWay: .seconds(60)))
+        var network = network(ConnectionsFindTheirOwner(newBound: .milliseconds(500), establishedBound: .seconds(60)))
         share([0, 1], &network)
         network.run(for: .seconds(1))
         #expect(network.violations.isEmpty, network.report)
-        network.command(second) { host, _ in
+        network.withHost(second) { host, _ in
             host.isHealthy = false
             return []
         }
@@ -160,7 +160,7 @@ struct CheckerTests {
 
     @Test("connections that are forgotten when others answer")
     func lostConnections() {
-        var network = network(ConnectionsFindTheirOwner(beginning: .seconds(60), underWay: .milliseconds(500)))
+        var network = network(ConnectionsFindTheirOwner(newBound: .seconds(60), establishedBound: .milliseconds(500)))
         share([0, 1], &network)
         network.run(for: .seconds(1))
         share([1], &network)
@@ -170,7 +170,7 @@ struct CheckerTests {
     @Test("a host that sends to where the address is no more")
     func blackHole() {
         var network = network(NoBlackHole(bound: .milliseconds(500)))
-        network.command(second) { _, _ in [.announce(sampleAddress)] }
+        network.withHost(second) { _, _ in [.announce(sampleAddress)] }
         bites(&network, within: .milliseconds(500), "NoBlackHole")
     }
 
@@ -178,7 +178,7 @@ struct CheckerTests {
     func twoClusters() {
         var network = network(OneClusterAfterHeal(bound: .seconds(1)))
         network.apply(.partition([[first], [second]]))
-        network.command(second) { host, _ in
+        network.withHost(second) { host, _ in
             host.clusterView = ["host1"]
             return []
         }
@@ -189,17 +189,17 @@ struct CheckerTests {
     }
 
     /// The release of this number, as a host serves it.
-    private func site(_ number: UInt64) -> SiteSight {
+    private func site(_ number: UInt64) -> SiteObservation {
         let publisher = NodeID(high: 1, low: 1)
         let edition = Edition(number: number, publisher: publisher, release: sampleRelease(number))
-        return SiteSight(edition: edition, isAnswering: true, content: "release \(number)")
+        return SiteObservation(edition: edition, isServing: true, fileName: "release \(number)")
     }
 
     /// Two hosts that serve release 1, and have it.
     private func published(_ checker: any Checker) -> SimulatedNetwork<PuppetHost> {
         var network = network(checker)
         for id in network.hosts {
-            network.command(id) { host, _ in
+            network.withHost(id) { host, _ in
                 host.site = site(1)
                 return [.store("release 1", [1])]
             }
@@ -212,7 +212,7 @@ struct CheckerTests {
     @Test("a host that goes on answering with an old release")
     func oldRelease() {
         var network = published(NoOldRelease(bound: .seconds(1)))
-        network.command(first) { host, _ in
+        network.withHost(first) { host, _ in
             host.site = site(2)
             return []
         }
@@ -225,7 +225,7 @@ struct CheckerTests {
         for number in [3, 2] as [UInt64] {
             #expect(network.violations.isEmpty, network.report)
             for id in network.hosts {
-                network.command(id) { host, _ in
+                network.withHost(id) { host, _ in
                     host.site = site(number)
                     return []
                 }
@@ -237,7 +237,7 @@ struct CheckerTests {
     @Test("hosts that serve different releases after a heal")
     func differentReleases() {
         var network = published(OneReleaseAfterHeal(bound: .seconds(1)))
-        network.command(second) { host, _ in
+        network.withHost(second) { host, _ in
             host.site = site(2)
             return []
         }
@@ -247,7 +247,7 @@ struct CheckerTests {
     @Test("a host that serves what it does not have")
     func halfRelease() {
         var network = published(NoHalfRelease())
-        network.command(second) { host, _ in
+        network.withHost(second) { host, _ in
             host.site = site(2)
             return []
         }
@@ -261,7 +261,7 @@ struct CheckerTests {
         network.run(for: .seconds(1))
         #expect(network.violations.isEmpty, network.report)
         #expect(network.forgeries.count == 1)
-        network.command(first) { host, _ in
+        network.withHost(first) { host, _ in
             host.isGullible = true
             return []
         }
@@ -274,10 +274,10 @@ struct CheckerTests {
     func storm() {
         var network = SimulatedNetwork(seed: 1, hosts: 4) { _ in PuppetHost() }
         network.startAll()
-        network.command(first) { _, _ in [.broadcast(Array(repeating: 1, count: 9))] }
+        network.withHost(first) { _, _ in [.broadcast(Array(repeating: 1, count: 9))] }
         network.run(for: .seconds(1))
         #expect(network.violations.isEmpty, network.report)  // a few that circle are no storm
-        for _ in 0..<200 { network.command(first) { _, _ in [.broadcast([1])] } }
+        for _ in 0..<200 { network.withHost(first) { _, _ in [.broadcast([1])] } }
         network.run(for: .seconds(1))
         #expect(network.violations.map(\.checker) == ["NoStorm"])
     }

@@ -8,19 +8,19 @@ import Wire
 struct CountingHost: SimulatedHost {
     private(set) var received: [UInt8] = []
     private(set) var lastRead: Instant?
-    private(set) var boots: Int
+    private(set) var bootCount: Int
     private(set) var found: [UInt8]?
     private var sent: UInt8 = 0
     private(set) var nextDeadline: Instant?
 
     init(_ boot: HostBoot) {
-        boots = boot.boots
+        bootCount = boot.bootCount
         found = boot.disk["boots"]
     }
 
     mutating func start(at now: Instant) -> [HostAction] {
         nextDeadline = now.advanced(by: .milliseconds(10))
-        return [.store("boots", [UInt8(boots)])]
+        return [.store("boots", [UInt8(bootCount)])]
     }
 
     mutating func receive(_ bytes: [UInt8], from source: SocketAddress, at now: Instant) -> [HostAction] {
@@ -49,7 +49,7 @@ struct PuppetHost: SimulatedHost {
     var fingerprint = ""
     /// Addresses that it keeps claiming, every 100 ms.
     var claims: [IPAddress] = []
-    var site = SiteSight()
+    var site = SiteObservation()
     var sharePlan: SharePlan?
     /// Whether anyone's datagram changes it.
     var isGullible = false
@@ -121,7 +121,7 @@ struct RouterHost: SimulatedHost {
             case .claim: return [.claim(sampleAddress)]
             case .release, .releaseGracefully: return [.release(sampleAddress)]
             case .announce: return [.announce(sampleAddress)]
-            case .transition(_, let state, let reason): return [.note("becomes \(state): \(reason)")]
+            case .transition(_, let state, let reason): return [.trace("becomes \(state): \(reason)")]
             case .mismatchDetected, .ignored, .sendLivenessProbe: return []
             }
         }

@@ -41,7 +41,7 @@ struct NetworkTests {
 
     @Test("reordering lets later datagrams overtake")
     func reordering() {
-        let network = network(LinkConditions(reordering: 0.2, heldBack: .milliseconds(25)))
+        let network = network(LinkConditions(reordering: 0.2, reorderDelay: .milliseconds(25)))
         #expect(network.counters.reordered > 30)
         #expect(received(network) != received(network).sorted())
     }
@@ -80,7 +80,7 @@ struct NetworkTests {
         #expect(received(network).count <= before + 1)
         #expect((network.programs[0]?.received.count ?? 0) >= other + 99)
         #expect(network.counters.cut > 90)
-        #expect(network.components.allSatisfy { !$0.isClear })
+        #expect(network.components.allSatisfy { !$0.isCleanPartition })
         network.apply(.heal)
         network.run(for: .seconds(1))
         #expect(received(network).count >= before + 99)
@@ -100,7 +100,7 @@ struct NetworkTests {
         network.apply(.hang(HostID(1)))
         network.run(for: .seconds(3))
         network.apply(.resume(HostID(1)))
-        #expect(network.counters.unread > 150)
+        #expect(network.counters.socketOverflows > 150)
         #expect(network.counters.hangs == 2 && network.counters.resumes == 2)
     }
 
@@ -112,10 +112,10 @@ struct NetworkTests {
         #expect(network.counters.undeliverable > 90)
         network.apply(.start(HostID(1), keepingDisk: true))
         #expect(network.programs[1]?.found == [1])
-        #expect(network.programs[1]?.boots == 2)
+        #expect(network.programs[1]?.bootCount == 2)
         network.apply(.start(HostID(1), keepingDisk: false))
         #expect(network.programs[1]?.found == nil)
-        #expect(network.programs[1]?.boots == 3)
+        #expect(network.programs[1]?.bootCount == 3)
         #expect(network.counters.restarts == 2 && network.counters.restartsWithoutDisk == 1)
         #expect(network.counters.crashes == 2)
     }
@@ -125,7 +125,7 @@ struct NetworkTests {
         func run(_ seed: UInt64) -> (FaultCounters, [String], [UInt8]) {
             var network = network(.rough, seed: seed)
             network.run(FaultPlan.random(seed: seed, hosts: 2, length: .seconds(20), kinds: FaultKind.allCases))
-            network.calm()
+            network.endAllFaults()
             network.run(for: .seconds(2))
             return (network.counters, network.trace.lines, received(network))
         }
@@ -138,7 +138,7 @@ struct NetworkTests {
         var queue = EventQueue<Int>()
         for number in 0..<100 { queue.schedule(number, at: Instant(nanoseconds: Int64(number % 3))) }
         var order: [Int] = []
-        while let next = queue.next() { order.append(next) }
+        while let next = queue.popFirst() { order.append(next) }
         #expect(order == (0..<100).sorted { ($0 % 3, $0) < ($1 % 3, $1) })
     }
 

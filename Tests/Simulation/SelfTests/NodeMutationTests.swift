@@ -9,7 +9,7 @@ struct NodeMutationTests {
     /// Which checkers notice that nodes have this flaw, when this happens to them.
     func violated(_ flaw: Flaw, _ trouble: (inout NodeNetwork) throws -> Void) rethrows -> Set<String> {
         var network = NodeNetwork.ofNodes(3, started: false) { _ in flaw }
-        network.checkers.append(NoBlackHole(bound: NodeBounds.pointing))
+        network.checkers.append(NoBlackHole(bound: NodeBounds.neighbourUpdate))
         network.startAll()
         network.run(for: .seconds(4))
         try trouble(&network)
@@ -29,9 +29,9 @@ struct NodeMutationTests {
     }
 
     @Test("one that keeps the address when it can't serve")
-    func neverLetsGo() throws {
-        let violated = try violated(.neverLetsGo) { network in
-            network.command(try network.leader()) { host, now in host.setDraining(true, at: now) }
+    func neverReleasesAddress() throws {
+        let violated = try violated(.neverReleasesAddress) { network in
+            network.withHost(try network.leader()) { host, now in host.setDraining(true, at: now) }
         }
         #expect(violated.isSuperset(of: ["NoAddressLeftBehind", "OneActivePerPartition"]))
     }
@@ -47,17 +47,17 @@ struct NodeMutationTests {
     @Test("one that does not tell the LAN that it has the address now")
     func neverAnnounces() throws {
         var network = NodeNetwork.ofNodes(3) { $0 == HostID(0) ? nil : .neverAnnounces }
-        network.checkers.append(NoBlackHole(bound: NodeBounds.pointing))
+        network.checkers.append(NoBlackHole(bound: NodeBounds.neighbourUpdate))
         // The one that announces leads, so that all send to it; then it goes.
         for id in network.hosts.dropFirst() {
-            network.command(id) { host, now in host.setDraining(true, at: now) }
+            network.withHost(id) { host, now in host.setDraining(true, at: now) }
         }
         network.run(for: .seconds(2))
-        #expect(network.active == [HostID(0)])
+        #expect(network.activeHosts == [HostID(0)])
         for id in network.hosts.dropFirst() {
-            network.command(id) { host, now in host.setDraining(false, at: now) }
+            network.withHost(id) { host, now in host.setDraining(false, at: now) }
         }
-        network.command(HostID(0)) { host, now in host.setDraining(true, at: now) }
+        network.withHost(HostID(0)) { host, now in host.setDraining(true, at: now) }
         network.run(for: .seconds(8))
         #expect(network.violations.map(\.checker) == ["NoBlackHole"], network.report)
     }
@@ -69,25 +69,25 @@ struct NodeMutationTests {
     }
 
     @Test("one that does as strangers say")
-    func obeysStrangers() {
-        let violated = violated(.obeysStrangers) { network in
+    func obeysUnsealedDatagrams() {
+        let violated = violated(.obeysUnsealedDatagrams) { network in
             network.forge([1], from: HostID(1).address, to: HostID(0))
         }
         #expect(violated == ["NothingChangesWithoutTheKey"])
     }
 
     @Test("one whose receiver ends with the first junk")
-    func deafenedByJunk() {
-        var network = NodeNetwork.ofNodes(3) { $0 == HostID(0) ? .deafenedByJunk : nil }
+    func stopsReceivingAfterJunk() {
+        var network = NodeNetwork.ofNodes(3) { $0 == HostID(0) ? .stopsReceivingAfterJunk : nil }
         network.forge([1], from: HostID(1).address, to: HostID(0))
-        network.run(for: NodeBounds.cluster + .seconds(3))
+        network.run(for: NodeBounds.convergence + .seconds(3))
         #expect(network.violations.map(\.checker).contains("OneClusterAfterHeal"), network.report)
     }
 
     @Test("nodes that seal with different keys")
-    func otherKey() {
-        var network = NodeNetwork.ofNodes(3) { _ in .otherKey }
-        network.run(for: NodeBounds.cluster)
+    func wrongKey() {
+        var network = NodeNetwork.ofNodes(3) { _ in .wrongKey }
+        network.run(for: NodeBounds.convergence)
         #expect(
             Set(network.violations.map(\.checker)).isSuperset(of: ["OneActivePerPartition", "OneClusterAfterHeal"]))
     }
@@ -102,8 +102,8 @@ struct NodeMutationTests {
     }
 
     @Test("one that says it has a new key on its disk, and has not")
-    func forgetsKeys() {
-        var network = NodeNetwork.ofNodes(3) { $0 == HostID(2) ? .forgetsKeys : nil }
+    func losesKeyWrites() {
+        var network = NodeNetwork.ofNodes(3) { $0 == HostID(2) ? .losesKeyWrites : nil }
         network.rotateKey(on: HostID(0), to: 43)
         network.run(for: .seconds(3))
         network.dropKeys(on: HostID(0))
@@ -111,15 +111,15 @@ struct NodeMutationTests {
         network.expectNoViolation()
         network.apply(.powerOff(HostID(2)))
         network.apply(.start(HostID(2), keepingDisk: true))
-        network.run(for: NodeBounds.cluster + .seconds(5))
+        network.run(for: NodeBounds.convergence + .seconds(5))
         #expect(Set(network.violations.map(\.checker)).isSuperset(of: ["OneClusterAfterHeal"]))
     }
 
     @Test("one that never changes over to what the others serve")
-    func clingsToItsRelease() {
-        var network = NodeNetwork.ofNodes(3) { $0 == HostID(2) ? .clingsToItsRelease : nil }
-        network.command(HostID(0)) { host, now in host.publish(sampleRelease(1), at: now) }
-        network.run(for: NodeBounds.cluster + .seconds(20))
+    func neverSwitchesRelease() {
+        var network = NodeNetwork.ofNodes(3) { $0 == HostID(2) ? .neverSwitchesRelease : nil }
+        network.withHost(HostID(0)) { host, now in host.publish(sampleRelease(1), at: now) }
+        network.run(for: NodeBounds.convergence + .seconds(20))
         #expect(network.violations.map(\.checker) == ["OneReleaseAfterHeal"], network.report)
     }
 

@@ -7,8 +7,8 @@ package struct CampaignTally: Sendable {
     /// How much virtual time passed in all of them, times their nodes.
     package private(set) var nodeTime = Duration.zero
     /// How long runs took to come to rest.
-    private var settled: [Duration] = []
-    private var happened: [FaultKind: Int] = [:]
+    private var settlingTimes: [Duration] = []
+    private var faultCounts: [FaultKind: Int] = [:]
     private var sent = 0
 
     /// None yet.
@@ -17,21 +17,21 @@ package struct CampaignTally: Sendable {
     /// Takes in one more.
     package mutating func add(_ run: CampaignRun) {
         runs += 1
-        nodeTime += run.virtual * run.nodes
+        nodeTime += run.virtualTime * run.nodes
         sent += run.counters.sent
-        settled.append(run.settled)
-        for kind in FaultKind.allCases { happened[kind, default: 0] += run.counters[keyPath: kind.evidence] }
-        guard run.failure != nil || run.isIdle else { return }
+        settlingTimes.append(run.settlingTime)
+        for kind in FaultKind.allCases { faultCounts[kind, default: 0] += run.counters[keyPath: kind.counterKeyPath] }
+        guard run.failure != nil || run.noFaultOccurred else { return }
         failed.append(run)
         failed.sort { $0.seed < $1.seed }
     }
 
     /// How often each kind of trouble happened: datagrams for the weather, else events.
-    package func count(of kind: FaultKind) -> Int { happened[kind] ?? 0 }
+    package func count(of kind: FaultKind) -> Int { faultCounts[kind] ?? 0 }
 
     /// How long it took to come to rest: the median, and the longest.
     package var settling: (median: Duration, longest: Duration) {
-        let sorted = settled.sorted()
+        let sorted = settlingTimes.sorted()
         return sorted.isEmpty ? (.zero, .zero) : (sorted[sorted.count / 2], sorted[sorted.count - 1])
     }
 

@@ -47,7 +47,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
     }
 
     /// How many nodes it takes.
-    package var leastNodes: Int {
+    package var minNodes: Int {
         switch self {
         case .partial: 3
         case .oneway, .partition, .clog, .card, .lifelines, .service: 2
@@ -56,7 +56,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
     }
 
     /// The count that shows that it really happened.
-    var evidence: KeyPath<FaultCounters, Int> {
+    var counterKeyPath: KeyPath<FaultCounters, Int> {
         switch self {
         case .loss: \.lost
         case .delay: \.delayed
@@ -65,27 +65,27 @@ package enum FaultKind: String, CaseIterable, Sendable {
         case .replay: \.replayed
         case .queues: \.overflowed
         case .oneway: \.cutOneWay
-        case .partition: \.cutInWhole
-        case .partial: \.cutInPart
+        case .partition: \.cutByFullPartition
+        case .partial: \.cutByPartialPartition
         case .clog: \.clogged
         case .slow: \.stalls
         case .hang: \.resumes
         case .crash: \.kills
         case .power: \.powerCuts
         case .disk: \.restartsWithoutDisk
-        case .card: \.copies
+        case .card: \.diskClones
         case .clock: \.clockJumps
-        case .address: \.moves
+        case .address: \.addressChanges
         case .lifelines: \.lifelinesBroken
         case .stop: \.stops
         case .drain: \.drains
-        case .sickness: \.sicknesses
+        case .sickness: \.healthFailures
         case .keys: \.rotations
         case .forgery: \.forged
         case .publish: \.publications
         case .rollback: \.rollbacks
         case .full: \.fullDisks
-        case .damage: \.damages
+        case .damage: \.corruptions
         case .service: \.remoteDrains
         }
     }

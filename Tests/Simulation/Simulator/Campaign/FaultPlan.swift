@@ -10,7 +10,7 @@ struct FaultPlan: Hashable, Sendable {
     private(set) var steps: [Step] = []
 
     /// Whether a card is copied in it.
-    var copiesCards: Bool { steps.contains { if case .copyCard = $0.fault { true } else { false } } }
+    var clonesDisks: Bool { steps.contains { if case .cloneDisk = $0.fault { true } else { false } } }
 
     /// Trouble of these kinds for `length`, one beginning every second or so and each with its end, so that several
     /// overlap. It follows from `seed` alone.
@@ -20,8 +20,8 @@ struct FaultPlan: Hashable, Sendable {
         var at = Duration.zero
         while let kind = kinds.randomElement(using: &random) {
             // Some begin at once with the one before.
-            let isAtOnce = Int.random(in: 0..<4, using: &random) == 0
-            at += isAtOnce ? .zero : .milliseconds(Int.random(in: 10...2000, using: &random))
+            let isSimultaneous = Int.random(in: 0..<4, using: &random) == 0
+            at += isSimultaneous ? .zero : .milliseconds(Int.random(in: 10...2000, using: &random))
             guard at < length else { break }
             plan.add(kind, among: kinds, hosts: hosts, at: at, &random)
         }
@@ -33,69 +33,73 @@ struct FaultPlan: Hashable, Sendable {
     private mutating func add(
         _ kind: FaultKind, among kinds: [FaultKind], hosts: Int, at: Duration, _ random: inout SeededGenerator
     ) {
-        let order = (0..<hosts).map { HostID($0) }.shuffled(using: &random)
-        let (id, other) = (order[0], order[hosts - 1])
+        let shuffled = (0..<hosts).map { HostID($0) }.shuffled(using: &random)
+        let (id, other) = (shuffled[0], shuffled[hosts - 1])
         /// Short troubles are the most frequent.
-        let time = Duration.milliseconds(Int.random(in: 1...Int.random(in: 2...6000, using: &random), using: &random))
-        func happen(_ fault: Fault, until cure: Fault? = nil) {
+        let duration = Duration.milliseconds(
+            Int.random(in: 1...Int.random(in: 2...6000, using: &random), using: &random))
+        func schedule(_ fault: Fault, until recovery: Fault? = nil) {
             steps.append(Step(at: at, fault: fault))
-            if let cure { steps.append(Step(at: at + time, fault: cure)) }
+            if let recovery { steps.append(Step(at: at + duration, fault: recovery)) }
         }
         switch kind {
         case .loss, .delay, .duplication, .reordering, .replay, .queues:
-            let weather = LinkConditions.random(kind, among: kinds, &random)
+            let conditions = LinkConditions.random(kind, among: kinds, &random)
             if Bool.random(using: &random) {
-                happen(.conditions(weather), until: .conditions(.lan))
+                schedule(.conditions(conditions), until: .conditions(.lan))
             } else {
-                happen(.conditionsAt(id, weather), until: .conditionsAt(id, nil))
+                schedule(.conditionsAt(id, conditions), until: .conditionsAt(id, nil))
             }
-        case .oneway: if hosts > 1 { happen(.cutOneWay(from: id, to: other), until: .mendOneWay(from: id, to: other)) }
+        case .oneway:
+            if hosts > 1 { schedule(.cutOneWay(from: id, to: other), until: .restoreOneWay(from: id, to: other)) }
         case .partition:
             let split = Int.random(in: 1..<max(hosts, 2), using: &random)
-            let groups = [Array(order[..<split]), Array(order[split...])]
-            happen(.partition(groups), until: .rejoin(groups))
-        case .partial: if hosts > 2 { happen(.partition([[id], [other]]), until: .rejoin([[id], [other]])) }
-        case .clog: if hosts > 1 { happen(.clog(from: id, to: other, time)) }
+            let groups = [Array(shuffled[..<split]), Array(shuffled[split...])]
+            schedule(.partition(groups), until: .rejoin(groups))
+        case .partial: if hosts > 2 { schedule(.partition([[id], [other]]), until: .rejoin([[id], [other]])) }
+        case .clog: if hosts > 1 { schedule(.clog(from: id, to: other, duration)) }
         case .slow:
             let stalls = Duration.milliseconds(Int.random(in: 30...1500, using: &random))
-            happen(.slow(id, stalls: stalls), until: .fast(id))
-        case .hang: happen(.hang(id), until: .resume(id))
-        case .crash: happen(.crash(id), until: .start(id, keepingDisk: true))
+            schedule(.slow(id, maxStall: stalls), until: .endSlow(id))
+        case .hang: schedule(.hang(id), until: .resume(id))
+        case .crash: schedule(.crash(id), until: .start(id, keepingDisk: true))
         case .power:
             // Also of all at once, as when a fuse blows.
-            for id in order.prefix(Int.random(in: 0..<4, using: &random) == 0 ? hosts : 1) {
-                happen(.powerOff(id), until: .start(id, keepingDisk: true))
+            for id in shuffled.prefix(Int.random(in: 0..<4, using: &random) == 0 ? hosts : 1) {
+                schedule(.powerOff(id), until: .start(id, keepingDisk: true))
             }
-        case .disk: happen(.powerOff(id), until: .start(id, keepingDisk: false))
-        case .card: happen(.copyCard(of: id, to: other))
-        case .clock: happen(.jump(id, time * 5))
+        case .disk: schedule(.powerOff(id), until: .start(id, keepingDisk: false))
+        case .card: schedule(.cloneDisk(of: id, to: other))
+        case .clock: schedule(.jumpClock(id, duration * 5))
         case .address:
             // Also of all at once, as when the router was replaced.
-            let isTold = Bool.random(using: &random)
-            for id in order.prefix(Int.random(in: 0..<4, using: &random) == 0 ? hosts : 1) {
-                happen(.move(id, isTold: isTold))
+            let isNotified = Bool.random(using: &random)
+            for id in shuffled.prefix(Int.random(in: 0..<4, using: &random) == 0 ? hosts : 1) {
+                schedule(.changeAddress(id, isNotified: isNotified))
             }
-        case .lifelines: happen(.breakLifelines(id))
-        case .stop: happen(.stop(id), until: .start(id, keepingDisk: true))
-        case .drain: happen(.meddle(.drain, id), until: .meddle(.resume, id))
-        case .sickness: happen(.meddle(.sicken, id), until: .meddle(.cure, id))
-        case .keys: happen(.meddle(.rotateKey(random.next()), id))
+        case .lifelines: schedule(.breakLifelines(id))
+        case .stop: schedule(.stop(id), until: .start(id, keepingDisk: true))
+        case .drain: schedule(.intervene(.drain, id), until: .intervene(.resume, id))
+        case .sickness: schedule(.intervene(.sicken, id), until: .intervene(.cure, id))
+        case .keys: schedule(.intervene(.rotateKey(random.next()), id))
         case .publish:
-            happen(.meddle(.publish(random.next()), id))
+            schedule(.intervene(.publish(random.next()), id))
             // Now and then two people at once.
-            if Int.random(in: 0..<4, using: &random) == 0 { happen(.meddle(.publish(random.next()), other)) }
-        case .rollback: happen(.meddle(.rollBack, id))
-        case .full: happen(.meddle(.fillDisk, id), until: .meddle(.emptyDisk, id))
+            if Int.random(in: 0..<4, using: &random) == 0 { schedule(.intervene(.publish(random.next()), other)) }
+        case .rollback: schedule(.intervene(.rollBack, id))
+        case .full: schedule(.intervene(.fillDisk, id), until: .intervene(.emptyDisk, id))
         case .damage:
-            happen(.powerOff(id), until: .start(id, keepingDisk: true))
-            happen(.damage(id))
+            schedule(.powerOff(id), until: .start(id, keepingDisk: true))
+            schedule(.corruptDisk(id))
         case .service:
             // The first word comes while it is off, the second perhaps when it is back.
-            happen(.powerOff(id))
-            happen(.meddle(.drainOther(id), other), until: .meddle(.resumeOther(id), other))
+            schedule(.powerOff(id))
+            schedule(.intervene(.drainOther(id), other), until: .intervene(.resumeOther(id), other))
             steps.append(
-                Step(at: at + time * Double.random(in: 0...1.5, using: &random), fault: .start(id, keepingDisk: true)))
-        case .forgery: for _ in 0..<Int.random(in: 1...20, using: &random) { happen(.forge(id)) }
+                Step(
+                    at: at + duration * Double.random(in: 0...1.5, using: &random), fault: .start(id, keepingDisk: true)
+                ))
+        case .forgery: for _ in 0..<Int.random(in: 1...20, using: &random) { schedule(.forge(id)) }
         }
     }
 }
@@ -105,23 +109,24 @@ extension LinkConditions {
     fileprivate static func random(
         _ kind: FaultKind, among kinds: [FaultKind], _ random: inout SeededGenerator
     ) -> LinkConditions {
-        var weather = LinkConditions.lan
-        for trait in [FaultKind.loss, .delay, .duplication, .reordering, .replay, .queues] where kinds.contains(trait) {
-            guard trait == kind || Bool.random(using: &random) else { continue }
-            switch trait {
-            case .loss: weather.loss = Double.random(in: 0...0.6, using: &random)
+        var conditions = LinkConditions.lan
+        for effect in [FaultKind.loss, .delay, .duplication, .reordering, .replay, .queues] where kinds.contains(effect)
+        {
+            guard effect == kind || Bool.random(using: &random) else { continue }
+            switch effect {
+            case .loss: conditions.loss = Double.random(in: 0...0.6, using: &random)
             case .delay:
-                weather.delay = .microseconds(Int.random(in: 200...20_000, using: &random))
-                weather.jitter = .milliseconds(Int.random(in: 0...40, using: &random))
-            case .duplication: weather.duplication = Double.random(in: 0...0.3, using: &random)
+                conditions.delay = .microseconds(Int.random(in: 200...20_000, using: &random))
+                conditions.jitter = .milliseconds(Int.random(in: 0...40, using: &random))
+            case .duplication: conditions.duplication = Double.random(in: 0...0.3, using: &random)
             case .reordering:
-                weather.reordering = Double.random(in: 0...0.3, using: &random)
-                weather.heldBack = .milliseconds(Int.random(in: 1...50, using: &random))
-            case .replay: weather.replay = Double.random(in: 0...0.02, using: &random)
-            default: weather.capacity = Int.random(in: 1...16, using: &random)
+                conditions.reordering = Double.random(in: 0...0.3, using: &random)
+                conditions.reorderDelay = .milliseconds(Int.random(in: 1...50, using: &random))
+            case .replay: conditions.replay = Double.random(in: 0...0.02, using: &random)
+            default: conditions.capacity = Int.random(in: 1...16, using: &random)
             }
         }
-        return weather
+        return conditions
     }
 }
 

@@ -4,15 +4,15 @@ import Wire
 struct Violation: Hashable, Sendable, CustomStringConvertible {
     let checker: String
     let at: Instant
-    let what: String
+    let message: String
 
-    var description: String { "\(at) \(checker): \(what)" }
+    var description: String { "\(at) \(checker): \(message)" }
 }
 
 /// Watches one promise. It is asked when something has changed that it can see, and at `nextDeadline`, so that it sees
 /// every state and how long each lasted.
 protocol Checker {
-    mutating func observe(_ world: some WorldView, at now: Instant) -> Violation?
+    mutating func check(_ world: some WorldView, at now: Instant) -> Violation?
     /// When the promise will have been broken if nothing changes until then.
     var nextDeadline: Instant? { get }
 }
@@ -20,22 +20,24 @@ protocol Checker {
 extension Checker {
     var name: String { "\(Self.self)" }
 
-    func violation(at now: Instant, _ what: String) -> Violation { Violation(checker: name, at: now, what: what) }
+    func violation(at now: Instant, _ message: String) -> Violation {
+        Violation(checker: name, at: now, message: message)
+    }
 }
 
 /// Since when things have been so. What is no longer so is forgotten; what is so again begins anew.
-struct Stopwatch<Condition: Hashable & Sendable>: Sendable {
-    private var since: [Condition: Instant] = [:]
+struct ConditionTimer<Condition: Hashable & Sendable>: Sendable {
+    private var startTimes: [Condition: Instant] = [:]
     /// When the first of them will have held for too long.
     private(set) var nextDeadline: Instant?
 
     /// Those of `holding` that have held for longer than `bound`, in the order of `holding`.
-    mutating func overdue(_ holding: [Condition], bound: Duration, at now: Instant) -> [Condition] {
-        var next: [Condition: Instant] = [:]
-        for condition in holding { next[condition] = since[condition] ?? now }
-        since = next
-        let justTooLong = bound + .nanoseconds(1)
-        nextDeadline = next.values.min()?.advanced(by: justTooLong)
-        return holding.filter { (since[$0] ?? now).duration(to: now) > bound }
+    mutating func updateAndGetOverdue(_ conditions: [Condition], bound: Duration, at now: Instant) -> [Condition] {
+        var updated: [Condition: Instant] = [:]
+        for condition in conditions { updated[condition] = startTimes[condition] ?? now }
+        startTimes = updated
+        let boundExceeded = bound + .nanoseconds(1)
+        nextDeadline = updated.values.min()?.advanced(by: boundExceeded)
+        return conditions.filter { (startTimes[$0] ?? now).duration(to: now) > bound }
     }
 }

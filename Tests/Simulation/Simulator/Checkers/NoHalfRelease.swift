@@ -4,12 +4,12 @@ import Wire
 struct NoHalfRelease: Checker {
     let nextDeadline: Instant? = nil
 
-    mutating func observe(_ world: some WorldView, at now: Instant) -> Violation? {
-        let half = world.hosts.first { host in
+    mutating func check(_ world: some WorldView, at now: Instant) -> Violation? {
+        let incomplete = world.hosts.first { host in
             let site = world.site(of: host)
-            return world.process(of: host) == .running && site.isAnswering && !site.content.isEmpty
-                && !world.has(host, site.content)
+            return world.processState(of: host) == .running && site.isServing && !site.fileName.isEmpty
+                && !world.hasFile(site.fileName, on: host)
         }
-        return half.map { violation(at: now, "\($0) serves \(world.site(of: $0).content) without having it") }
+        return incomplete.map { violation(at: now, "\($0) serves \(world.site(of: $0).fileName) without having it") }
     }
 }

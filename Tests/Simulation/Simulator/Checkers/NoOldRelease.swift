@@ -6,10 +6,10 @@ import Wire
 struct NoOldRelease: Checker {
     private struct Disk: Hashable, Sendable {
         let host: HostID
-        let number: Int
+        let generation: Int
     }
 
-    private struct Old: Hashable, Sendable {
+    private struct OutdatedHost: Hashable, Sendable {
         let component: Component
         let host: HostID
         let edition: Edition?
@@ -17,33 +17,33 @@ struct NoOldRelease: Checker {
 
     let bound: Duration
     private var highest: [Disk: Edition] = [:]
-    private var stopwatch = Stopwatch<Old>()
-    var nextDeadline: Instant? { stopwatch.nextDeadline }
+    private var timer = ConditionTimer<OutdatedHost>()
+    var nextDeadline: Instant? { timer.nextDeadline }
 
     init(bound: Duration) { self.bound = bound }
 
-    mutating func observe(_ world: some WorldView, at now: Instant) -> Violation? {
-        for host in world.hosts where world.process(of: host) == .running {
-            let disk = Disk(host: host, number: world.disk(of: host))
+    mutating func check(_ world: some WorldView, at now: Instant) -> Violation? {
+        for host in world.hosts where world.processState(of: host) == .running {
+            let disk = Disk(host: host, generation: world.diskGeneration(of: host))
             let served = world.site(of: host).edition
             if let before = highest[disk], served.map({ $0 < before }) ?? true {
-                return violation(at: now, "\(host) serves \(text(served)) after \(before)")
+                return violation(at: now, "\(host) serves \(describe(served)) after \(before)")
             }
             highest[disk] = served
         }
-        var old: [Old] = []
-        for component in world.components where component.isClear {
+        var outdated: [OutdatedHost] = []
+        for component in world.components where component.isCleanPartition {
             let served = component.members.map { (host: $0, site: world.site(of: $0)) }
             guard let latest = served.compactMap(\.site.edition).max() else { continue }
             // Nobody need wait for a host that can't serve.
             guard served.contains(where: { $0.site.edition == latest && world.isHealthy($0.host) }) else { continue }
-            for (host, site) in served where site.isAnswering && site.edition != latest {
-                old.append(Old(component: component, host: host, edition: site.edition))
+            for (host, site) in served where site.isServing && site.edition != latest {
+                outdated.append(OutdatedHost(component: component, host: host, edition: site.edition))
             }
         }
-        guard let first = stopwatch.overdue(old, bound: bound, at: now).first else { return nil }
-        return violation(at: now, "\(first.host) answers with \(text(first.edition)) for \(bound)")
+        guard let first = timer.updateAndGetOverdue(outdated, bound: bound, at: now).first else { return nil }
+        return violation(at: now, "\(first.host) answers with \(describe(first.edition)) for \(bound)")
     }
 
-    private func text(_ edition: Edition?) -> String { edition?.description ?? "its own site" }
+    private func describe(_ edition: Edition?) -> String { edition?.description ?? "its own site" }
 }

@@ -4,9 +4,9 @@ import Wire
 struct NobodyIsDead: Checker {
     let nextDeadline: Instant? = nil
 
-    mutating func observe(_ world: some WorldView, at now: Instant) -> Violation? {
-        let signs = ["memberOfFewer", "leaderOfFewer", "isolated"]
-        guard let host = world.hosts.first(where: { signs.contains(world.lights(of: $0)) }) else { return nil }
+    mutating func check(_ world: some WorldView, at now: Instant) -> Violation? {
+        let failureSignals = ["memberOfFewer", "leaderOfFewer", "isolated"]
+        guard let host = world.hosts.first(where: { failureSignals.contains(world.lights(of: $0)) }) else { return nil }
         return violation(at: now, "the lights of \(host) say \(world.lights(of: host))")
     }
 }

@@ -4,9 +4,9 @@ import Wire
 struct NobodyIsLost: Checker {
     let nextDeadline: Instant? = nil
 
-    mutating func observe(_ world: some WorldView, at now: Instant) -> Violation? {
-        let all = world.hosts.count
-        guard let blind = world.hosts.first(where: { world.clusterView(of: $0).count != all }) else { return nil }
-        return violation(at: now, "\(blind) sees \(world.clusterView(of: blind))")
+    mutating func check(_ world: some WorldView, at now: Instant) -> Violation? {
+        let hostCount = world.hosts.count
+        guard let host = world.hosts.first(where: { world.clusterView(of: $0).count != hostCount }) else { return nil }
+        return violation(at: now, "\(host) sees \(world.clusterView(of: host))")
     }
 }

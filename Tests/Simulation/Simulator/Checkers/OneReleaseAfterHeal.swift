@@ -4,24 +4,24 @@ import Wire
 /// When all hosts run and hear each other, then within `bound` all serve the same release, and nobody publishes meanwhile without
 /// beginning that time anew.
 struct OneReleaseAfterHeal: Checker {
-    private struct Apart: Hashable, Sendable {
+    private struct Divergence: Hashable, Sendable {
         let component: Component
-        let sites: [SiteSight]
+        let sites: [SiteObservation]
     }
 
     let bound: Duration
-    private var stopwatch = Stopwatch<Apart>()
-    var nextDeadline: Instant? { stopwatch.nextDeadline }
+    private var timer = ConditionTimer<Divergence>()
+    var nextDeadline: Instant? { timer.nextDeadline }
 
     init(bound: Duration) { self.bound = bound }
 
-    mutating func observe(_ world: some WorldView, at now: Instant) -> Violation? {
-        let whole = world.components.filter { $0.isClear && $0.members.count == world.hosts.count }
-        let apart = whole.compactMap { component -> Apart? in
+    mutating func check(_ world: some WorldView, at now: Instant) -> Violation? {
+        let healed = world.components.filter { $0.isCleanPartition && $0.members.count == world.hosts.count }
+        let diverged = healed.compactMap { component -> Divergence? in
             let sites = component.members.map { world.site(of: $0) }
-            return Set(sites.map(\.edition)).count == 1 ? nil : Apart(component: component, sites: sites)
+            return Set(sites.map(\.edition)).count == 1 ? nil : Divergence(component: component, sites: sites)
         }
-        guard let first = stopwatch.overdue(apart, bound: bound, at: now).first else { return nil }
+        guard let first = timer.updateAndGetOverdue(diverged, bound: bound, at: now).first else { return nil }
         let served = first.sites.map { $0.edition?.description ?? "-" }.joined(separator: ", ")
         return violation(at: now, "for \(bound) the hosts serve \(served)")
     }

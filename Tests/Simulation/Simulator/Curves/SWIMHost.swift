@@ -10,22 +10,22 @@ struct SWIMHost: SimulatedHost {
     struct Setup: Sendable {
         var configuration: SWIM.Configuration
         /// Whether nobody need prove itself: for clusters that are not formed, but there.
-        var isProven = false
+        var skipsChallenge = false
     }
 
-    private enum Content {
+    private enum MessageType {
         static let payload: UInt8 = 0
         static let challenge: UInt8 = 1
-        static let answer: UInt8 = 2
+        static let response: UInt8 = 2
     }
 
     let session: Session
     private(set) var swim: SWIM
     private let setup: Setup
-    private var proven: Set<Session> = []
+    private var verifiedPeers: Set<Session> = []
     /// The states of the others, as changes told them.
     private(set) var states: [NodeID: Member.State] = [:]
-    private(set) var alive = 0
+    private(set) var aliveCount = 0
     /// What became of others here, in order.
     private(set) var changes: [Change] = []
     private(set) var traffic = Traffic()
@@ -40,7 +40,7 @@ struct SWIMHost: SimulatedHost {
 
     init(_ boot: HostBoot, _ setup: Setup) {
         var random = boot.random
-        session = Session(node: Self.node(boot.id), bootCounter: UInt64(boot.boots), salt: random.next())
+        session = Session(node: Self.node(boot.id), bootCounter: UInt64(boot.bootCount), salt: random.next())
         self.setup = setup
         swim = SWIM(
             session: session, info: MemberInfo(name: boot.id.description, httpPort: 80, isServing: true),
@@ -54,37 +54,39 @@ struct SWIMHost: SimulatedHost {
 
     mutating func start(at now: Instant) -> [HostAction] { [] }
     mutating func stop(at now: Instant) -> [HostAction] { [] }
-    mutating func deadlineReached(at now: Instant) -> [HostAction] { carryOut(swim.deadlineReached(at: now), at: now) }
+    mutating func deadlineReached(at now: Instant) -> [HostAction] { execute(swim.deadlineReached(at: now), at: now) }
 
     mutating func receive(_ bytes: [UInt8], from source: SocketAddress, at now: Instant) -> [HostAction] {
-        guard let (content, sender, payload) = open(bytes) else { return [] }
-        switch content {
-        case Content.challenge: return [send(Content.answer, [], to: source)]
-        case Content.answer:
-            proven.insert(sender)
-            return carryOut(swim.handleVerifiedPeer(sender, from: source, at: now), at: now)
+        guard let (messageType, sender, payload) = open(bytes) else { return [] }
+        switch messageType {
+        case MessageType.challenge: return [send(MessageType.response, [], to: source)]
+        case MessageType.response:
+            verifiedPeers.insert(sender)
+            return execute(swim.handleVerifiedPeer(sender, from: source, at: now), at: now)
         default:
-            guard setup.isProven || proven.contains(sender) else { return [send(Content.challenge, [], to: source)] }
-            return carryOut(swim.receive(payload, from: source, sender: sender, at: now), at: now)
+            guard setup.skipsChallenge || verifiedPeers.contains(sender) else {
+                return [send(MessageType.challenge, [], to: source)]
+            }
+            return execute(swim.receive(payload, from: source, sender: sender, at: now), at: now)
         }
     }
 
     /// What this host asks a peer that has just proven itself, to be handed over by hand.
-    mutating func meet(_ peer: Session, at address: SocketAddress, now: Instant) -> [[UInt8]] {
-        payloads(swim.handleVerifiedPeer(peer, from: address, at: now), at: now)
+    mutating func introduce(_ peer: Session, at address: SocketAddress, now: Instant) -> [[UInt8]] {
+        executeAndGetPayloads(swim.handleVerifiedPeer(peer, from: address, at: now), at: now)
     }
 
     /// Hears payloads, and answers with what it has to say to them.
-    mutating func hear(
+    mutating func receivePayloads(
         _ payloads: [[UInt8]], from source: SocketAddress, sender: Session, at now: Instant
     ) -> [[UInt8]] {
         payloads.flatMap { payload in
-            self.payloads(swim.receive(payload, from: source, sender: sender, at: now), at: now)
+            self.executeAndGetPayloads(swim.receive(payload, from: source, sender: sender, at: now), at: now)
         }
     }
 
-    private mutating func payloads(_ actions: [SWIM.Action], at now: Instant) -> [[UInt8]] {
-        _ = carryOut(actions, at: now)
+    private mutating func executeAndGetPayloads(_ actions: [SWIM.Action], at now: Instant) -> [[UInt8]] {
+        _ = execute(actions, at: now)
         return actions.compactMap { action in
             if case .send(let payload, _) = action { payload } else { nil }
         }
@@ -99,50 +101,50 @@ struct SWIMHost: SimulatedHost {
 
     // MARK: - What it wants
 
-    private mutating func carryOut(_ actions: [SWIM.Action], at now: Instant) -> [HostAction] {
+    private mutating func execute(_ actions: [SWIM.Action], at now: Instant) -> [HostAction] {
         actions.compactMap { action in
             switch action {
-            case .send(let payload, let address): return send(Content.payload, payload, to: address)
+            case .send(let payload, let address): return send(MessageType.payload, payload, to: address)
             case .broadcast(let payload):
-                traffic.count(payload.count)
-                return .broadcast(seal(Content.payload, payload))
+                traffic.record(payloadSize: payload.count)
+                return .broadcast(seal(MessageType.payload, payload))
             case .changed(let member, _):
-                note(member, at: now)
+                recordChange(member, at: now)
                 return nil
             case .store, .ignored: return nil
             }
         }
     }
 
-    private mutating func note(_ member: Member, at now: Instant) {
+    private mutating func recordChange(_ member: Member, at now: Instant) {
         guard member.id != session.node else { return }
         let before = states.updateValue(member.state, forKey: member.id)
-        alive += (member.state == .alive ? 1 : 0) - (before == .alive ? 1 : 0)
+        aliveCount += (member.state == .alive ? 1 : 0) - (before == .alive ? 1 : 0)
         if isRecording, before != member.state {
             changes.append(Change(at: now, node: member.id, state: member.state))
         }
     }
 
-    mutating func forgetChanges() { changes = [] }
-    mutating func forgetTraffic() { traffic = Traffic() }
+    mutating func clearChanges() { changes = [] }
+    mutating func resetTraffic() { traffic = Traffic() }
 
     // MARK: - Datagrams
 
-    private mutating func send(_ content: UInt8, _ payload: [UInt8], to address: SocketAddress) -> HostAction {
-        traffic.count(payload.count)
-        return .send(seal(content, payload), to: address)
+    private mutating func send(_ messageType: UInt8, _ payload: [UInt8], to address: SocketAddress) -> HostAction {
+        traffic.record(payloadSize: payload.count)
+        return .send(seal(messageType, payload), to: address)
     }
 
-    private func seal(_ content: UInt8, _ payload: [UInt8]) -> [UInt8] {
+    private func seal(_ messageType: UInt8, _ payload: [UInt8]) -> [UInt8] {
         var writer = ByteWriter()
-        writer.writeInteger(content)
+        writer.writeInteger(messageType)
         writer.writeInteger(session.node.high)
         writer.writeInteger(session.bootCounter)
         writer.writeInteger(session.salt)
         return writer.bytes + payload
     }
 
-    private func open(_ bytes: [UInt8]) -> (content: UInt8, sender: Session, payload: [UInt8])? {
+    private func open(_ bytes: [UInt8]) -> (messageType: UInt8, sender: Session, payload: [UInt8])? {
         guard bytes.count >= 25 else { return nil }
         func number(_ from: Int) -> UInt64 { bytes[from..<from + 8].reduce(0) { $0 << 8 | UInt64($1) } }
         let sender = Session(node: NodeID(high: number(1), low: 7), bootCounter: number(9), salt: number(17))
@@ -156,13 +158,13 @@ struct Traffic: Sendable {
     private(set) var bytes = 0
 
     /// The header of a sealed datagram, its tag and its length; no datagram is shorter than `least`.
-    private static let seal = 48 + 16 + 2
-    private static let least = 128
+    private static let sealOverhead = 48 + 16 + 2
+    private static let minDatagramSize = 128
     /// UDP and IPv4.
-    private static let headers = 8 + 20
+    private static let udpAndIPHeaderSize = 8 + 20
 
-    mutating func count(_ payload: Int) {
+    mutating func record(payloadSize: Int) {
         packets += 1
-        bytes += max(Self.least, payload + 1 + Self.seal) + Self.headers
+        bytes += max(Self.minDatagramSize, payloadSize + 1 + Self.sealOverhead) + Self.udpAndIPHeaderSize
     }
 }

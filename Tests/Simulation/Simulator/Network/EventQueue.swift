@@ -31,25 +31,25 @@ struct EventQueue<Event> {
         }
     }
 
-    mutating func next() -> Event? {
+    mutating func popFirst() -> Event? {
         guard let first = heap.first else { return nil }
         let last = heap.removeLast()
         if !heap.isEmpty {
             heap[0] = last
-            sink()
+            siftDown()
         }
         return first.event
     }
 
-    private mutating func sink() {
+    private mutating func siftDown() {
         var parent = 0
         while true {
-            var least = 2 * parent + 1
-            guard least < heap.count else { return }
-            if least + 1 < heap.count, heap[least + 1].precedes(heap[least]) { least += 1 }
-            guard heap[least].precedes(heap[parent]) else { return }
-            heap.swapAt(parent, least)
-            parent = least
+            var earliest = 2 * parent + 1
+            guard earliest < heap.count else { return }
+            if earliest + 1 < heap.count, heap[earliest + 1].precedes(heap[earliest]) { earliest += 1 }
+            guard heap[earliest].precedes(heap[parent]) else { return }
+            heap.swapAt(parent, earliest)
+            parent = earliest
         }
     }
 }

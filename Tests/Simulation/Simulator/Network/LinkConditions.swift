@@ -13,7 +13,7 @@ struct LinkConditions: Hashable, Sendable {
     /// How often one is held back by `heldBack`, so that later ones overtake it.
     var reordering: Double = 0
     /// For how long such a one is held back.
-    var heldBack: Duration = .milliseconds(20)
+    var reorderDelay: Duration = .milliseconds(20)
     /// How often one comes again much later, as from an attacker who recorded it.
     var replay: Double = 0
     /// How much later at most.
@@ -26,7 +26,7 @@ struct LinkConditions: Hashable, Sendable {
     /// Wi-Fi on a bad day.
     static let rough = LinkConditions(
         delay: .microseconds(500), jitter: .milliseconds(4), loss: 0.03, duplication: 0.02, reordering: 0.02,
-        heldBack: .milliseconds(8), replay: 0.005)
+        reorderDelay: .milliseconds(8), replay: 0.005)
 }
 
 /// What really happened to datagrams and hosts. A scenario that is to show something asks whether it did happen.
@@ -47,15 +47,15 @@ struct FaultCounters: Hashable, Sendable {
     /// Lost on a way of which the other direction was open.
     var cutOneWay = 0
     /// Lost between two hosts that did not hear each other, nor a third that could have stood between.
-    var cutInWhole = 0
+    var cutByFullPartition = 0
     /// Lost between two hosts that could both reach a third.
-    var cutInPart = 0
+    var cutByPartialPartition = 0
     /// Held back because the way was clogged.
     var clogged = 0
     /// Lost because too many were under way.
     var overflowed = 0
     /// Lost because the socket of a hung host was full.
-    var unread = 0
+    var socketOverflows = 0
     /// Sent to an address that no host has, or to a host that does not run.
     var undeliverable = 0
     var forged = 0
@@ -68,8 +68,8 @@ struct FaultCounters: Hashable, Sendable {
     var lifelinesEnded = 0
     /// Lifelines that broke although both processes ran on.
     var lifelinesBroken = 0
-    var signsOfLife = 0
-    var knocks = 0
+    var livenessReplies = 0
+    var tcpProbes = 0
     /// What was fetched from another host's disk, and what was not, because the connection broke.
     var transfers = 0
     var transfersBroken = 0
@@ -77,22 +77,22 @@ struct FaultCounters: Hashable, Sendable {
     var rollbacks = 0
     var fullDisks = 0
     /// Times that something of the site was damaged on a disk.
-    var damages = 0
+    var corruptions = 0
     /// Words on the service of another host.
     var remoteDrains = 0
     var restarts = 0
     var restartsWithoutDisk = 0
     var powerCuts = 0
     /// Hosts that started from a copy of another's card.
-    var copies = 0
+    var diskClones = 0
     /// How often a slow host got no processor.
     var stalls = 0
     var clockJumps = 0
-    var moves = 0
+    var addressChanges = 0
     /// Processes that were asked to end, and did.
     var stops = 0
     var drains = 0
-    var sicknesses = 0
+    var healthFailures = 0
     var rotations = 0
     var partitions = 0
     /// Addresses taken away by the kernel because no one renewed them.

@@ -10,13 +10,13 @@ enum Seeds {
     }()
 
     /// Half of them, for what takes longer.
-    static let fewer = Array(chosen.prefix((chosen.count + 1) / 2))
+    static let firstHalf = Array(chosen.prefix((chosen.count + 1) / 2))
 
     /// Whether the trace is printed as it grows.
-    static let tracing = environment("SIMULATION_TRACE") != nil
+    static let isTracing = environment("SIMULATION_TRACE") != nil
 
     /// How a person runs this seed again.
-    static func command(_ seed: UInt64) -> String { "make scenarios SEED=\(seed)" }
+    static func replayCommand(_ seed: UInt64) -> String { "make scenarios SEED=\(seed)" }
 
     private static func environment(_ name: String) -> String? {
         getenv(name).map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
@@ -26,7 +26,7 @@ enum Seeds {
 /// The last lines of what happened, in a ring.
 struct Trace: Sendable {
     /// Whether each line is printed at once.
-    var isPrinted = Seeds.tracing
+    var isPrinted = Seeds.isTracing
     private var ring: [String] = []
     private var oldest = 0
     private let capacity: Int

@@ -10,11 +10,11 @@ struct HostID: Hashable, Comparable, Sendable, CustomStringConvertible {
     init(_ index: Int) { self.index = index }
 
     /// 10.0.0.1 for the first, and so on; port 7373. Where it is until it moves.
-    var address: SocketAddress { address(afterMoves: 0) }
+    var address: SocketAddress { address(afterChanges: 0) }
 
     /// 10.1.0.1 after the first move, and so on.
-    func address(afterMoves moves: Int) -> SocketAddress {
-        SocketAddress(ip: .v4(Self.base + UInt32(moves % 255) << 16 + UInt32(index)), port: Self.port)
+    func address(afterChanges addressChanges: Int) -> SocketAddress {
+        SocketAddress(ip: .v4(Self.base + UInt32(addressChanges % 255) << 16 + UInt32(index)), port: Self.port)
     }
 
     /// The host of `count` that has, or had, this address.
@@ -25,7 +25,7 @@ struct HostID: Hashable, Comparable, Sendable, CustomStringConvertible {
     }
 
     /// The host that is known by this address, wherever it is now.
-    init?(knownAt ip: IPAddress) {
+    init?(ip: IPAddress) {
         guard case .v4(let number) = ip, number >= Self.base else { return nil }
         index = Int((number - Self.base) & 0xFFFF)
     }
@@ -49,24 +49,24 @@ enum HostAction: Hashable, Sendable {
     case announce(IPAddress)
     case release(IPAddress)
     /// Hold a lifeline to each of these hosts, and to no other.
-    case lifelines([SocketAddress])
+    case setLifelines([SocketAddress])
     /// Ask the kernel of this host for a sign of life, over the lifeline to it.
-    case askForSignOfLife(SocketAddress)
+    case probeLiveness(SocketAddress)
     /// Try to connect to the TCP port there.
-    case knock(SocketAddress)
+    case probeTCP(SocketAddress)
     /// Get what has this name on the disk of the first of these hosts that is reached, over a connection; it is kept under the
     /// same name here.
     case fetch(String, from: [SocketAddress])
     /// Keep these bytes on disk; they are there after a restart, unless it is one without disk.
     case store(String, [UInt8])
     /// A line for the trace.
-    case note(String)
+    case trace(String)
 
     /// Whether anyone may cause it: an answer, or a line for people.
-    var isHarmless: Bool {
+    var isSafeForUnsealedInput: Bool {
         switch self {
-        case .send, .note: true
-        case .broadcast, .claim, .announce, .release, .lifelines, .askForSignOfLife, .knock, .fetch, .store: false
+        case .send, .trace: true
+        case .broadcast, .claim, .announce, .release, .setLifelines, .probeLiveness, .probeTCP, .fetch, .store: false
         }
     }
 }
@@ -75,7 +75,7 @@ enum HostAction: Hashable, Sendable {
 struct HostBoot: Sendable {
     let id: HostID
     /// How often it has started, this time included.
-    let boots: Int
+    let bootCount: Int
     let disk: [String: [UInt8]]
     let random: SeededGenerator
     let now: Instant
@@ -93,15 +93,15 @@ protocol SimulatedHost {
     /// A new connection there was refused.
     mutating func lifelineRefused(_ address: SocketAddress, at now: Instant) -> [HostAction]
     /// The kernel of this host has given the sign of life.
-    mutating func gaveSignOfLife(_ address: SocketAddress, at now: Instant) -> [HostAction]
+    mutating func livenessProbeSucceeded(_ address: SocketAddress, at now: Instant) -> [HostAction]
     /// A knock there has been answered, or not in time.
-    mutating func knocked(_ address: SocketAddress, _ answer: TCPProbeResult, at now: Instant) -> [HostAction]
+    mutating func tcpProbeCompleted(_ address: SocketAddress, _ result: TCPProbeResult, at now: Instant) -> [HostAction]
     /// What was to be fetched is there, or the connection broke.
-    mutating func fetched(_ name: String, _ isThere: Bool, at now: Instant) -> [HostAction]
+    mutating func fetchCompleted(_ name: String, _ succeeded: Bool, at now: Instant) -> [HostAction]
     /// The host has another address than before.
-    mutating func moved(at now: Instant) -> [HostAction]
+    mutating func addressChanged(at now: Instant) -> [HostAction]
     /// A person, or what surrounds the host, does this to it.
-    mutating func meddle(_ meddling: Meddling, at now: Instant) -> [HostAction]
+    mutating func intervene(_ intervention: Intervention, at now: Instant) -> [HostAction]
     var hasStopped: Bool { get }
     var nextDeadline: Instant? { get }
     /// Whether it may serve, so that a partition with it must have a holder.
@@ -111,7 +111,7 @@ protocol SimulatedHost {
     /// The signal that its lights show; empty for a host without lights.
     var lights: String { get }
     /// What visitors get from it.
-    var site: SiteSight { get }
+    var site: SiteObservation { get }
     /// By which its kernel leads packets to the floating addresses; nil if they all stay.
     var sharePlan: SharePlan? { get }
     /// All its state that no one without the key may change; not counters.
@@ -120,14 +120,15 @@ protocol SimulatedHost {
 
 extension SimulatedHost {
     var lights: String { "" }
-    var site: SiteSight { SiteSight() }
+    var site: SiteObservation { SiteObservation() }
     var sharePlan: SharePlan? { nil }
-    mutating func fetched(_ name: String, _ isThere: Bool, at now: Instant) -> [HostAction] { [] }
+    mutating func fetchCompleted(_ name: String, _ succeeded: Bool, at now: Instant) -> [HostAction] { [] }
     var hasStopped: Bool { true }
     mutating func lifelineBroke(_ address: SocketAddress, at now: Instant) -> [HostAction] { [] }
     mutating func lifelineRefused(_ address: SocketAddress, at now: Instant) -> [HostAction] { [] }
-    mutating func gaveSignOfLife(_ address: SocketAddress, at now: Instant) -> [HostAction] { [] }
-    mutating func knocked(_ address: SocketAddress, _ answer: TCPProbeResult, at now: Instant) -> [HostAction] { [] }
-    mutating func moved(at now: Instant) -> [HostAction] { [] }
-    mutating func meddle(_ meddling: Meddling, at now: Instant) -> [HostAction] { [] }
+    mutating func livenessProbeSucceeded(_ address: SocketAddress, at now: Instant) -> [HostAction] { [] }
+    mutating func tcpProbeCompleted(_ address: SocketAddress, _ result: TCPProbeResult, at now: Instant) -> [HostAction]
+    { [] }
+    mutating func addressChanged(at now: Instant) -> [HostAction] { [] }
+    mutating func intervene(_ intervention: Intervention, at now: Instant) -> [HostAction] { [] }
 }

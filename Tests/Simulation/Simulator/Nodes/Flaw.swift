@@ -2,51 +2,51 @@
 enum Flaw: Hashable, Sendable, CaseIterable {
     case neverClaims
     case neverRenews
-    case neverLetsGo
+    case neverReleasesAddress
     case neverAnnounces
     /// Its lights stay as they are, once it is a member.
     case frozenLights
     /// Does what a datagram says that no key has sealed.
-    case obeysStrangers
+    case obeysUnsealedDatagrams
     /// Hears nothing any more once it has heard junk, as a receiver does that ends with the first error.
-    case deafenedByJunk
+    case stopsReceivingAfterJunk
     /// Seals with a key of its own.
-    case otherKey
+    case wrongKey
     /// Seals with a new key at once, whoever has it.
     case sealsTooSoon
     /// Says that it has a new key on its disk, and has not.
-    case forgetsKeys
+    case losesKeyWrites
     /// Says that it has all of a release, and has nothing of it.
-    case boastsOfReleases
+    case fakesFetches
     /// Keeps nothing of what it shares with the others on its disk.
-    case forgetsReleases
+    case losesSiteWrites
     /// Never changes over to what the others serve.
-    case clingsToItsRelease
+    case neverSwitchesRelease
     /// What it sends from an address that another host holds gets nowhere.
-    case isCutOffFromSharing
+    case dropsSharedAddressPackets
     /// Has the shared records on its disk before its own note that it is out of service, which is lost.
-    case forgetsItsService
+    case losesDrainState
 }
 
 /// Breaks one rule, or none, in what a node wants done.
-struct Spoiler: Sendable {
+struct FlawInjector: Sendable {
     let flaw: Flaw?
-    private var claimed: HostAction?
+    private var lastClaim: HostAction?
 
     init(_ flaw: Flaw?) { self.flaw = flaw }
 
-    mutating func spoil(_ actions: [HostAction]) -> [HostAction] {
-        var spoiled = flaw == .neverLetsGo ? [claimed].compactMap { $0 } : []
+    mutating func apply(to actions: [HostAction]) -> [HostAction] {
+        var result = flaw == .neverReleasesAddress ? [lastClaim].compactMap { $0 } : []
         for action in actions {
             switch (action, flaw) {
-            case (.claim, .neverClaims), (.release, .neverLetsGo), (.announce, .neverAnnounces): continue
-            case (.claim, .neverRenews) where claimed != nil: continue
-            case (.claim, _): claimed = action
-            case (.release, _): claimed = nil
+            case (.claim, .neverClaims), (.release, .neverReleasesAddress), (.announce, .neverAnnounces): continue
+            case (.claim, .neverRenews) where lastClaim != nil: continue
+            case (.claim, _): lastClaim = action
+            case (.release, _): lastClaim = nil
             default: break
             }
-            spoiled.append(action)
+            result.append(action)
         }
-        return spoiled
+        return result
     }
 }

@@ -14,7 +14,7 @@ struct ClusterSettings: Sendable {
     /// Whether no file names a key, so that the nodes pair.
     var isKeyless = false
     /// How long the node does not hear yet that its keys are on the disk, though they are.
-    var keyDelay = Duration.zero
+    var keyStoreDelay = Duration.zero
     /// `[http] drain_timeout`. Nil for hosts without clients, which report no counts and stop without a drain.
     var drainTimeout: Duration?
     /// The versions of the membership protocol that the program of this start speaks.
@@ -28,12 +28,14 @@ struct NodeFactory: Sendable {
     private let versions: ClosedRange<UInt8>
     private var peers: [KnownPeer]
     /// The stored pairing state; nil if the key is configured.
-    private var paired: PairedDisk?
+    private var storedPairing: StoredPairing?
 
     init(_ boot: HostBoot, _ cluster: ClusterSettings, using random: inout SeededGenerator) {
         (id, self.cluster, versions) = (boot.id, cluster, cluster.versions(boot))
         peers = boot.text("peers").split(separator: "\n").compactMap { KnownPeer(line: $0) }
-        if cluster.isKeyless { paired = PairedDisk(boot.disk["pairing"] ?? []) ?? PairedDisk(using: &random) }
+        if cluster.isKeyless {
+            storedPairing = StoredPairing(boot.disk["pairing"] ?? []) ?? StoredPairing(using: &random)
+        }
     }
 
     /// Returns the session of a starting process: the stored ID or a new one, and the next boot counter.
@@ -58,7 +60,7 @@ struct NodeFactory: Sendable {
     ) -> Node {
         let session = Session(
             node: NodeID(using: &random), bootCounter: previous.session.bootCounter, salt: random.next())
-        paired?.renewSecret(using: &random)
+        storedPairing?.renewSecret(using: &random)
         var node = makeNode(
             session, keys: previous.keyRing.isRotated ? previous.keyRing : nil, site: previous.storedSiteState,
             active: active, using: &random, at: now)
@@ -70,14 +72,14 @@ struct NodeFactory: Sendable {
         _ session: Session, keys: KeyRing?, site: [UInt8]?, active: ReleaseID, using random: inout SeededGenerator,
         at now: Instant
     ) -> Node {
-        let sealingKeys = paired.map { SealingKeys($0.record.key) } ?? cluster.sealingKeys
+        let sealingKeys = storedPairing.map { SealingKeys($0.record.key) } ?? cluster.sealingKeys
         var configuration = Node.Configuration(
             name: id.description, httpPort: 80, sealingKeys: sealingKeys, floatingAddresses: cluster.floating,
             priority: cluster.priority, interval: cluster.interval)
         configuration.membership.versions = versions
         (configuration.storedSiteState, configuration.activeRelease) = (site, active)
-        configuration.keyRing = keys?.applying(file: paired == nil ? sealingKeys : nil).ring
-        configuration.pairing = paired?.setup(nonces: SeededGenerator(seed: random.next()))
+        configuration.keyRing = keys?.applying(file: storedPairing == nil ? sealingKeys : nil).ring
+        configuration.pairing = storedPairing?.setup(nonces: SeededGenerator(seed: random.next()))
         return Node(
             configuration, session: session,
             linkSecret: (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) },
@@ -99,11 +101,11 @@ struct NodeFactory: Sendable {
     }
 
     mutating func store(_ record: PairingRecord) -> [HostAction] {
-        paired?.record = record
+        storedPairing?.record = record
         return storePairing()
     }
 
-    private func storePairing() -> [HostAction] { paired.map { [HostAction.store("pairing", $0.bytes)] } ?? [] }
+    private func storePairing() -> [HostAction] { storedPairing.map { [HostAction.store("pairing", $0.bytes)] } ?? [] }
 }
 
 extension HostBoot {

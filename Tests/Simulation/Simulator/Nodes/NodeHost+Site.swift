@@ -5,27 +5,27 @@ import Wire
 
 /// What people do with the site, and what becomes of it.
 extension NodeHost {
-    var site: SiteSight {
-        SiteSight(
-            edition: node.site.served, isAnswering: health.isServing && !store.isWithheld,
-            content: store.active == NodeSite.packaged ? "" : NodeSite.name(of: store.active))
+    var site: SiteObservation {
+        SiteObservation(
+            edition: node.site.served, isServing: health.isServing && !store.isWithheld,
+            fileName: store.active == SiteStore.packaged ? "" : SiteStore.fileName(of: store.active))
     }
 
     /// How long the disk takes for something.
-    var diskTime: Duration { mutating get { .milliseconds(Int.random(in: 1...30, using: &random)) } }
+    mutating func randomDiskLatency() -> Duration { .milliseconds(Int.random(in: 1...30, using: &random)) }
 
     /// The node tells what it serves by itself, as long as nobody has published.
-    mutating func offerSite(at now: Instant) -> [HostAction] {
-        let own = LocalSite(
+    mutating func reportLocalSite(at now: Instant) -> [HostAction] {
+        let localSite = LocalSite(
             PublishedRelease(Edition(number: 0, publisher: NodeID(high: 0, low: 0), release: store.active)),
-            isPackaged: store.active == NodeSite.packaged)
+            isPackaged: store.active == SiteStore.packaged)
         // It may have come again since.
         let lost = store.lost.flatMap { store.releases.contains($0) ? nil : $0 }
-        let held = Array(store.releases)
-        return carryOut(
+        let stored = Array(store.releases)
+        return execute(
             node.updateSite(at: now) { site in
-                (lost.map { site.releaseLost($0, at: now) } ?? []) + site.setLocalSite(own, at: now)
-                    + site.setStoredReleases(held, at: now)
+                (lost.map { site.releaseLost($0, at: now) } ?? []) + site.setLocalSite(localSite, at: now)
+                    + site.setStoredReleases(stored, at: now)
             }, at: now)
     }
 
@@ -35,7 +35,7 @@ extension NodeHost {
         guard !store.isFull else { return [] }
         let added = store.add(release)
         let new = PublishedRelease(Edition(number: 0, publisher: node.session.node, release: release))
-        return added + carryOut(node.updateSite(at: now) { $0.publish(new, at: now).actions }, at: now)
+        return added + execute(node.updateSite(at: now) { $0.publish(new, at: now).actions }, at: now)
     }
 
     /// `bramble rollback`, to the release before the current one, if there is one and this node has it.
@@ -45,45 +45,45 @@ extension NodeHost {
             release.edition.release != current && store.releases.contains(release.edition.release)
         }
         guard let earlier else { return [] }
-        return carryOut(node.updateSite(at: now) { $0.publish(earlier, at: now).actions }, at: now)
+        return execute(node.updateSite(at: now) { $0.publish(earlier, at: now).actions }, at: now)
     }
 
     mutating func fetch(_ release: ReleaseID, from sources: [SitePeer], at now: Instant) -> [HostAction] {
-        if spoiler.flaw == .boastsOfReleases {
-            return carryOut(node.updateSite(at: now) { $0.fetchCompleted(release, at: now) }, at: now)
+        if flawInjector.flaw == .fakesFetches {
+            return execute(node.updateSite(at: now) { $0.fetchCompleted(release, at: now) }, at: now)
         }
         if store.isFull, !store.releases.contains(release) {
-            return carryOut(node.updateSite(at: now) { $0.releaseFailed(release, .noSpace, at: now) }, at: now)
+            return execute(node.updateSite(at: now) { $0.releaseFailed(release, .noSpace, at: now) }, at: now)
         }
         if let action = store.fetch(release, from: sources) { return [action] }
-        return carryOut(node.updateSite(at: now) { $0.fetchCompleted(release, at: now) }, at: now)
+        return execute(node.updateSite(at: now) { $0.fetchCompleted(release, at: now) }, at: now)
     }
 
     /// Another release than that which is to be served next.
-    mutating func collect(_ release: ReleaseID, from sources: [SitePeer], at now: Instant) -> [HostAction] {
+    mutating func prefetch(_ release: ReleaseID, from sources: [SitePeer], at now: Instant) -> [HostAction] {
         if store.isFull {
-            return carryOut(node.updateSite(at: now) { $0.prefetchFailed(release, .noSpace, at: now) }, at: now)
+            return execute(node.updateSite(at: now) { $0.prefetchFailed(release, .noSpace, at: now) }, at: now)
         }
         if store.releases.contains(release) {
-            return carryOut(node.updateSite(at: now) { $0.prefetchCompleted(release, at: now) }, at: now)
+            return execute(node.updateSite(at: now) { $0.prefetchCompleted(release, at: now) }, at: now)
         }
-        store.collecting = release
-        return [.fetch(NodeSite.name(of: release), from: sources.map(\.address))]
+        store.prefetching = release
+        return [.fetch(SiteStore.fileName(of: release), from: sources.map(\.address))]
     }
 
-    mutating func fetched(_ name: String, _ isThere: Bool, at now: Instant) -> [HostAction] {
-        if let release = store.collecting, name == NodeSite.name(of: release) {
-            store.collecting = nil
-            let written = isThere ? store.add(release) : []
-            let told = node.updateSite(at: now) {
-                isThere ? $0.prefetchCompleted(release, at: now) : $0.prefetchFailed(release, .unreachable, at: now)
+    mutating func fetchCompleted(_ name: String, _ succeeded: Bool, at now: Instant) -> [HostAction] {
+        if let release = store.prefetching, name == SiteStore.fileName(of: release) {
+            store.prefetching = nil
+            let writes = succeeded ? store.add(release) : []
+            let actions = node.updateSite(at: now) {
+                succeeded ? $0.prefetchCompleted(release, at: now) : $0.prefetchFailed(release, .unreachable, at: now)
             }
-            return written + carryOut(told, at: now)
+            return writes + execute(actions, at: now)
         }
-        guard let release = store.fetched(name, isThere) else { return [] }
-        return carryOut(
+        guard let release = store.fetchCompleted(name, succeeded) else { return [] }
+        return execute(
             node.updateSite(at: now) {
-                isThere ? $0.fetchCompleted(release, at: now) : $0.releaseFailed(release, .unreachable, at: now)
+                succeeded ? $0.fetchCompleted(release, at: now) : $0.releaseFailed(release, .unreachable, at: now)
             }, at: now)
     }
 

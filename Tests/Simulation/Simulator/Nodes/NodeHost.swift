@@ -12,19 +12,19 @@ struct NodeHost: SimulatedHost {
     private var factory: NodeFactory
     var node: Node
     var random: SeededGenerator
-    private(set) var spoiler: Spoiler
+    private(set) var flawInjector: FlawInjector
     private(set) var health = Health.healthy
     /// What was on the disk of its service when it started, beside the shared records.
     private var wasDraining: Bool
-    private var isDeaf = false
+    private var hasStoppedReceiving = false
     private var lifelines: [LifelinePeer] = []
     /// Whom it has knocked at.
-    private var doors: [SocketAddress: LifelinePeer] = [:]
-    var store: NodeSite
+    private var pendingTCPProbes: [SocketAddress: LifelinePeer] = [:]
+    var store: SiteStore
     /// Nil unless the cluster has a drain timeout.
     var drain: DrainReporter?
     /// The keys that are on the disk without the node's knowing, and when it is told.
-    private var keptKeys: (ring: KeyRing, tellAt: Instant)?
+    private var pendingKeys: (ring: KeyRing, notifyAt: Instant)?
     /// Taken from the node whenever it tells of a member.
     private(set) var clusterView: [String] = []
     private(set) var lights = ""
@@ -32,8 +32,8 @@ struct NodeHost: SimulatedHost {
 
     init(_ boot: HostBoot, _ cluster: ClusterSettings, flaw: Flaw? = nil) {
         random = boot.random
-        spoiler = Spoiler(flaw)
-        store = NodeSite(boot)
+        flawInjector = FlawInjector(flaw)
+        store = SiteStore(boot)
         wasDraining = boot.disk["draining"] == [1]
         drain = cluster.drainTimeout.map { DrainReporter(timeout: $0, at: boot.now) }
         let session = NodeFactory.session(for: boot, using: &random)
@@ -44,9 +44,9 @@ struct NodeHost: SimulatedHost {
     // MARK: - What happens to it
 
     mutating func start(at now: Instant) -> [HostAction] {
-        factory.storeIdentity(node.session) + carryOut(node.restoreDraining(wasDraining, at: now), at: now)
-            + carryOut(node.update(health: health, release: 1, at: now), at: now) + offerSite(at: now)
-            + carryOut(node.setShareCapability(shareCapability, at: now), at: now)
+        factory.storeIdentity(node.session) + execute(node.restoreDraining(wasDraining, at: now), at: now)
+            + execute(node.update(health: health, release: 1, at: now), at: now) + reportLocalSite(at: now)
+            + execute(node.setShareCapability(shareCapability, at: now), at: now)
     }
 
     /// Its address leads to the host wherever it moves.
@@ -59,67 +59,69 @@ struct NodeHost: SimulatedHost {
     private mutating func reportCounts(at now: Instant) -> [HostAction] {
         guard drain != nil else { return [] }
         let capability = shareCapability
-        return carryOut(drain?.report(to: &node, sharing: capability, at: now) ?? [], at: now)
+        return execute(drain?.report(to: &node, sharing: capability, at: now) ?? [], at: now)
     }
 
     mutating func receive(_ bytes: [UInt8], from source: SocketAddress, at now: Instant) -> [HostAction] {
-        if spoiler.flaw == .deafenedByJunk {
-            if bytes.count == 1 { isDeaf = true }
-            if isDeaf { return [] }
+        if flawInjector.flaw == .stopsReceivingAfterJunk {
+            if bytes.count == 1 { hasStoppedReceiving = true }
+            if hasStoppedReceiving { return [] }
         }
-        let obeyed = spoiler.flaw == .obeysStrangers && bytes.count == 1 ? setDraining(true, at: now) : []
-        return obeyed + carryOut(node.receive(bytes, from: source, at: now), at: now) + reportCounts(at: now)
+        let flawActions =
+            flawInjector.flaw == .obeysUnsealedDatagrams && bytes.count == 1 ? setDraining(true, at: now) : []
+        return flawActions + execute(node.receive(bytes, from: source, at: now), at: now) + reportCounts(at: now)
     }
 
     mutating func deadlineReached(at now: Instant) -> [HostAction] {
-        var done: [HostAction] = []
-        if let kept = keptKeys, kept.tellAt <= now {
-            keptKeys = nil
-            done = carryOut(node.keysStored(kept.ring, at: now), at: now)
+        var actions: [HostAction] = []
+        if let pending = pendingKeys, pending.notifyAt <= now {
+            pendingKeys = nil
+            actions = execute(node.keysStored(pending.ring, at: now), at: now)
         }
-        while let (written, tell) = store.advance(at: now) {
-            let isKept = spoiler.flaw != .forgetsReleases
-            done += (isKept ? written : []) + carryOut(node.updateSite(at: now, tell), at: now)
+        while let (writes, notify) = store.completeNextOperation(at: now) {
+            let keepsWrites = flawInjector.flaw != .losesSiteWrites
+            actions += (keepsWrites ? writes : []) + execute(node.updateSite(at: now, notify), at: now)
         }
-        return done + carryOut(node.deadlineReached(at: now), at: now) + reportCounts(at: now)
+        return actions + execute(node.deadlineReached(at: now), at: now) + reportCounts(at: now)
     }
 
     mutating func lifelineBroke(_ address: SocketAddress, at now: Instant) -> [HostAction] {
         guard let peer = lifelines.first(where: { $0.address == address }) else { return [] }
-        return carryOut(node.lifelineClosed(peer.node, at: now), at: now)
+        return execute(node.lifelineClosed(peer.node, at: now), at: now)
     }
 
     mutating func lifelineRefused(_ address: SocketAddress, at now: Instant) -> [HostAction] {
         guard let peer = lifelines.first(where: { $0.address == address }) else { return [] }
-        return carryOut(node.lifelineRefused(peer.node, at: now), at: now)
+        return execute(node.lifelineRefused(peer.node, at: now), at: now)
     }
 
-    mutating func gaveSignOfLife(_ address: SocketAddress, at now: Instant) -> [HostAction] {
+    mutating func livenessProbeSucceeded(_ address: SocketAddress, at now: Instant) -> [HostAction] {
         guard let peer = lifelines.first(where: { $0.address == address }) else { return [] }
-        return carryOut(node.livenessProbeSucceeded(peer.node, at: now), at: now)
+        return execute(node.livenessProbeSucceeded(peer.node, at: now), at: now)
     }
 
-    mutating func knocked(_ address: SocketAddress, _ answer: TCPProbeResult, at now: Instant) -> [HostAction] {
-        guard let peer = doors.removeValue(forKey: address) else { return [] }
-        return carryOut(node.tcpProbeCompleted(.member(peer), answer, at: now), at: now)
+    mutating func tcpProbeCompleted(_ address: SocketAddress, _ result: TCPProbeResult, at now: Instant) -> [HostAction]
+    {
+        guard let peer = pendingTCPProbes.removeValue(forKey: address) else { return [] }
+        return execute(node.tcpProbeCompleted(.member(peer), result, at: now), at: now)
     }
 
-    mutating func moved(at now: Instant) -> [HostAction] { carryOut(node.addressesChanged(at: now), at: now) }
+    mutating func addressChanged(at now: Instant) -> [HostAction] { execute(node.addressesChanged(at: now), at: now) }
 
     var hasStopped: Bool { node.isStopped }
 
     mutating func stop(at now: Instant) -> [HostAction] {
-        carryOut(drain?.stop(&node, at: now) ?? node.stop(at: now), at: now)
+        execute(drain?.stop(&node, at: now) ?? node.stop(at: now), at: now)
     }
 
     /// The shell finds that the node can, or cannot, serve.
     mutating func setHealth(_ health: Health, at now: Instant) -> [HostAction] {
         self.health = health
-        return carryOut(node.update(health: health, release: 1, at: now), at: now)
+        return execute(node.update(health: health, release: 1, at: now), at: now)
     }
 
     mutating func setDraining(_ draining: Bool, at now: Instant) -> [HostAction] {
-        carryOut(node.setDraining(draining, at: now), at: now)
+        execute(node.setDraining(draining, at: now), at: now)
     }
 
     /// Does that to another host, as far as this one knows it.
@@ -127,16 +129,16 @@ struct NodeHost: SimulatedHost {
         // One with a new card has taken the place of the one before.
         let members = node.snapshot.members.filter { $0.info.name == other.description }
         guard let member = members.first(where: \.state.isPresent) ?? members.last else { return [] }
-        return carryOut(node.setDraining(draining, of: member.id, at: now).actions, at: now)
+        return execute(node.setDraining(draining, of: member.id, at: now).actions, at: now)
     }
 
     /// `bramble forget`, of a node that is gone.
     mutating func forget(_ node: NodeID, at now: Instant) -> [HostAction] {
-        carryOut(self.node.forget(node, at: now) ?? [], at: now)
+        execute(self.node.forget(node, at: now) ?? [], at: now)
     }
 
     mutating func rotate(to sealingKeys: SealingKeys, at now: Instant) -> [HostAction] {
-        carryOut(node.rotate(to: sealingKeys, at: now), at: now)
+        execute(node.rotate(to: sealingKeys, at: now), at: now)
     }
 
     /// What a person does about pairing; the refusal is a line in the trace.
@@ -144,9 +146,9 @@ struct NodeHost: SimulatedHost {
         at now: Instant, _ change: (inout Node) throws(PairingError) -> [Action]
     ) -> [HostAction] {
         do throws(PairingError) {
-            return carryOut(try change(&node), at: now)
+            return execute(try change(&node), at: now)
         } catch {
-            return [.note("refused: \(error)")]
+            return [.trace("refused: \(error)")]
         }
     }
 
@@ -155,9 +157,9 @@ struct NodeHost: SimulatedHost {
         at now: Instant, _ change: (inout Node) throws(KeyRotationError) -> [Action]
     ) -> [HostAction] {
         do throws(KeyRotationError) {
-            return carryOut(try change(&node), at: now)
+            return execute(try change(&node), at: now)
         } catch {
-            return [.note("refused: \(error)")]
+            return [.trace("refused: \(error)")]
         }
     }
 
@@ -166,29 +168,29 @@ struct NodeHost: SimulatedHost {
     var snapshot: NodeSnapshot { node.snapshot }
 
     var nextDeadline: Instant? {
-        [node.nextDeadline, keptKeys?.tellAt, store.nextDeadline, drain?.nextDeadline].compactMap { $0 }.min()
+        [node.nextDeadline, pendingKeys?.notifyAt, store.nextDeadline, drain?.nextDeadline].compactMap { $0 }.min()
     }
 
     var isHealthy: Bool { health.isServing && !node.isDraining && !node.site.isBehind && drain?.stopDeadline == nil }
 
     var fingerprint: String {
-        let now = node.snapshot
-        let members = now.members.map {
+        let snapshot = node.snapshot
+        let members = snapshot.members.map {
             "\($0.session) \($0.state) \($0.incarnation) \(String(describing: $0.address))"
         }
-        let floating = now.floatingAddresses.map {
+        let floating = snapshot.floatingAddresses.map {
             "\($0.address.ip) \($0.state) \($0.priority) \(String(describing: $0.holder))"
         }
-        return (members + floating + ["\(now.signal)", "\(now.isDraining)"]).joined(separator: "\n")
+        return (members + floating + ["\(snapshot.signal)", "\(snapshot.isDraining)"]).joined(separator: "\n")
     }
 
     // MARK: - What it wants
 
-    mutating func carryOut(_ actions: [Action], at now: Instant) -> [HostAction] {
-        spoiler.spoil(actions.flatMap { carryOut($0, at: now) })
+    mutating func execute(_ actions: [Action], at now: Instant) -> [HostAction] {
+        flawInjector.apply(to: actions.flatMap { execute($0, at: now) })
     }
 
-    private mutating func carryOut(_ action: Action, at now: Instant) -> [HostAction] {
+    private mutating func execute(_ action: Action, at now: Instant) -> [HostAction] {
         switch action {
         case .send(let bytes, .address(let address)): return [.send(bytes, to: address)]
         case .advertise: return []  // the simulated nodes are in sealed mode
@@ -196,45 +198,45 @@ struct NodeHost: SimulatedHost {
         case .claim(let address): return [.claim(address.ip)]
         case .release(let address): return [.release(address.ip)]
         case .relinquish(let address):
-            return [.release(address.ip)] + carryOut(node.didRelinquish(address.ip), at: now)
-        case .prepareTakeover(let address, _): return carryOut(node.didPrepareTakeover(address.ip, at: now), at: now)
+            return [.release(address.ip)] + execute(node.didRelinquish(address.ip), at: now)
+        case .prepareTakeover(let address, _): return execute(node.didPrepareTakeover(address.ip, at: now), at: now)
         case .setLifelines(let peers):
             lifelines = peers
-            return [.lifelines(peers.map(\.address))]
+            return [.setLifelines(peers.map(\.address))]
         case .probeLiveness(let id):
             guard let peer = lifelines.first(where: { $0.node == id }) else {
-                return carryOut(node.livenessProbeUnavailable(id, at: now), at: now)
+                return execute(node.livenessProbeUnavailable(id, at: now), at: now)
             }
-            return [.askForSignOfLife(peer.address)]
+            return [.probeLiveness(peer.address)]
         case .probeTCP(.member(let peer)):
-            doors[peer.address] = peer
-            return [.knock(peer.address)]
+            pendingTCPProbes[peer.address] = peer
+            return [.probeTCP(peer.address)]
         // No network of the simulation has a gateway.
-        case .probeTCP(.gateway): return carryOut(node.tcpProbeCompleted(.gateway, nil, at: now), at: now)
+        case .probeTCP(.gateway): return execute(node.tcpProbeCompleted(.gateway, nil, at: now), at: now)
         case .announce(let address): return [.announce(address.ip)]
         case .storePeers(let peers): return factory.store(peers)
         // No network of the simulation has a DHCP server.
         case .sendDHCP: return []
         case .storeLease(let record): return [.store("lease", Array(record.text.utf8))]
-        case .storeKeys(let ring): return keep(ring, at: now)
-        case .storePairing(let record): return factory.store(record) + carryOut(node.pairingStored(record), at: now)
+        case .storeKeys(let ring): return storeKeys(ring, at: now)
+        case .storePairing(let record): return factory.store(record) + execute(node.pairingStored(record), at: now)
         case .archiveKeys: return [.store("keys", [])]
         case .fetch(let release, let sources, _): return fetch(release.edition.release, from: sources, at: now)
-        case .serve where spoiler.flaw == .clingsToItsRelease: return []
-        case .prefetch(let release, let sources, _): return collect(release.edition.release, from: sources, at: now)
+        case .serve where flawInjector.flaw == .neverSwitchesRelease: return []
+        case .prefetch(let release, let sources, _): return prefetch(release.edition.release, from: sources, at: now)
         case .stopPrefetching:
-            store.collecting = nil
+            store.prefetching = nil
             return []
         case .serve(let release):
-            store.serve(release, in: diskTime, at: now)
+            store.scheduleActivation(release, after: randomDiskLatency(), at: now)
             return []
         case .applySharePlan(let plan):
             sharePlan = plan
-            return carryOut(node.didApplySharePlan(plan, at: now), at: now)
-        case .sendFrom where spoiler.flaw == .isCutOffFromSharing: return []
+            return execute(node.didApplySharePlan(plan, at: now), at: now)
+        case .sendFrom where flawInjector.flaw == .dropsSharedAddressPackets: return []
         case .sendFrom(_, let bytes, let destination):
-            let host = HostID(knownAt: destination.ip)
-            let address = node.snapshot.members.compactMap(\.address).first { HostID(knownAt: $0.ip) == host }
+            let host = HostID(ip: destination.ip)
+            let address = node.snapshot.members.compactMap(\.address).first { HostID(ip: $0.ip) == host }
             return address.map { [.send(bytes, to: $0)] } ?? []
         // Disks are large in a simulation.
         case .removeReleases, .serveDrafts, .serveHosts: return []
@@ -244,41 +246,42 @@ struct NodeHost: SimulatedHost {
             store.isWithheld = access != .open
             return []
         case .storeSite(let bytes, let number):
-            store.keep(bytes, number: number, in: diskTime, at: now)
+            store.scheduleStateWrite(bytes, number: number, after: randomDiskLatency(), at: now)
             return []
-        case .setFloatingAddresses: return carryOut(node.update(health: health, release: 1, at: now), at: now)
+        case .setFloatingAddresses: return execute(node.update(health: health, release: 1, at: now), at: now)
         case .showSignal(let signal):
-            if spoiler.flaw != .frozenLights || lights != "member" { lights = "\(signal)" }
-            return [.note("shows \(signal)")]
+            if flawInjector.flaw != .frozenLights || lights != "member" { lights = "\(signal)" }
+            return [.trace("shows \(signal)")]
         case .log(let event):
-            if case .memberChanged = event { lookAround() }
-            guard case .draining = event, spoiler.flaw != .forgetsItsService else { return [.note(event.text)] }
-            return store.keep(isDraining: node.isDraining) + [.note(event.text)]
+            if case .memberChanged = event { updateClusterView() }
+            guard case .draining = event, flawInjector.flaw != .losesDrainState else { return [.trace(event.text)] }
+            return store.storeDrainState(isDraining: node.isDraining) + [.trace(event.text)]
         case .restartWithNewID: return takeNewIdentity(at: now)
         }
     }
 
-    private mutating func lookAround() {
+    private mutating func updateClusterView() {
         clusterView = node.snapshot.members.filter { $0.state == .alive }.map(\.info.name).sorted()
     }
 
-    private mutating func keep(_ ring: KeyRing, at now: Instant) -> [HostAction] {
+    private mutating func storeKeys(_ ring: KeyRing, at now: Instant) -> [HostAction] {
         // Says that it has the keys, and forgets them when the power fails.
-        let written = spoiler.flaw == .forgetsKeys ? [] : [HostAction.store("keys", Array(ring.text.utf8))]
-        if spoiler.flaw == .sealsTooSoon, ring.entries.count > 1, let newest = KeyRing([ring.newest], dropGeneration: 0)
+        let writes = flawInjector.flaw == .losesKeyWrites ? [] : [HostAction.store("keys", Array(ring.text.utf8))]
+        if flawInjector.flaw == .sealsTooSoon, ring.entries.count > 1,
+            let newest = KeyRing([ring.newest], dropGeneration: 0)
         {
-            return written + carryOut(node.setKeyRing(newest, at: now), at: now)
+            return writes + execute(node.setKeyRing(newest, at: now), at: now)
         }
-        guard factory.cluster.keyDelay > .zero else {
-            return written + carryOut(node.keysStored(ring, at: now), at: now)
+        guard factory.cluster.keyStoreDelay > .zero else {
+            return writes + execute(node.keysStored(ring, at: now), at: now)
         }
-        keptKeys = (ring, now.advanced(by: factory.cluster.keyDelay))
-        return written
+        pendingKeys = (ring, now.advanced(by: factory.cluster.keyStoreDelay))
+        return writes
     }
 
     private mutating func takeNewIdentity(at now: Instant) -> [HostAction] {
         wasDraining = node.isDraining
         node = factory.makeNode(replacing: node, active: store.active, using: &random, at: now)
-        return [.note("takes a new identity: \(node.session)")] + start(at: now)
+        return [.trace("takes a new identity: \(node.session)")] + start(at: now)
     }
 }

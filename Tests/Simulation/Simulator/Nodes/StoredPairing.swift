@@ -3,7 +3,7 @@ import Synchronization
 import Wire
 
 /// What a simulated node keeps on its disk of pairing.
-struct PairedDisk: Sendable {
+struct StoredPairing: Sendable {
     /// Shorter than in the daemon: nodes that lead for minutes take long to simulate.
     static let window = Duration.seconds(20)
 
@@ -17,16 +17,16 @@ struct PairedDisk: Sendable {
     }
 
     /// What a node with a new identity makes: it may be on a copied card.
-    mutating func renewSecret(using random: inout SeededGenerator) { secret = PairedDisk(using: &random).secret }
+    mutating func renewSecret(using random: inout SeededGenerator) { secret = StoredPairing(using: &random).secret }
 
     /// Reads `bytes`; nil for an empty disk.
     init?(_ bytes: [UInt8]) {
         let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
         guard lines.count == 6, let group = UInt64(lines[1]), let key = try? ClusterKey(String(lines[2])),
-            let standing = PairingRecord.State(rawValue: String(lines[3]))
+            let state = PairingRecord.State(rawValue: String(lines[3]))
         else { return nil }
         secret = lines[0].split(separator: " ").compactMap { UInt8($0) }
-        record = PairingRecord(group: group, key: key, state: standing, isEstablished: lines[4] == "true")
+        record = PairingRecord(group: group, key: key, state: state, isEstablished: lines[4] == "true")
         record.hasMetOthers = lines[5] == "true"
     }
 

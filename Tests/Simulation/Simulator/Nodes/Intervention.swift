@@ -2,7 +2,7 @@ import NodeCore
 import Wire
 
 /// What people and the surroundings do to a node while the network has its own faults.
-enum Meddling: Hashable, Sendable {
+enum Intervention: Hashable, Sendable {
     case drain, resume
     /// `bramble drain NODE`, or `resume`, for another host, whether it is on or not.
     case drainOther(HostID), resumeOther(HostID)
@@ -18,16 +18,16 @@ enum Meddling: Hashable, Sendable {
 }
 
 extension NodeHost {
-    mutating func meddle(_ meddling: Meddling, at now: Instant) -> [HostAction] {
-        switch meddling {
-        case .drain, .resume: setDraining(meddling == .drain, at: now)
+    mutating func intervene(_ intervention: Intervention, at now: Instant) -> [HostAction] {
+        switch intervention {
+        case .drain, .resume: setDraining(intervention == .drain, at: now)
         case .drainOther(let other): setDraining(true, of: other, at: now)
         case .resumeOther(let other): setDraining(false, of: other, at: now)
         case .sicken: setHealth(Health([.storeUnreadable("the card is worn out")]), at: now)
         case .cure: setHealth(.healthy, at: now)
         case .publish(let number): publish(sampleRelease(number), at: now)
         case .rollBack: rollBack(at: now)
-        case .fillDisk, .emptyDisk: setDisk(isFull: meddling == .fillDisk)
+        case .fillDisk, .emptyDisk: setDisk(isFull: intervention == .fillDisk)
         case .rotateKey(let number):
             changeKeys(at: now) { (node) throws(KeyRotationError) in try node.rotateKey(to: sampleKey(number), at: now)
             }
