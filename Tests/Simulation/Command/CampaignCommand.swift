@@ -3,7 +3,7 @@ import Foundation
 import Simulator
 import Wire
 
-/// Runs seeds, and says which promises were broken.
+/// `simulate campaign`: runs a range of seeds, and reports the violated invariants.
 struct CampaignCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "campaign", abstract: "Trouble for many clusters, each from its seed; the promises are checked.",
@@ -76,6 +76,7 @@ struct CampaignCommand: AsyncParsableCommand {
         }
     }
 
+    /// Runs one seed, and prints its trace.
     private func replay(_ seed: UInt64, _ campaign: Campaign) throws {
         var campaign = campaign
         campaign.isTracing = true
@@ -109,7 +110,7 @@ struct CampaignCommand: AsyncParsableCommand {
 }
 
 extension Campaign {
-    /// Runs these seeds, so many at once, and shows what came of them so far after each.
+    /// Runs the seeds with `jobs` concurrent tasks, and calls `onProgress` after each.
     func runAll(_ seeds: Range<UInt64>, jobs: Int, onProgress: (CampaignTally) -> Void) async -> CampaignTally {
         await withTaskGroup(of: CampaignRun.self) { group in
             var remaining = seeds.makeIterator()
@@ -128,7 +129,7 @@ extension Campaign {
     }
 }
 
-/// A number of nodes, or two with a dash between them.
+/// The value of `--nodes`: a number, or a range such as `2-50`.
 struct NodeRange: ExpressibleByArgument, CustomStringConvertible {
     let range: ClosedRange<Int>
 

@@ -1,11 +1,11 @@
 import Foundation
 import Simulator
 
-/// What a campaign ends with.
+/// A campaign's final summary, as text or JSON.
 struct CampaignReport {
     let campaign: Campaign
     let tally: CampaignTally
-    /// Kinds of trouble that were asked for and never happened.
+    /// The fault kinds that were requested but never occurred.
     let missingKinds: [FaultKind]
     let elapsed: Duration
 

@@ -3,7 +3,7 @@ import Foundation
 import Simulator
 import Wire
 
-/// Measures membership for clusters of many sizes.
+/// `simulate curves`: benchmarks the membership protocol by cluster size and on impaired networks.
 struct CurvesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "curves", abstract: "Membership by the size of the cluster, and in bad weather, as JSON.",
@@ -31,9 +31,9 @@ struct CurvesCommand: AsyncParsableCommand {
         }
     }
 
-    /// In larger clusters bad weather takes too long to simulate; in those of more than ten nodes it is looked at for about as
-    /// many hours of nodes as in those.
+    /// Impairments take too long to simulate in larger clusters.
     private static let maxNodesWithImpairment = 100
+    /// Larger clusters get proportionally fewer seeds, so that the node-hours stay about equal.
     private static let maxNodesWithAllSeeds = 10
 
     private var sizes: [Int]? {
@@ -46,7 +46,7 @@ struct CurvesCommand: AsyncParsableCommand {
         let curves = ClusterCurves(seeds: seeds)
         let length = Duration.seconds(weather)
         var report = CurvesReport(seeds: seeds)
-        // The largest first, so that no processor waits for it in the end.
+        // Start the largest first, so that no core is idle at the end.
         let points = await inParallel((sizes ?? []).sorted(by: >)) { size in
             let point = curves.measurePoint(nodes: size)
             Self.printProgress("\(size) nodes measured")
@@ -91,7 +91,7 @@ struct CurvesCommand: AsyncParsableCommand {
     private static func printProgress(_ text: String) { FileHandle.standardError.write(Data((text + "\n").utf8)) }
 }
 
-/// Does this for each, as many at once as there are processors, and answers in the order in which they were done.
+/// Maps the inputs with one task per core, and returns the outputs in completion order.
 private func inParallel<Input: Sendable, Output: Sendable>(
     _ inputs: [Input], _ work: @escaping @Sendable (Input) -> Output
 ) async -> [Output] {

@@ -1,13 +1,13 @@
 import Simulator
 import Wire
 
-/// What the curves are written as; times are in milliseconds of virtual time.
+/// The JSON that `Tests/Lab/bench_curves.py` reads. Times are in milliseconds of virtual time.
 struct CurvesReport: Encodable {
     struct Summary: Encodable {
         let median: Double
         let max: Double
 
-        /// Nil for none.
+        /// Nil if `times` is empty.
         init?(_ times: [Duration]) {
             let sorted = times.sorted()
             guard let last = sorted.last else { return nil }
@@ -38,6 +38,7 @@ struct CurvesReport: Encodable {
         }
     }
 
+    /// The detection time for simultaneous crashes.
     struct Correlated: Encodable {
         let nodes: Int
         let crashes: Int

@@ -1,7 +1,7 @@
 import Foundation
 import Simulator
 
-/// A line on the standard error that says how far it is: rewritten on a terminal, else a new one now and then.
+/// A progress line on standard error. It is rewritten in place on a terminal, and otherwise printed every 30 seconds.
 struct Progress {
     private let total: UInt64
     private let isTerminal = isatty(STDERR_FILENO) != 0
@@ -12,7 +12,7 @@ struct Progress {
     mutating func show(_ tally: CampaignTally) {
         guard ContinuousClock.now >= nextUpdate || tally.runs == Int(total) else { return }
         nextUpdate = .now + (isTerminal ? .milliseconds(200) : .seconds(30))
-        // By name, so that a long run that is broken off has not been for nothing.
+        // List the failed seeds, so that an interrupted run is still useful.
         let seeds = tally.failed.prefix(10).map { "\($0.seed)" } + (tally.failed.count > 10 ? ["…"] : [])
         let names = seeds.isEmpty ? "" : ": " + seeds.joined(separator: ", ")
         write("\(tally.runs) of \(total) seeds, \(tally.failed.count) failed\(names)")

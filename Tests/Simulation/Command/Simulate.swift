@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// Whole nodes on a seeded network in virtual time.
+/// The simulator's command line.
 @main
 struct Simulate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -16,7 +16,7 @@ extension SimulatedNetwork where Host == NodeHost {
         return try #require(activeHosts.first, sourceLocation: location)
     }
 
-    /// All is as it should be: one holder, one cluster of all hosts, and no promise was broken.
+    /// Expects one holder, one cluster of all hosts, and no violated invariant.
     func expectOneCluster(_ location: SourceLocation = #_sourceLocation) {
         #expect(activeHosts.count == 1, report, sourceLocation: location)
         for id in hosts { #expect(clusterView(of: id).count == hosts.count, report, sourceLocation: location) }

@@ -2,23 +2,23 @@ import NodeCore
 import Publishing
 import Wire
 
-/// Many clusters of whole nodes, each with trouble that follows from its seed, and a calm phase in which it must come to
-/// rest. The project's promises are checked all the while.
+/// A randomized fault-injection test. Each seed determines a cluster and a fault plan. After the faults end, the
+/// cluster must converge. The invariants are checked throughout.
 package struct Campaign: Sendable {
-    /// How many nodes a cluster may have; small ones are the most frequent.
+    /// The range of cluster sizes. Small ones are drawn more often.
     package var nodes: ClosedRange<Int>
-    /// For how long there is trouble.
+    /// The duration of the fault phase, in virtual time.
     package var length: Duration
-    /// What kinds of it.
+    /// The kinds of faults to inject.
     package var kinds: [FaultKind]
     /// Whether each line of the trace is printed at once.
     package var isTracing = false
-    /// Centiseconds between advertisements, the default more often than others.
+    /// The advertisement intervals to draw from, in centiseconds. The default is listed twice, to be drawn more often.
     private static let intervals: [UInt16] = [2, 2, 10, 100]
-    /// For tests: a rule that nodes break.
+    /// A deliberate bug in all nodes, for testing the checkers.
     var flaw: Flaw?
 
-    /// Trouble of every kind for ten seconds, among two to seven nodes, unless told otherwise.
+    /// Creates a campaign.
     package init(
         nodes: ClosedRange<Int> = 2...7, length: Duration = .seconds(10), kinds: [FaultKind] = FaultKind.allCases
     ) {
@@ -27,11 +27,11 @@ package struct Campaign: Sendable {
         self.kinds = kinds
     }
 
-    /// Runs the cluster of this seed.
+    /// Simulates the cluster and the faults of this seed.
     package func run(seed: UInt64) -> CampaignRun {
         var generator = SeededGenerator(seed: seed ^ 0xCA3A)
         let drawnCount = min(Int.random(in: nodes, using: &generator), Int.random(in: nodes, using: &generator))
-        // A seed that asks for one kind alone is to have it.
+        // The cluster must be large enough for at least one of the fault kinds.
         let count = max(drawnCount, kinds.map(\.minNodes).min() ?? drawnCount)
         let interval = Self.intervals.randomElement(using: &generator) ?? 2
         let plan = FaultPlan.random(seed: seed, hosts: count, length: length, kinds: kinds)
@@ -56,7 +56,7 @@ package struct Campaign: Sendable {
             failure: network.violations.isEmpty ? nil : network.failureReport)
     }
 
-    /// How a person runs this seed again.
+    /// Returns the shell command that reproduces this seed's run.
     package func replayCommand(_ seed: UInt64) -> String {
         let defaults = Campaign()
         var words = ["make simulate SEED=\(seed)"]
@@ -67,36 +67,35 @@ package struct Campaign: Sendable {
     }
 }
 
-/// What came of one seed.
+/// The result of one seed.
 package struct CampaignRun: Sendable {
     /// The seed.
     package let seed: UInt64
     /// The size of its cluster.
     package let nodes: Int
-    /// How much virtual time passed.
+    /// The duration of the whole run.
     package let virtualTime: Duration
-    /// How long it took to come to rest.
+    /// The time from the end of the faults until the cluster had converged.
     package let settlingTime: Duration
-    /// What really happened.
     let counters: FaultCounters
-    /// Whether none of the trouble that was planned really happened: such a run shows nothing.
+    /// Whether none of the planned faults had an effect. Such a run proves nothing, and counts as failed.
     package let noFaultOccurred: Bool
-    /// The promises that were broken, how to see it again, and how it came to pass; nil if all held.
+    /// The violations, the replay command and the end of the trace; nil if all invariants held.
     package let failure: String?
 }
 
-/// How long each promise may take to hold in a campaign.
+/// A campaign's checkers, with time bounds that depend on the advertisement interval.
 struct CampaignBounds {
     let checkers: [any Checker]
-    /// From the end of all trouble until all is as it should be.
+    /// The maximum time from the end of the faults until convergence.
     let settling: Duration
 
     init(interval: UInt16, hasClonedDisks: Bool) {
         // Five advertisements: three that were missed, the skew, and one that was just due.
         let election = NodeBounds.election + .milliseconds(Int(interval) * 50)
-        // Three others are asked six times each; a step takes an interval, and 100 ms at most.
+        // A handover asks three peers six times each. Each attempt takes one interval, but at most 100 ms.
         let handover = NodeBounds.addressRelease + .milliseconds(min(Int(interval) * 10, 100) * 18)
-        // A restored card is not listened to until its later run has been silent for a minute.
+        // Peers ignore a cloned card until the session with the higher boot counter has been silent for a minute.
         let cloneDelay = hasClonedDisks ? Duration.seconds(60) : .zero
         settling = NodeBounds.rediscovery + election + cloneDelay
         checkers = [
@@ -113,11 +112,12 @@ struct CampaignBounds {
 }
 
 extension SimulatedNetwork where Host == NodeHost {
-    /// For how long nothing may change once all is as it should be.
+    /// How long the cluster must stay settled, with the same holder.
     private static var stablePeriod: Duration { .seconds(3) }
 
-    /// Runs until all is as it should be, and stays so for a while; that it is not in time is a violation.
-    /// - Returns: how long it took.
+    /// Runs until the cluster has been settled for `stablePeriod`, and records a violation if it doesn't settle within
+    /// `bound`.
+    /// - Returns: The time until it settled, or `bound`.
     fileprivate mutating func settle(within bound: Duration) -> Duration {
         let begin = now
         var stable: (holders: [HostID], at: Instant)?
@@ -131,8 +131,8 @@ extension SimulatedNetwork where Host == NodeHost {
         return bound
     }
 
-    /// Of two people who spoke in two halves of a split, one is heard. Whoever looks at the whole cluster then sees who is out of
-    /// service.
+    /// Resumes the hosts that are still drained once the cluster is whole, as an operator would. A drain from one side
+    /// of a partition can win over a resume from the other.
     private mutating func resumeDrainedHosts() {
         guard hosts.allSatisfy({ clusterView(of: $0).count == hosts.count }) else { return }
         for id in hosts where snapshot(of: id)?.isDraining == true {
@@ -140,7 +140,8 @@ extension SimulatedNetwork where Host == NodeHost {
         }
     }
 
-    /// One cluster of all, one holder, one newest key in use by all.
+    /// Whether there is one holder, and all hosts see each other, use the same key, are in service and serve the same
+    /// release.
     private var isSettled: Bool {
         activeHosts.count == 1 && hosts.allSatisfy { clusterView(of: $0).count == hosts.count } && newestKeys.count == 1
             && hosts.allSatisfy { snapshot(of: $0)?.keysAreConverged == true }
@@ -159,6 +160,6 @@ extension SimulatedNetwork where Host == NodeHost {
 }
 
 extension FaultCounters {
-    /// Whether none of these kinds of trouble happened.
+    /// Whether no fault of these kinds had an effect.
     func noFaultOccurred(_ kinds: [FaultKind]) -> Bool { kinds.allSatisfy { self[keyPath: $0.counterKeyPath] == 0 } }
 }

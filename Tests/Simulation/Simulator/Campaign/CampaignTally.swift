@@ -1,20 +1,19 @@
-/// What came of many runs.
+/// The aggregated results of a campaign's runs.
 package struct CampaignTally: Sendable {
-    /// How many there were.
+    /// The number of runs.
     package private(set) var runs = 0
-    /// Those in which a promise was broken, or nothing happened.
+    /// The runs that violated an invariant or in which no fault occurred, sorted by seed.
     package private(set) var failed: [CampaignRun] = []
-    /// How much virtual time passed in all of them, times their nodes.
+    /// The sum of each run's virtual time multiplied by its number of nodes.
     package private(set) var nodeTime = Duration.zero
-    /// How long runs took to come to rest.
     private var settlingTimes: [Duration] = []
     private var faultCounts: [FaultKind: Int] = [:]
     private var sent = 0
 
-    /// None yet.
+    /// Creates an empty tally.
     package init() {}
 
-    /// Takes in one more.
+    /// Adds a run's result.
     package mutating func add(_ run: CampaignRun) {
         runs += 1
         nodeTime += run.virtualTime * run.nodes
@@ -26,10 +25,10 @@ package struct CampaignTally: Sendable {
         failed.sort { $0.seed < $1.seed }
     }
 
-    /// How often each kind of trouble happened: datagrams for the weather, else events.
+    /// Returns how often this kind of fault occurred: affected frames for network faults, otherwise events.
     package func count(of kind: FaultKind) -> Int { faultCounts[kind] ?? 0 }
 
-    /// How long it took to come to rest: the median, and the longest.
+    /// The median and maximum time from the end of the faults until convergence.
     package var settling: (median: Duration, longest: Duration) {
         let sorted = settlingTimes.sorted()
         return sorted.isEmpty ? (.zero, .zero) : (sorted[sorted.count / 2], sorted[sorted.count - 1])

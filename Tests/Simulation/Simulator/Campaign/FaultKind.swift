@@ -1,17 +1,17 @@
-/// A kind of trouble that a random run is made of.
+/// A category of faults in a campaign. The raw values are the names for `--faults`.
 package enum FaultKind: String, CaseIterable, Sendable {
-    // The weather on the ways.
+    // Link conditions.
     case loss, delay, duplication, reordering, replay, queues
-    // The ways themselves.
+    // Connectivity.
     case oneway, partition, partial, clog
     // Processes and their machines.
     case slow, hang, crash, power, disk, card, clock, address, lifelines, stop
-    // People and surroundings.
+    // Operators, local failures and attackers.
     case drain, sickness, keys, forgery
-    // People and the site.
+    // The site and the replicated records.
     case publish, rollback, full, damage, service
 
-    /// What it is, for people.
+    /// The description in `--help`.
     package var explanation: String {
         switch self {
         case .loss: "up to 60 % of the datagrams are lost"
@@ -46,7 +46,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
         }
     }
 
-    /// How many nodes it takes.
+    /// The smallest cluster in which this fault can occur.
     package var minNodes: Int {
         switch self {
         case .partial: 3
@@ -55,7 +55,7 @@ package enum FaultKind: String, CaseIterable, Sendable {
         }
     }
 
-    /// The count that shows that it really happened.
+    /// The counter that proves that this fault occurred.
     var counterKeyPath: KeyPath<FaultCounters, Int> {
         switch self {
         case .loss: \.lost

@@ -1,6 +1,6 @@
 import Wire
 
-/// What happens in a random run, and when, from its beginning.
+/// A schedule of faults and recoveries, with times relative to its start.
 struct FaultPlan: Hashable, Sendable {
     struct Step: Hashable, Sendable {
         let at: Duration
@@ -9,17 +9,17 @@ struct FaultPlan: Hashable, Sendable {
 
     private(set) var steps: [Step] = []
 
-    /// Whether a card is copied in it.
+    /// Whether any step clones a disk.
     var clonesDisks: Bool { steps.contains { if case .cloneDisk = $0.fault { true } else { false } } }
 
-    /// Trouble of these kinds for `length`, one beginning every second or so and each with its end, so that several
-    /// overlap. It follows from `seed` alone.
+    /// Generates a plan from `seed`. A fault starts about once a second during `length`, so several overlap. Recoveries
+    /// can come after `length`.
     static func random(seed: UInt64, hosts: Int, length: Duration, kinds: [FaultKind]) -> FaultPlan {
         var random = SeededGenerator(seed: seed ^ 0xFA17)
         var plan = FaultPlan()
         var at = Duration.zero
         while let kind = kinds.randomElement(using: &random) {
-            // Some begin at once with the one before.
+            // One in four starts together with the previous one.
             let isSimultaneous = Int.random(in: 0..<4, using: &random) == 0
             at += isSimultaneous ? .zero : .milliseconds(Int.random(in: 10...2000, using: &random))
             guard at < length else { break }
@@ -30,12 +30,13 @@ struct FaultPlan: Hashable, Sendable {
         return plan
     }
 
+    /// Appends the steps of one fault of this kind, on random hosts.
     private mutating func add(
         _ kind: FaultKind, among kinds: [FaultKind], hosts: Int, at: Duration, _ random: inout SeededGenerator
     ) {
         let shuffled = (0..<hosts).map { HostID($0) }.shuffled(using: &random)
         let (id, other) = (shuffled[0], shuffled[hosts - 1])
-        /// Short troubles are the most frequent.
+        /// Short faults are the most frequent.
         let duration = Duration.milliseconds(
             Int.random(in: 1...Int.random(in: 2...6000, using: &random), using: &random))
         func schedule(_ fault: Fault, until recovery: Fault? = nil) {
@@ -64,7 +65,7 @@ struct FaultPlan: Hashable, Sendable {
         case .hang: schedule(.hang(id), until: .resume(id))
         case .crash: schedule(.crash(id), until: .start(id, keepingDisk: true))
         case .power:
-            // Also of all at once, as when a fuse blows.
+            // Sometimes on all hosts at once, as when a fuse blows.
             for id in shuffled.prefix(Int.random(in: 0..<4, using: &random) == 0 ? hosts : 1) {
                 schedule(.powerOff(id), until: .start(id, keepingDisk: true))
             }
@@ -72,7 +73,7 @@ struct FaultPlan: Hashable, Sendable {
         case .card: schedule(.cloneDisk(of: id, to: other))
         case .clock: schedule(.jumpClock(id, duration * 5))
         case .address:
-            // Also of all at once, as when the router was replaced.
+            // Sometimes on all hosts at once, as when the router is replaced.
             let isNotified = Bool.random(using: &random)
             for id in shuffled.prefix(Int.random(in: 0..<4, using: &random) == 0 ? hosts : 1) {
                 schedule(.changeAddress(id, isNotified: isNotified))
@@ -84,7 +85,7 @@ struct FaultPlan: Hashable, Sendable {
         case .keys: schedule(.intervene(.rotateKey(random.next()), id))
         case .publish:
             schedule(.intervene(.publish(random.next()), id))
-            // Now and then two people at once.
+            // Sometimes a concurrent publish on another host.
             if Int.random(in: 0..<4, using: &random) == 0 { schedule(.intervene(.publish(random.next()), other)) }
         case .rollback: schedule(.intervene(.rollBack, id))
         case .full: schedule(.intervene(.fillDisk, id), until: .intervene(.emptyDisk, id))
@@ -92,7 +93,7 @@ struct FaultPlan: Hashable, Sendable {
             schedule(.powerOff(id), until: .start(id, keepingDisk: true))
             schedule(.corruptDisk(id))
         case .service:
-            // The first word comes while it is off, the second perhaps when it is back.
+            // The drain is requested while the host is off; the resume may come before or after it is back.
             schedule(.powerOff(id))
             schedule(.intervene(.drainOther(id), other), until: .intervene(.resumeOther(id), other))
             steps.append(
@@ -105,7 +106,8 @@ struct FaultPlan: Hashable, Sendable {
 }
 
 extension LinkConditions {
-    /// Weather with this trait, and each of the others that are among `kinds` half of the time.
+    /// Returns conditions with the impairment `kind`. Each other impairment in `kinds` is added with a probability of
+    /// 50 %.
     fileprivate static func random(
         _ kind: FaultKind, among kinds: [FaultKind], _ random: inout SeededGenerator
     ) -> LinkConditions {
@@ -131,7 +133,7 @@ extension LinkConditions {
 }
 
 extension SimulatedNetwork {
-    /// Runs through the plan. What is at fault in the end stays so until `calm()`.
+    /// Injects the plan's steps at their times. Faults without a recovery step last until `endAllFaults()`.
     mutating func run(_ plan: FaultPlan) {
         let begin = now
         for step in plan.steps {

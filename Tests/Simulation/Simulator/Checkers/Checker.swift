@@ -1,6 +1,6 @@
 import Wire
 
-/// A promise that did not hold.
+/// A failed invariant.
 struct Violation: Hashable, Sendable, CustomStringConvertible {
     let checker: String
     let at: Instant
@@ -9,11 +9,12 @@ struct Violation: Hashable, Sendable, CustomStringConvertible {
     var description: String { "\(at) \(checker): \(message)" }
 }
 
-/// Watches one promise. It is asked when something has changed that it can see, and at `nextDeadline`, so that it sees
-/// every state and how long each lasted.
+/// Checks one invariant. It is called after each observable change and at `nextDeadline`, so it sees every state and
+/// how long each lasted.
 protocol Checker {
+    /// Returns nil if the invariant holds.
     mutating func check(_ world: some WorldView, at now: Instant) -> Violation?
-    /// When the promise will have been broken if nothing changes until then.
+    /// When the invariant will be violated if nothing changes; nil if no time bound is running.
     var nextDeadline: Instant? { get }
 }
 
@@ -25,13 +26,14 @@ extension Checker {
     }
 }
 
-/// Since when things have been so. What is no longer so is forgotten; what is so again begins anew.
+/// Tracks how long each condition has been true without interruption.
 struct ConditionTimer<Condition: Hashable & Sendable>: Sendable {
     private var startTimes: [Condition: Instant] = [:]
-    /// When the first of them will have held for too long.
+    /// When the oldest condition will exceed the bound.
     private(set) var nextDeadline: Instant?
 
-    /// Those of `holding` that have held for longer than `bound`, in the order of `holding`.
+    /// Records that exactly `conditions` are true now. Returns those that have been true for longer than `bound`, in
+    /// order.
     mutating func updateAndGetOverdue(_ conditions: [Condition], bound: Duration, at now: Instant) -> [Condition] {
         var updated: [Condition: Instant] = [:]
         for condition in conditions { updated[condition] = startTimes[condition] ?? now }

@@ -1,35 +1,35 @@
 import Balancing
 import Wire
 
-/// Visitors' connections to a floating address that all nodes answer for (`SharePlan`), in clear parts of the network that have one
-/// holder:
+/// Checks how `SharePlan` routes client connections to a floating address, in clean partitions with one holder:
 ///
-/// - A packet is never passed on more often than a node knows others, and once more.
-/// - A new connection gets to a host that runs and can serve, but for at most `beginning` after something has changed.
-/// - What is for one that is under way gets to the host where it began, as long as that one runs, whoever joins, dies or is taken
-///   out of service; but for at most `underWay`, the time in which nodes find each other after a split.
+/// - A packet is forwarded at most once more than the largest plan has members.
+/// - A new connection reaches a running, healthy host. An exception lasts at most `newBound`.
+/// - Packets of an established connection reach its owner, the host that accepted it, as long as that runs, whoever
+///   joins, dies or drains. An exception lasts at most `establishedBound`, the time for nodes to meet after a
+///   partition.
 struct ConnectionsFindTheirOwner: Checker {
     private struct Misrouted: Hashable, Sendable {
         let slot: Int
-        /// Where the connection began; nil for a new one.
+        /// The host that accepted the connection; nil for a new one.
         let owner: HostID?
     }
 
     private struct Connection: Sendable {
         let slot: Int
         let owner: HostID
-        /// The run of the process that has it.
+        /// The owner's boot count when it accepted the connection.
         let bootCount: Int
     }
 
     let newBound: Duration
     let establishedBound: Duration
-    /// Few enough to be looked at whenever something changes.
+    /// A sample of the plan's hash slots, small enough to check after every change.
     private let sampledSlots = Array(stride(from: 0, to: SharePlan.slotCount, by: SharePlan.slotCount / 12))
     private var connections: [Connection] = []
     private var newTimer = ConditionTimer<Misrouted>()
     private var establishedTimer = ConditionTimer<Misrouted>()
-    /// The owners by the plan that each host had last.
+    /// The slot owners of each host's latest plan.
     private var ownersCache: [HostID: (plan: SharePlan, owners: [Int])] = [:]
     var nextDeadline: Instant? { [newTimer.nextDeadline, establishedTimer.nextDeadline].compactMap { $0 }.min() }
 
@@ -46,7 +46,7 @@ struct ConnectionsFindTheirOwner: Checker {
         let maxHops = (world.hosts.compactMap { world.sharePlan(of: $0)?.members.count }.max() ?? 0) + 1
         for component in world.components where component.isCleanPartition {
             let holders = world.holders(of: address, in: component)
-            // What is promised of that, `OneActivePerPartition` says.
+            // `OneActivePerPartition` checks the number of holders.
             guard holders.count == 1, let holder = holders.first, world.processState(of: holder) == .running else {
                 continue
             }
@@ -90,17 +90,18 @@ struct ConnectionsFindTheirOwner: Checker {
         violation(at: now, "a packet was passed on \(hops) times")
     }
 
-    /// Where a packet ends up, and how often it was passed on; nil if it gets lost on its way. `owner` has the connection.
+    /// Follows a packet from the holder, and returns the host that takes it (nil if it is lost) and the number of hops.
+    /// `owner` is nil for a new connection.
     private mutating func route(
         to slot: Int, of owner: HostID?, from holder: HostID, in world: some WorldView
     ) -> (destination: HostID?, hops: Int) {
         var packet = SharePlan.Packet(slot: slot, opensConnection: owner == nil)
         var current = holder
         var hops = 0
-        // More than any packet lives.
+        // Above the maximum TTL.
         while hops < 256 {
             let isRunning = world.processState(of: current) == .running
-            // The kernel takes connections for a process that hangs.
+            // The kernel still accepts connections for a hung process.
             let socketState: SharePlan.SocketState =
                 owner == current ? .established : world.processState(of: current) == .dead ? .closed : .listening
             guard let plan = world.sharePlan(of: current),

@@ -1,7 +1,7 @@
 import Wire
 
-/// A host whose lights say that it leads holds a floating address, and one whose lights say that it is a mere member
-/// holds none, but for at most `bound`. More urgent signals say neither.
+/// Checks that the status LEDs match the host's role: one that shows "leader" holds a floating address, and one that
+/// shows "member" holds none. A mismatch lasts at most `bound`. More urgent signals aren't checked.
 struct LightsTellTheTruth: Checker {
     private struct Mismatch: Hashable, Sendable {
         let host: HostID

@@ -1,7 +1,7 @@
 import Wire
 
-/// A host whose process hangs or is dead holds no floating address for longer than `bound`; one that for whatever reason
-/// may not hold it, not for longer than `handover`: it may first look for somebody to hand it over to.
+/// Checks that a hung or dead host loses its floating addresses within `bound`, and an unhealthy one within `handover`,
+/// which allows time to find a successor.
 struct NoAddressLeftBehind: Checker {
     private struct HeldAddress: Hashable, Sendable {
         let host: HostID

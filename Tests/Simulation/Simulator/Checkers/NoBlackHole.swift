@@ -1,7 +1,7 @@
 import Wire
 
-/// In a clear part of the network no host goes on sending what is for a floating address to one that doesn't hold it,
-/// for longer than `bound`.
+/// Checks that in a clean partition no neighbour cache maps a floating address to a host that doesn't hold it, for
+/// longer than `bound`.
 struct NoBlackHole: Checker {
     private struct StaleNeighbour: Hashable, Sendable {
         let component: Component

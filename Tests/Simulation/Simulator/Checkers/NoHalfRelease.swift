@@ -1,6 +1,6 @@
 import Wire
 
-/// A host that answers has all of the release that it answers with.
+/// Checks that a host has the complete release that it serves on its disk.
 struct NoHalfRelease: Checker {
     let nextDeadline: Instant? = nil
 

@@ -1,8 +1,8 @@
 import Publishing
 import Wire
 
-/// No release that was served comes to be followed by an earlier one: not on one host, as long as it has its disk; and in a clear part
-/// of the network nobody answers with an earlier one than another host there has served, but for at most `bound`.
+/// Checks that clients never go back to an older edition. A host never does so while it keeps its disk. In a clean
+/// partition, no host serves an older edition than a healthy peer for longer than `bound`.
 struct NoOldRelease: Checker {
     private struct Disk: Hashable, Sendable {
         let host: HostID
@@ -35,7 +35,7 @@ struct NoOldRelease: Checker {
         for component in world.components where component.isCleanPartition {
             let served = component.members.map { (host: $0, site: world.site(of: $0)) }
             guard let latest = served.compactMap(\.site.edition).max() else { continue }
-            // Nobody need wait for a host that can't serve.
+            // An unhealthy host's newer edition doesn't count.
             guard served.contains(where: { $0.site.edition == latest && world.isHealthy($0.host) }) else { continue }
             for (host, site) in served where site.isServing && site.edition != latest {
                 outdated.append(OutdatedHost(component: component, host: host, edition: site.edition))

@@ -1,6 +1,6 @@
 import Wire
 
-/// For scenarios without a failure: no lights ever say that a member is dead, or that this node hears nobody.
+/// For scenarios without failures: checks that no host's status LEDs ever report a dead member or isolation.
 struct NobodyIsDead: Checker {
     let nextDeadline: Instant? = nil
 

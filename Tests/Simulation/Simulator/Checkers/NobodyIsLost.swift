@@ -1,6 +1,6 @@
 import Wire
 
-/// For scenarios without a failure: every host sees every other one, all the time.
+/// For scenarios without failures: checks that every host always considers all hosts alive.
 struct NobodyIsLost: Checker {
     let nextDeadline: Instant? = nil
 

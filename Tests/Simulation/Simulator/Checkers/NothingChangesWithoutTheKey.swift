@@ -1,6 +1,6 @@
 import Wire
 
-/// No datagram that was made without the key changes a host's state or makes it do more than answer.
+/// Checks that no datagram from a sender without the cluster key changes a host's state or causes more than a reply.
 struct NothingChangesWithoutTheKey: Checker {
     private var checkedCount = 0
     let nextDeadline: Instant? = nil

@@ -1,10 +1,10 @@
 import Wire
 
-/// In each clear part of the network that has a healthy host, each floating address has exactly one holder, but for at
-/// most `bound` at a time.
+/// Checks that each floating address has exactly one holder in each clean partition with a healthy host. An exception
+/// lasts at most `bound`.
 ///
-/// The timer restarts when the partition or its set of healthy processes changes. A restarted process is a new one, even
-/// if no time passed between its end and its start: it has to wait for an advertisement again.
+/// The timer restarts when the partition or its set of healthy processes changes. A restarted process is a new one,
+/// even if no time passed between its end and its start: it has to wait for an advertisement again.
 struct OneActivePerPartition: Checker {
     private struct WrongHolderCount: Hashable, Sendable {
         let component: Component

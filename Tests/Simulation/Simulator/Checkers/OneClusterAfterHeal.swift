@@ -1,6 +1,6 @@
 import Wire
 
-/// When all hosts run and hear each other, then within `bound` all see the same members, and as many as there are.
+/// Checks that once all hosts run and are connected, their member lists are complete and equal within `bound`.
 struct OneClusterAfterHeal: Checker {
     let bound: Duration
     private var timer = ConditionTimer<Component>()

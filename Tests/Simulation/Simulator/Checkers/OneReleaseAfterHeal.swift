@@ -1,8 +1,8 @@
 import Publishing
 import Wire
 
-/// When all hosts run and hear each other, then within `bound` all serve the same release, and nobody publishes meanwhile without
-/// beginning that time anew.
+/// Checks that once all hosts run and are connected, they serve the same edition within `bound`. The timer restarts
+/// when what a host serves changes.
 struct OneReleaseAfterHeal: Checker {
     private struct Divergence: Hashable, Sendable {
         let component: Component

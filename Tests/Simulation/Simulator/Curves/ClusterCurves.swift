@@ -1,37 +1,37 @@
 import Membership
 import Wire
 
-/// Figures of membership for clusters of many sizes, in virtual time.
+/// Measures the membership protocol's detection times and traffic by cluster size, in virtual time.
 package struct ClusterCurves: Sendable {
-    /// How many seeds each figure comes from.
+    /// The number of runs per figure.
     package let seeds: Int
 
-    /// Curves over so many seeds.
+    /// Creates a benchmark with this many runs per figure.
     package init(seeds: Int) { self.seeds = seeds }
 
-    /// Beyond so many nodes a cluster is not formed, but there: each meets each, and tells it of all others.
+    /// Larger clusters start with complete member lists, because simulating their discovery takes too long.
     package static let maxNodesFormedByGossip = 50
 
-    /// What is measured for one size.
+    /// The measurements for one cluster size.
     package struct Point: Sendable {
         /// The cluster's size.
         package let nodes: Int
-        /// How many seeds it comes from.
+        /// The number of seeds that were run.
         package var runs = 0
         /// From a crash until the first member suspects it.
         package var firstSuspicion: [Duration] = []
-        /// From a crash until all members hold it for dead.
+        /// From a crash until all members consider it dead.
         package var confirmedDeath: [Duration] = []
-        /// From a node's start until it and all others hold each other for alive.
+        /// From a node's start until all members consider each other alive.
         package var join: [Duration] = []
-        /// From the end of a split into halves until all hold each other for alive.
+        /// From the end of a partition into halves until all members consider each other alive.
         package var heal: [Duration] = []
-        /// What a node sends in a second when nothing happens.
+        /// The traffic that one idle node sends.
         package var bytesPerSecond = 0.0
         package var packetsPerSecond = 0.0
     }
 
-    /// The figures for clusters of this size; fewer runs of large ones.
+    /// Measures clusters of this size. Large ones get fewer runs.
     package func measurePoint(nodes: Int) -> Point {
         var point = Point(nodes: nodes)
         let runs = nodes <= Self.maxNodesFormedByGossip ? seeds : max(1, min(seeds, 400 / nodes))
@@ -45,7 +45,7 @@ package struct ClusterCurves: Sendable {
     private func measure(_ point: inout Point, seed: UInt64) {
         let formsByGossip = point.nodes <= Self.maxNodesFormedByGossip
         var network = SWIMNetwork.ofMembers(point.nodes, seed: seed, isPreformed: !formsByGossip)
-        // Until all that is new has been told to everybody.
+        // Wait until the gossip about the joins has died down.
         network.run(for: formsByGossip ? .seconds(15) : .seconds(25))
         let traffic = network.measureTraffic(for: formsByGossip ? .seconds(20) : .seconds(10))
         point.bytesPerSecond += traffic.bytes
@@ -66,7 +66,7 @@ package struct ClusterCurves: Sendable {
         point.heal.append(network.runUntilConverged())
     }
 
-    /// How long it takes until all that are left hold all for dead that crashed at once.
+    /// Crashes several nodes at once. Returns, for each seed, the time until all survivors consider them all dead.
     package func measureCorrelatedCrashes(nodes: Int, crashes: Int) -> [Duration] {
         (1...UInt64(seeds)).map { seed in
             var network = SWIMNetwork.ofMembers(nodes, seed: seed, isPreformed: false)
@@ -76,14 +76,15 @@ package struct ClusterCurves: Sendable {
     }
 }
 
-/// Networks of membership alone.
+/// A network of hosts that run only the membership protocol.
 typealias SWIMNetwork = SimulatedNetwork<SWIMHost>
 
 extension SimulatedNetwork where Host == SWIMHost {
     /// A local network: a datagram takes 0.2 to 2 ms.
     static let lanConditions = LinkConditions(delay: .microseconds(200), jitter: .microseconds(1800), capacity: 100_000)
 
-    /// A cluster: its nodes were started within a second and have found each other, or they just know each other.
+    /// Returns a converged cluster. Its nodes start within a second and discover each other, or with `isPreformed` are
+    /// introduced to each other directly.
     static func ofMembers(
         _ count: Int, seed: UInt64, isPreformed: Bool, configuration: SWIM.Configuration = .lan
     ) -> SWIMNetwork {
@@ -100,7 +101,7 @@ extension SimulatedNetwork where Host == SWIMHost {
         return network
     }
 
-    /// Each learns of all others at once, from the first.
+    /// Gives all hosts the full member list by exchanging state with the first one, bypassing the network.
     private mutating func introduceAll() {
         for _ in 0..<2 {
             for id in hosts.dropFirst() {
@@ -114,21 +115,21 @@ extension SimulatedNetwork where Host == SWIMHost {
                 programs[0] = first
             }
         }
-        // What is due now is what was due before all this.
+        // Refresh the machines' deadlines, which the direct calls have changed.
         for id in hosts { withHost(id) { _, _ in [] } }
     }
 
-    /// Whether every running node holds every one for alive, and nobody else.
+    /// Whether each running host's count of live peers equals the number of other running hosts.
     var isConverged: Bool {
         let running = hosts.filter { machines[$0.index].state == .running }
         return running.allSatisfy { programs[$0.index]?.aliveCount == running.count - 1 }
     }
 
-    /// Runs until all hold each other for alive.
+    /// Returns the time until `isConverged`, at most `timeout`.
     @discardableResult
     mutating func runUntilConverged() -> Duration { measureTime { $0.isConverged } }
 
-    /// Lets these crash: how long it takes until one of the others suspects one of them, and until all hold all for dead.
+    /// Crashes `victims`. Returns the times until the first suspicion, and until all survivors consider them all dead.
     mutating func measureCrashDetection(_ victims: [HostID]) -> (suspicion: Duration, death: Duration) {
         let begin = now
         let survivors = hosts.filter { !victims.contains($0) }
@@ -157,7 +158,7 @@ extension SimulatedNetwork where Host == SWIMHost {
         return (suspicions.min().map { begin.duration(to: $0) } ?? Self.timeout, death)
     }
 
-    /// What a node sends in a second, on average, while nothing happens.
+    /// Runs for `time`, and returns the average traffic per node and second.
     mutating func measureTraffic(for time: Duration) -> (bytes: Double, packets: Double) {
         for id in hosts {
             withHost(id) { host, _ in
@@ -174,7 +175,7 @@ extension SimulatedNetwork where Host == SWIMHost {
         )
     }
 
-    /// A time of so much says that it was longer.
+    /// Measured times are capped at this value.
     private static var timeout: Duration { .seconds(60) }
 
     private mutating func measureTime(until condition: (Self) -> Bool) -> Duration {

@@ -1,15 +1,15 @@
 import Membership
 import Wire
 
-/// How often members that live are held for dead, in bad weather.
+/// Measures the failure detector's false positives on an impaired network: live members that are declared dead.
 package struct FalseDeaths: Sendable {
-    /// What is measured: ours, or ours without what Lifeguard added to SWIM.
+    /// The protocol under test: Bramble's, or the same without the Lifeguard extensions to SWIM.
     package enum Variant: String, CaseIterable, Sendable {
         case bramble = "Bramble"
         case withoutLifeguard = "SWIM without Lifeguard"
     }
 
-    /// What is wrong.
+    /// The fault that lasts throughout a measurement.
     package enum Impairment: String, CaseIterable, Sendable {
         case loss5 = "loss 5 %"
         case loss20 = "loss 20 %"
@@ -17,39 +17,39 @@ package struct FalseDeaths: Sendable {
         case loss60 = "loss 60 %"
         case jitter = "20 to 80 ms"
         case duplicationAndReordering = "30 % doubled, 30 % overtaken"
-        /// One node is not heard by another.
+        /// The link from one node to another is cut.
         case oneWay = "one way cut"
-        /// One node stands still for up to 1.5 s, again and again. That it is held for dead is right; the others are well.
+        /// One node stalls repeatedly for up to 1.5 s. Declaring it dead is correct, so only the others are counted.
         case slowNode = "one slow node"
-        /// One node stands still for up to half a second, and is to live too.
+        /// One node stalls repeatedly for up to 0.5 s, and should stay alive.
         case brieflyStalledNode = "one halting node"
     }
 
-    /// What came of so much time.
+    /// The result for one variant, impairment and cluster size.
     package struct Counts: Sendable {
         package let variant: Variant
         package let impairment: Impairment
         package let nodes: Int
-        /// How long all nodes ran together.
+        /// The measured time, summed over nodes and seeds.
         package var nodeTime = Duration.zero
-        /// How often a member that lives came under suspicion: once, however many suspected it.
+        /// How often a live member became suspect. Overlapping suspicions by several nodes count once.
         package var suspicions = 0
-        /// How often one was held for dead: once, however many believed it.
+        /// How often a live member was declared dead. Overlapping verdicts by several nodes count once.
         package var deaths = 0
     }
 
-    /// How much time of each seed is looked at.
+    /// The measured virtual time per seed.
     package let length: Duration
-    /// How many seeds.
+    /// The number of runs per measurement.
     package let seeds: Int
 
-    /// So many seeds of so much time.
+    /// Creates a benchmark of `seeds` runs of `length` each.
     package init(seeds: Int, length: Duration) {
         self.seeds = seeds
         self.length = length
     }
 
-    /// Counts for one size of cluster.
+    /// Runs all seeds with one cluster size, and sums their false positives.
     package func measure(_ variant: Variant, _ impairment: Impairment, nodes: Int) -> Counts {
         var counts = Counts(variant: variant, impairment: impairment, nodes: nodes)
         for seed in 1...UInt64(seeds) {
@@ -90,9 +90,8 @@ package struct FalseDeaths: Sendable {
         network.apply(.conditions(conditions))
     }
 
-    /// Without what Lifeguard added to SWIM: no node doubts itself, a suspicion lasts as long as ours does when it is
-    /// confirmed, whoever confirms it, and no suspect is pinged for being one. All else, and so how soon a crash is
-    /// found, is as in ours.
+    /// Without Lifeguard there is no local health score, the suspicion timeout is fixed at its minimum, and suspects
+    /// get no extra pings. Everything else is equal, so a real crash is detected as fast.
     private func configuration(_ variant: Variant) -> SWIM.Configuration {
         var configuration = SWIM.Configuration.lan
         guard variant == .withoutLifeguard else { return configuration }
@@ -115,7 +114,7 @@ extension SimulatedNetwork where Host == SWIMHost {
         }
     }
 
-    /// How often a host came to be held for this by somebody while nobody did so before.
+    /// Counts the periods during which at least one observer had the host in one of these states.
     fileprivate func episodeCount(of id: HostID, in states: [Member.State]) -> Int {
         let node = SWIMHost.node(id)
         var changes = hosts.flatMap { observer in

@@ -1,15 +1,16 @@
 import Membership
 import Wire
 
-/// Membership alone on the simulated network, at the price that its datagrams have on a wire.
+/// A host that runs only the membership protocol, and counts the traffic that it would cause on a real network.
 ///
-/// As under the seal, a stranger's first datagram is dropped and answered with a challenge, and what the stranger says
-/// counts once it has answered that. What the seal adds is counted, and not computed: a thousand nodes are many.
+/// As with sealed (encrypted) datagrams, an unknown peer's first datagram is dropped and answered with a challenge, and
+/// the peer is accepted once it responds. The encryption is skipped to make a thousand nodes feasible; only its size
+/// overhead is counted.
 struct SWIMHost: SimulatedHost {
     /// What all hosts of a network share.
     struct Setup: Sendable {
         var configuration: SWIM.Configuration
-        /// Whether nobody need prove itself: for clusters that are not formed, but there.
+        /// Whether unknown peers are accepted without a challenge, for preformed clusters.
         var skipsChallenge = false
     }
 
@@ -23,13 +24,13 @@ struct SWIMHost: SimulatedHost {
     private(set) var swim: SWIM
     private let setup: Setup
     private var verifiedPeers: Set<Session> = []
-    /// The states of the others, as changes told them.
+    /// The last reported state of each peer.
     private(set) var states: [NodeID: Member.State] = [:]
+    /// The number of peers that it considers alive.
     private(set) var aliveCount = 0
-    /// What became of others here, in order.
+    /// The peers' state changes while `isRecording`, in order.
     private(set) var changes: [Change] = []
     private(set) var traffic = Traffic()
-    /// Whether changes are kept.
     var isRecording = false
 
     struct Change: Sendable {
@@ -47,10 +48,10 @@ struct SWIMHost: SimulatedHost {
             configuration: setup.configuration, known: [], seeds: [], random: random, at: boot.now)
     }
 
-    /// The node that runs on this host.
+    /// The ID of the node on this host.
     static func node(_ id: HostID) -> NodeID { NodeID(high: UInt64(id.index), low: 7) }
 
-    // MARK: - What happens to it
+    // MARK: - Events
 
     mutating func start(at now: Instant) -> [HostAction] { [] }
     mutating func stop(at now: Instant) -> [HostAction] { [] }
@@ -71,12 +72,12 @@ struct SWIMHost: SimulatedHost {
         }
     }
 
-    /// What this host asks a peer that has just proven itself, to be handed over by hand.
+    /// Marks `peer` as verified, and returns the payloads for it. The caller delivers them, bypassing the network.
     mutating func introduce(_ peer: Session, at address: SocketAddress, now: Instant) -> [[UInt8]] {
         executeAndGetPayloads(swim.handleVerifiedPeer(peer, from: address, at: now), at: now)
     }
 
-    /// Hears payloads, and answers with what it has to say to them.
+    /// Receives payloads directly, and returns the replies.
     mutating func receivePayloads(
         _ payloads: [[UInt8]], from source: SocketAddress, sender: Session, at now: Instant
     ) -> [[UInt8]] {
@@ -92,14 +93,14 @@ struct SWIMHost: SimulatedHost {
         }
     }
 
-    // MARK: - What is seen of it
+    // MARK: - Observable state
 
     var nextDeadline: Instant? { swim.nextDeadline }
     var isHealthy: Bool { true }
     var clusterView: [String] { [] }
     var fingerprint: String { "" }
 
-    // MARK: - What it wants
+    // MARK: - Actions
 
     private mutating func execute(_ actions: [SWIM.Action], at now: Instant) -> [HostAction] {
         actions.compactMap { action in
@@ -135,6 +136,7 @@ struct SWIMHost: SimulatedHost {
         return .send(seal(messageType, payload), to: address)
     }
 
+    /// Prepends the message type and the sender's session, without encrypting.
     private func seal(_ messageType: UInt8, _ payload: [UInt8]) -> [UInt8] {
         var writer = ByteWriter()
         writer.writeInteger(messageType)
@@ -144,6 +146,7 @@ struct SWIMHost: SimulatedHost {
         return writer.bytes + payload
     }
 
+    /// The inverse of `seal`; nil if the datagram is too short.
     private func open(_ bytes: [UInt8]) -> (messageType: UInt8, sender: Session, payload: [UInt8])? {
         guard bytes.count >= 25 else { return nil }
         func number(_ from: Int) -> UInt64 { bytes[from..<from + 8].reduce(0) { $0 << 8 | UInt64($1) } }
@@ -152,15 +155,14 @@ struct SWIMHost: SimulatedHost {
     }
 }
 
-/// What a host has sent, as it would be on the wire.
+/// The packets and bytes that a host would have sent on a real network.
 struct Traffic: Sendable {
     private(set) var packets = 0
     private(set) var bytes = 0
 
-    /// The header of a sealed datagram, its tag and its length; no datagram is shorter than `least`.
+    /// A sealed datagram's header, authentication tag and length field.
     private static let sealOverhead = 48 + 16 + 2
     private static let minDatagramSize = 128
-    /// UDP and IPv4.
     private static let udpAndIPHeaderSize = 8 + 20
 
     mutating func record(payloadSize: Int) {

@@ -1,6 +1,6 @@
 import Wire
 
-/// A queue in order of time; what is due at the same instant comes out in the order in which it went in.
+/// A priority queue (binary heap) ordered by time. Events that are due at the same instant keep their insertion order.
 struct EventQueue<Event> {
     private struct Entry {
         let time: Instant
@@ -18,7 +18,6 @@ struct EventQueue<Event> {
 
     /// When the first event is due.
     var nextTime: Instant? { heap.first?.time }
-    /// How many events wait.
     var count: Int { heap.count }
 
     mutating func schedule(_ event: Event, at time: Instant) {

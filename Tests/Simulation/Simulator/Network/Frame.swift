@@ -1,38 +1,40 @@
 import NodeCore
 import Wire
 
-/// What travels.
+/// A packet or a TCP event on its way to a host.
 struct Frame {
     enum Content {
         case datagram([UInt8], from: SocketAddress, forged: Bool)
+        /// A gratuitous ARP or an unsolicited neighbour advertisement.
         case announcement(IPAddress)
-        /// The lifeline to the sender has ended.
+        /// The lifeline to the sender was closed.
         case lifelineClosed
-        /// Nobody listens at the sender's any more.
+        /// Reconnecting to the sender was refused.
         case connectionRefused
-        /// The sender's kernel acknowledges what came over the lifeline.
+        /// The sender's kernel has acknowledged a liveness probe.
         case livenessReply
-        /// The way is free again.
+        /// Not a packet: a timer for the end of a clog on this link.
         case unclogged
-        /// What the receiver's own kernel tells of a knock there.
+        /// The receiver's own kernel reports the result of a TCP probe.
         case tcpProbeCompleted(SocketAddress, TCPProbeResult)
-        /// What was to be fetched from the sender has come, or the connection has broken.
+        /// The transfer of this file from the sender has finished or failed.
         case fetchCompleted(String)
     }
     let content: Content
     let from: HostID
     let to: HostID
-    /// Its number on its way, and what else it is.
+    /// The sequence number on its link, to detect reordering.
     var sequence: UInt64 = 0
     var isDuplicate = false
     var isReplay = false
 }
 
-/// What is known of a way: how many were sent, the highest number that was delivered, how many are under way, and
-/// until when none arrives.
+/// The state of the one-way link from one host to another.
 struct LinkState {
     var sent: UInt64 = 0
+    /// The highest sequence number that was delivered.
     var delivered: UInt64 = 0
     var inFlight = 0
+    /// Frames are delayed until then.
     var cloggedUntil: Instant?
 }

@@ -1,66 +1,66 @@
 import Wire
 
-/// What the way from one host to another does to datagrams. Probabilities are 0...1.
+/// The delay and impairments of a link. Probabilities are per datagram, in 0...1.
 struct LinkConditions: Hashable, Sendable {
-    /// The shortest time that a datagram takes.
+    /// The minimum latency.
     var delay: Duration = .microseconds(200)
-    /// How much longer it may take, evenly distributed.
+    /// The maximum extra latency, uniformly distributed.
     var jitter: Duration = .zero
-    /// How often one is lost.
+    /// The probability of a drop.
     var loss: Double = 0
-    /// How often one arrives twice.
+    /// The probability of a second delivery.
     var duplication: Double = 0
-    /// How often one is held back by `heldBack`, so that later ones overtake it.
+    /// The probability of an extra `reorderDelay`, so that later datagrams overtake it.
     var reordering: Double = 0
-    /// For how long such a one is held back.
     var reorderDelay: Duration = .milliseconds(20)
-    /// How often one comes again much later, as from an attacker who recorded it.
+    /// The probability that an attacker records the datagram and sends it again later.
     var replay: Double = 0
-    /// How much later at most.
+    /// The maximum delay of a replay.
     var replayDelay: Duration = .seconds(10)
-    /// How many may be under way at once; those beyond are lost.
+    /// The maximum number of frames in flight. Further ones are dropped.
     var capacity = 256
 
-    /// A switched network as it should be.
+    /// A healthy switched network.
     static let lan = LinkConditions()
-    /// Wi-Fi on a bad day.
+    /// Poor Wi-Fi.
     static let rough = LinkConditions(
         delay: .microseconds(500), jitter: .milliseconds(4), loss: 0.03, duplication: 0.02, reordering: 0.02,
         reorderDelay: .milliseconds(8), replay: 0.005)
 }
 
-/// What really happened to datagrams and hosts. A scenario that is to show something asks whether it did happen.
+/// Counts of what happened to frames and hosts. Tests use them to verify that an injected fault had an effect.
 struct FaultCounters: Hashable, Sendable {
     var sent = 0
     var delivered = 0
     var lost = 0
     var duplicated = 0
-    /// Held up for longer than `longDelay`.
+    /// Frames with a latency above `longDelay`.
     var delayed = 0
-    /// Held back, so that later ones overtake it.
+    /// Frames that got the extra `reorderDelay`.
     var heldBack = 0
-    /// Delivered after one that was sent later on the same way.
+    /// Frames that arrived after a later one on the same link.
     var reordered = 0
     var replayed = 0
-    /// Lost because the way was cut.
+    /// Frames dropped on a cut link: the sum of the next three.
     var cut = 0
-    /// Lost on a way of which the other direction was open.
+    /// Dropped while the opposite direction was open.
     var cutOneWay = 0
-    /// Lost between two hosts that did not hear each other, nor a third that could have stood between.
+    /// Dropped between two hosts that no third host connects.
     var cutByFullPartition = 0
-    /// Lost between two hosts that could both reach a third.
+    /// Dropped between two hosts that a third host connects.
     var cutByPartialPartition = 0
-    /// Held back because the way was clogged.
+    /// Frames delayed by a clog.
     var clogged = 0
-    /// Lost because too many were under way.
+    /// Frames dropped because the link was at capacity.
     var overflowed = 0
-    /// Lost because the socket of a hung host was full.
+    /// Datagrams dropped because a hung process's socket was full.
     var socketOverflows = 0
     /// Sent to an address that no host has, or to a host that does not run.
     var undeliverable = 0
     var forged = 0
+    /// Abrupt ends of any kind: kills, power cuts and forced restarts.
     var crashes = 0
-    /// Those of them in which a process was killed, and nothing else happened.
+    /// The crashes that `Fault.crash` caused.
     var kills = 0
     var hangs = 0
     var resumes = 0
@@ -70,26 +70,24 @@ struct FaultCounters: Hashable, Sendable {
     var lifelinesBroken = 0
     var livenessReplies = 0
     var tcpProbes = 0
-    /// What was fetched from another host's disk, and what was not, because the connection broke.
+    /// Completed file transfers.
     var transfers = 0
     var transfersBroken = 0
     var publications = 0
     var rollbacks = 0
     var fullDisks = 0
-    /// Times that something of the site was damaged on a disk.
     var corruptions = 0
-    /// Words on the service of another host.
+    /// Drains that were requested on another host.
     var remoteDrains = 0
     var restarts = 0
     var restartsWithoutDisk = 0
     var powerCuts = 0
-    /// Hosts that started from a copy of another's card.
     var diskClones = 0
-    /// How often a slow host got no processor.
+    /// Stalls of slow hosts.
     var stalls = 0
     var clockJumps = 0
     var addressChanges = 0
-    /// Processes that were asked to end, and did.
+    /// Completed graceful stops.
     var stops = 0
     var drains = 0
     var healthFailures = 0
@@ -98,6 +96,6 @@ struct FaultCounters: Hashable, Sendable {
     /// Addresses taken away by the kernel because no one renewed them.
     var leasesExpired = 0
 
-    /// More than any way in order ever takes.
+    /// More than the latency of any healthy link.
     static let longDelay = Duration.milliseconds(2)
 }

@@ -1,47 +1,49 @@
 import Wire
 
-/// A host without the logic that runs on it: what its kernel knows, and what can be seen of it.
+/// A host's disk, kernel state and process state. The process's logic is in `SimulatedNetwork.programs`.
 struct Machine {
     var state = ProcessState.off
     var bootCount = 0
+    /// File contents by name.
     var disk: [String: [UInt8]] = [:]
-    /// How often it was given another disk.
+    /// Incremented when the disk is wiped, replaced or corrupted.
     var diskGeneration = 0
-    /// The floating addresses on it, and when each is taken off.
+    /// The floating addresses on the host, with the expiry of their leases.
     var leases: [IPAddress: Instant] = [:] { didSet { nextLeaseExpiry = leases.values.min() } }
-    /// When the first of them is taken off.
     private(set) var nextLeaseExpiry: Instant?
+    /// The neighbour (ARP) cache: which host gets the packets for a floating address.
     var neighbours: [IPAddress: HostID] = [:]
-    /// To whom the process holds lifelines.
+    /// The hosts to which the process has lifelines.
     var lifelines: [HostID] = []
-    /// Whether the process has been asked to end.
+    /// Whether a graceful stop was requested.
     var isStopping = false
-    /// What a hung process has not read yet.
+    /// The frames that a hung process hasn't read yet.
     var socket: [Frame] = []
-    /// What an observer saw of the logic last, and when the logic wants to be called.
+    /// The logic's observable state after its last event.
     var observation = HostObservation()
+    /// The logic's next deadline, in the network's time.
     var deadline: Instant?
-    /// How far ahead its clock is, and how often it has moved.
+    /// How far its monotonic clock is ahead of the network's.
     var clockOffset = Duration.zero
     var addressChanges = 0
-    /// When a slow host loses the processor or gets it back; nil if it is not slow.
+    /// When a slow host's next stall starts or its current one ends; nil if it isn't slow.
     var nextStallToggle: Instant?
     var maxStall = Duration.zero
     var isStalled = false
-    /// Whether the process is stopped, processor or not.
+    /// Whether `Fault.hang` has suspended the process. Independent of `isStalled`; either makes `state` hung.
     var isHung = false
 
-    /// When something is due here: the end of a lease, a turn of a slow host, or what the logic waits for.
+    /// The earliest of the lease expiry, the stall toggle and the logic's deadline.
     var wakeTime: Instant? {
         let deadline = state == .running ? deadline : nil
         return [nextLeaseExpiry, nextStallToggle, deadline].compactMap { $0 }.min()
     }
 }
 
-/// What all hosts' kernels know, and when the first of them has something to do.
+/// All machines, with a cache of their wake times.
 struct MachineTable {
     private var machines: [Machine]
-    /// Nanoseconds, close together, for they are all looked at with each event.
+    /// In nanoseconds, `.max` for none. A compact array, because each event scans it.
     private var wakeTimes: [Int64]
 
     init(count: Int) {
@@ -53,7 +55,7 @@ struct MachineTable {
     var indices: Range<Int> { machines.indices }
     var nextWakeTime: Instant? { wakeTimes.min().flatMap { $0 == .max ? nil : Instant(nanoseconds: $0) } }
 
-    /// Whether something is due there.
+    /// Whether the machine's wake time has been reached.
     func isDue(_ index: Int, at now: Instant) -> Bool { wakeTimes[index] <= now.nanoseconds }
 
     subscript(index: Int) -> Machine {

@@ -9,13 +9,13 @@ enum Seeds {
         return Array(1...max(count, 1))
     }()
 
-    /// Half of them, for what takes longer.
+    /// For slow scenarios.
     static let firstHalf = Array(chosen.prefix((chosen.count + 1) / 2))
 
-    /// Whether the trace is printed as it grows.
+    /// Whether SIMULATION_TRACE is set.
     static let isTracing = environment("SIMULATION_TRACE") != nil
 
-    /// How a person runs this seed again.
+    /// The shell command that runs the scenarios with this seed.
     static func replayCommand(_ seed: UInt64) -> String { "make scenarios SEED=\(seed)" }
 
     private static func environment(_ name: String) -> String? {
@@ -23,7 +23,7 @@ enum Seeds {
     }
 }
 
-/// The last lines of what happened, in a ring.
+/// A ring buffer with the last lines of the simulation's log.
 struct Trace: Sendable {
     /// Whether each line is printed at once.
     var isPrinted = Seeds.isTracing

@@ -3,28 +3,28 @@ import NodeCore
 import Publishing
 import Wire
 
-/// Which host; the number is also the last byte of its address, less one.
+/// The index of a simulated host. It also determines the host's address.
 struct HostID: Hashable, Comparable, Sendable, CustomStringConvertible {
     let index: Int
 
     init(_ index: Int) { self.index = index }
 
-    /// 10.0.0.1 for the first, and so on; port 7373. Where it is until it moves.
+    /// The initial address: 10.0.0.1:7373 for the first host, and so on.
     var address: SocketAddress { address(afterChanges: 0) }
 
-    /// 10.1.0.1 after the first move, and so on.
+    /// The first host has 10.1.0.1 after one address change, 10.2.0.1 after two, and so on.
     func address(afterChanges addressChanges: Int) -> SocketAddress {
         SocketAddress(ip: .v4(Self.base + UInt32(addressChanges % 255) << 16 + UInt32(index)), port: Self.port)
     }
 
-    /// The host of `count` that has, or had, this address.
+    /// Finds the host that has or had this address; nil if it is none of the first `count` hosts.
     init?(at address: SocketAddress, among count: Int) {
         guard case .v4(let number) = address.ip, address.port == Self.port else { return nil }
         guard number >= Self.base, Int((number - Self.base) & 0xFFFF) < count else { return nil }
         index = Int((number - Self.base) & 0xFFFF)
     }
 
-    /// The host that is known by this address, wherever it is now.
+    /// Finds the host that has or had this IP address; nil if it is below the hosts' range, or IPv6.
     init?(ip: IPAddress) {
         guard case .v4(let number) = ip, number >= Self.base else { return nil }
         index = Int((number - Self.base) & 0xFFFF)
@@ -38,31 +38,30 @@ struct HostID: Hashable, Comparable, Sendable, CustomStringConvertible {
     static func < (left: HostID, right: HostID) -> Bool { left.index < right.index }
 }
 
-/// What a host wants done.
+/// A side effect that a host's logic asks the simulator to perform.
 enum HostAction: Hashable, Sendable {
     case send([UInt8], to: SocketAddress)
-    /// To every other host on the network.
+    /// Send to every other host.
     case broadcast([UInt8])
     /// Put this address on the host, or renew its lease.
     case claim(IPAddress)
-    /// Gratuitous ARP or unsolicited neighbour advertisement: all that hear it send there from now on.
+    /// Send a gratuitous ARP or an unsolicited neighbour advertisement, which updates the receivers' neighbour caches.
     case announce(IPAddress)
     case release(IPAddress)
-    /// Hold a lifeline to each of these hosts, and to no other.
+    /// Keep a lifeline (an idle TCP connection that detects a process's death) to exactly these hosts.
     case setLifelines([SocketAddress])
-    /// Ask the kernel of this host for a sign of life, over the lifeline to it.
+    /// Send data over the lifeline to this host, to see whether its kernel acknowledges it.
     case probeLiveness(SocketAddress)
-    /// Try to connect to the TCP port there.
+    /// Try to connect to this TCP port.
     case probeTCP(SocketAddress)
-    /// Get what has this name on the disk of the first of these hosts that is reached, over a connection; it is kept under the
-    /// same name here.
+    /// Copy the file of this name from the first of these hosts that is reachable.
     case fetch(String, from: [SocketAddress])
-    /// Keep these bytes on disk; they are there after a restart, unless it is one without disk.
+    /// Write a file. It survives a restart that keeps the disk.
     case store(String, [UInt8])
-    /// A line for the trace.
+    /// Add a line to the trace.
     case trace(String)
 
-    /// Whether anyone may cause it: an answer, or a line for people.
+    /// Whether a datagram from a sender without the cluster key may cause this action: only replies and trace lines.
     var isSafeForUnsealedInput: Bool {
         switch self {
         case .send, .trace: true
@@ -71,50 +70,50 @@ enum HostAction: Hashable, Sendable {
     }
 }
 
-/// What a host is made of when its process starts.
+/// The inputs of a starting process.
 struct HostBoot: Sendable {
     let id: HostID
-    /// How often it has started, this time included.
+    /// How often the process has started, including this time.
     let bootCount: Int
     let disk: [String: [UInt8]]
     let random: SeededGenerator
     let now: Instant
 }
 
-/// The logic of one host, as the network drives it. A node becomes one by an adapter.
+/// The state machine of a host's process, driven by `SimulatedNetwork`. `NodeHost` adapts a real `Node` to it.
 protocol SimulatedHost {
     mutating func start(at now: Instant) -> [HostAction]
     mutating func receive(_ bytes: [UInt8], from source: SocketAddress, at now: Instant) -> [HostAction]
     mutating func deadlineReached(at now: Instant) -> [HostAction]
-    /// The process is asked to end, and ends when `hasStopped`.
+    /// Starts a graceful stop. The process exits once `hasStopped` is true.
     mutating func stop(at now: Instant) -> [HostAction]
-    /// The lifeline to this host has ended.
+    /// The lifeline to this address was closed.
     mutating func lifelineBroke(_ address: SocketAddress, at now: Instant) -> [HostAction]
-    /// A new connection there was refused.
+    /// Reconnecting the lifeline to this address was refused.
     mutating func lifelineRefused(_ address: SocketAddress, at now: Instant) -> [HostAction]
-    /// The kernel of this host has given the sign of life.
+    /// The kernel at this address has acknowledged a liveness probe.
     mutating func livenessProbeSucceeded(_ address: SocketAddress, at now: Instant) -> [HostAction]
-    /// A knock there has been answered, or not in time.
+    /// A TCP probe of this address was answered, or has timed out.
     mutating func tcpProbeCompleted(_ address: SocketAddress, _ result: TCPProbeResult, at now: Instant) -> [HostAction]
-    /// What was to be fetched is there, or the connection broke.
+    /// The file has arrived, or the connection broke.
     mutating func fetchCompleted(_ name: String, _ succeeded: Bool, at now: Instant) -> [HostAction]
-    /// The host has another address than before.
+    /// The host's own IP address has changed.
     mutating func addressChanged(at now: Instant) -> [HostAction]
-    /// A person, or what surrounds the host, does this to it.
+    /// Applies an operator's command or a local failure.
     mutating func intervene(_ intervention: Intervention, at now: Instant) -> [HostAction]
     var hasStopped: Bool { get }
     var nextDeadline: Instant? { get }
-    /// Whether it may serve, so that a partition with it must have a holder.
+    /// Whether the host can serve. A partition with a healthy host must have a holder for each floating address.
     var isHealthy: Bool { get }
-    /// Who is alive, itself included, as it sees it; sorted.
+    /// The sorted names of the members that it considers alive, including itself.
     var clusterView: [String] { get }
-    /// The signal that its lights show; empty for a host without lights.
+    /// The name of the signal that its status LEDs show; empty for a host without any.
     var lights: String { get }
-    /// What visitors get from it.
+    /// The release that it serves.
     var site: SiteObservation { get }
-    /// By which its kernel leads packets to the floating addresses; nil if they all stay.
+    /// The plan by which its kernel forwards packets for the floating addresses; nil if it forwards none.
     var sharePlan: SharePlan? { get }
-    /// All its state that no one without the key may change; not counters.
+    /// A digest of the state that a sender without the cluster key must not be able to change. Excludes counters.
     var fingerprint: String { get }
 }
 

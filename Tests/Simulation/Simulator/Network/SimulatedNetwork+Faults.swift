@@ -1,52 +1,53 @@
 import Wire
 
-/// What can be done to hosts and to the network.
+/// A fault to inject into a host or the network, or the recovery from one.
 enum Fault: Hashable, Sendable {
     /// The process is killed. Its kernel keeps the address until the lease ends.
     case crash(HostID)
-    /// The plug is pulled.
+    /// A power cut: the process and its addresses are gone at once.
     case powerOff(HostID)
+    /// The process is suspended, as by SIGSTOP, until `.resume`.
     case hang(HostID)
     case resume(HostID)
-    /// The process gets the processor for moments only, with stalls of up to so long, until it is `.fast` again.
+    /// CPU starvation: the process stalls repeatedly for up to `maxStall`, until `.endSlow`.
     case slow(HostID, maxStall: Duration)
     case endSlow(HostID)
-    /// The process ends as asked.
+    /// A graceful stop, as by SIGTERM.
     case stop(HostID)
-    /// The process starts, wherever it was; a running one is killed first.
+    /// Starts the process, and the machine if it is off. An existing process is killed first.
     case start(HostID, keepingDisk: Bool)
-    /// The other host starts from a copy of this one's card.
+    /// The second host restarts from a copy of the first one's SD card.
     case cloneDisk(of: HostID, to: HostID)
-    /// The host's monotonic clock is ahead by so much at once, as after a machine was held by its hypervisor.
+    /// The host's monotonic clock jumps ahead, as after a hypervisor paused the machine.
     case jumpClock(HostID, Duration)
-    /// The host has another address from now on. It may hear of that itself, or not.
+    /// The host gets a new IP address. `isNotified` says whether its process is told.
     case changeAddress(HostID, isNotified: Bool = true)
-    /// Nothing comes from the one to the other any more; the other way stays as it is.
+    /// Cuts the link in one direction only.
     case cutOneWay(from: HostID, to: HostID)
     case restoreOneWay(from: HostID, to: HostID)
-    /// The hosts of one group no longer hear those of another, nor are heard.
+    /// Cuts all links between hosts of different groups.
     case partition([[HostID]])
-    /// This partition is over; others may not be.
+    /// Ends this partition. Links that another fault has cut stay cut.
     case rejoin([[HostID]])
-    /// What goes this way is held back for so long, and then comes at once.
+    /// Delays the link's frames until the duration has passed, and then delivers them in a burst.
     case clog(from: HostID, to: HostID, Duration)
     /// Every lifeline to the host breaks, though its process runs on.
     case breakLifelines(HostID)
-    /// All ways are open again.
+    /// Ends all partitions and one-way cuts.
     case heal
-    /// All ways are in this condition.
+    /// Sets the default conditions of all links.
     case conditions(LinkConditions)
-    /// The ways to and from this host are; nil: as all others.
+    /// Overrides the conditions of the links to and from this host; nil restores the default.
     case conditionsAt(HostID, LinkConditions?)
-    /// Someone without the key sends something there: what was heard before, changed or cut, or noise.
+    /// Sends the host a corrupted or truncated copy of a captured datagram, or random bytes.
     case forge(HostID)
     case intervene(Intervention, HostID)
-    /// What the disk has of the site is damaged, on a host without power: what all share, or a release.
+    /// Corrupts the replicated site state or deletes a release, on a host that is powered off.
     case corruptDisk(HostID)
 }
 
 extension SimulatedNetwork {
-    /// Lets `fault` happen now. One that can't happen, such as to hang a dead process, does nothing and isn't counted.
+    /// Injects `fault` now. One that doesn't apply, such as hanging a dead process, is ignored and not counted.
     mutating func apply(_ fault: Fault) {
         switch fault {
         case .crash(let id):
@@ -98,7 +99,7 @@ extension SimulatedNetwork {
         }
     }
 
-    /// Ends all faults, and puts every host back into service: what follows must come to rest.
+    /// Ends all faults and puts every host back into service. The cluster must converge after this.
     mutating func endAllFaults() {
         apply(.heal)
         apply(.conditions(.lan))
@@ -131,6 +132,7 @@ extension SimulatedNetwork {
 
     // MARK: - The network
 
+    /// Flips a bit of a captured datagram, truncates it or replaces it with noise, and sends it to `target`.
     private mutating func forge(at target: HostID) {
         guard let captured = capturedDatagrams.randomElement(using: &random), !captured.bytes.isEmpty else { return }
         var bytes = captured.bytes
@@ -148,10 +150,10 @@ extension SimulatedNetwork {
         guard machines[id.index].state == .off, let file = files.randomElement(using: &random) else { return }
         counters.corruptions += 1
         addTrace("\(file) is damaged on \(id)")
-        // Of a release nothing is left that can be used; the shared records are there in part.
+        // A release is lost entirely; the site state is truncated.
         machines[id.index].disk[file] =
             file == "site" ? machines[id.index].disk[file].map { $0.dropLast($0.count / 3) } : nil
-        // As another disk: it can't know any more what it has served.
+        // Counts as a new disk, because the host may have forgotten what it has served.
         machines[id.index].diskGeneration += 1
     }
 
@@ -159,7 +161,7 @@ extension SimulatedNetwork {
         groups.map { $0.map(\.description).joined(separator: " ") }.joined(separator: " | ")
     }
 
-    /// Changes every way from a host of one group to one of another.
+    /// Calls `body` for each link from a host of one group to a host of another.
     private mutating func updateLinks(between groups: [[HostID]], _ body: (inout Topology, HostID, HostID) -> Void) {
         var changed = topology
         for left in groups.indices {
@@ -181,17 +183,17 @@ extension SimulatedNetwork {
         queue.schedule(Frame(content: .unclogged, from: from, to: to), at: end)
     }
 
-    /// A way that is clogged for longer counts as cut in that direction while it is: who waits for what comes over it has no
-    /// way to tell the two apart.
+    /// A link that is clogged for longer counts as cut for the checkers, because the receiver can't tell the
+    /// difference.
     private static var maxConnectedClog: Duration { .seconds(1) }
 
-    /// A clog has ended, unless another has begun meanwhile.
+    /// Ends a clog, unless a later one has extended it.
     mutating func unclog(_ from: HostID, _ to: HostID) {
         let link = topology.linkIndex(from, to)
         if links[link].cloggedUntil.map({ $0 <= now }) ?? true { topology.setClogged(link, false) }
     }
 
-    /// Connections do not survive the move: who held one to the host hears nothing of it, its own end at once.
+    /// Breaks the host's connections: its own lifelines close at once, and its peers' lifelines vanish without notice.
     private mutating func changeAddress(_ id: HostID, isNotified: Bool) {
         if machines[id.index].state == .running { counters.addressChanges += 1 }
         machines[id.index].addressChanges += 1

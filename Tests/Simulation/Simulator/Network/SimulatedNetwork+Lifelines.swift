@@ -1,15 +1,15 @@
 import NodeCore
 import Wire
 
-/// Lifelines, as kernels keep them: an established one ends when a process does, whatever the loss, for TCP repeats;
-/// the other side then asks for a new one, and is refused where nobody listens.
+/// Lifelines are idle TCP connections that detect a process's death. TCP retransmits, so packet loss doesn't hide the
+/// close. The peer then reconnects, and is refused if no process listens.
 extension SimulatedNetwork {
-    /// Holds lifelines to these hosts alone. They are there at once.
+    /// Replaces the host's lifelines. They connect instantly.
     mutating func setLifelines(_ addresses: [SocketAddress], on id: HostID) {
         machines[id.index].lifelines = addresses.compactMap { host(at: $0) }
     }
 
-    /// The process of `id` is gone, but its kernel is there to say so.
+    /// Notifies the peers that the process of `id` has exited, as its kernel would.
     mutating func closeLifelines(to id: HostID) {
         for other in hosts where machines[other.index].lifelines.contains(id) {
             guard sendTCPEvent(.lifelineClosed, to: other, from: id) else { continue }
@@ -17,6 +17,7 @@ extension SimulatedNetwork {
         }
     }
 
+    /// Breaks the lifelines that this host has opened.
     mutating func breakLifelines(from id: HostID) {
         for other in machines[id.index].lifelines {
             addTrace("the lifeline from \(id) to \(other) breaks")
@@ -24,6 +25,7 @@ extension SimulatedNetwork {
         }
     }
 
+    /// Breaks the lifelines that peers have opened to this host, although its process lives.
     mutating func breakLifelines(to id: HostID) {
         for other in hosts where machines[other.index].lifelines.contains(id) {
             addTrace("the lifeline from \(other) to \(id) breaks")
@@ -32,7 +34,7 @@ extension SimulatedNetwork {
         }
     }
 
-    /// The other end of a lifeline has ended: a new one is asked for.
+    /// Tells the process that its lifeline closed, and simulates the reconnect.
     mutating func handleLifelineClosed(_ frame: Frame) {
         let address = address(of: frame.from)
         withHost(frame.to) { host, now in host.lifelineBroke(address, at: now) }
@@ -41,8 +43,8 @@ extension SimulatedNetwork {
         }
     }
 
-    /// A kernel acknowledges whatever its process does, as long as that is there. What is lost on the way is repeated, but
-    /// too late to matter.
+    /// The target's kernel acknowledges as long as the process exists, even if it hangs. A lost probe gets no reply,
+    /// because the retransmission would come too late.
     mutating func probeLiveness(_ address: SocketAddress, of id: HostID) {
         guard let target = host(at: address), machines[id.index].lifelines.contains(target),
             machines[target.index].state == .running || machines[target.index].state == .hung,
@@ -51,8 +53,8 @@ extension SimulatedNetwork {
         if sendTCPEvent(.livenessReply, to: id, from: target) { counters.livenessReplies += 1 }
     }
 
-    /// Kernels accept knocks, whatever their processes do, which answer only while they run; where nobody is, the own kernel
-    /// gives up after three seconds.
+    /// A running process answers, a hung one's kernel only accepts, and a dead one's kernel refuses. A probe of an
+    /// unreachable host times out after three seconds.
     mutating func probeTCP(at address: SocketAddress, of id: HostID) {
         var (result, time) = (TCPProbeResult.unreachable, Duration.seconds(3))
         if let target = host(at: address), machines[target.index].state != .off, topology.isOpen(id, target),
@@ -69,6 +71,7 @@ extension SimulatedNetwork {
             Frame(content: .tcpProbeCompleted(address, result), from: id, to: id), at: now.advanced(by: time))
     }
 
+    /// Schedules a TCP event, which isn't subject to loss. Returns false if the link is cut in either direction.
     @discardableResult
     private mutating func sendTCPEvent(_ content: Frame.Content, to id: HostID, from sender: HostID) -> Bool {
         guard topology.isOpen(sender, id), topology.isOpen(id, sender) else { return false }

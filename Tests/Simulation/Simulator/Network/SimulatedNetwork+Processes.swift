@@ -1,6 +1,6 @@
 import Wire
 
-/// What becomes of processes and their machines.
+/// The lifecycle of processes and machines. See `Fault` for what each change means.
 extension SimulatedNetwork {
     private mutating func setState(_ state: ProcessState, of id: HostID, _ text: String) {
         addTrace("\(id) \(text)")
@@ -18,6 +18,7 @@ extension SimulatedNetwork {
         invalidateComponents()
     }
 
+    /// Whether the process exists, running or hung.
     func hasProcess(_ id: HostID) -> Bool { [.running, .hung].contains(machines[id.index].state) }
 
     mutating func crash(_ id: HostID) {
@@ -50,6 +51,7 @@ extension SimulatedNetwork {
         if !machines[id.index].isStalled { continueProcess(id, "goes on") }
     }
 
+    /// Makes a hung process run again, and delivers what its socket has buffered.
     private mutating func continueProcess(_ id: HostID, _ text: String) {
         setState(.running, of: id, text)
         let buffered = machines[id.index].socket
@@ -64,7 +66,7 @@ extension SimulatedNetwork {
         withHost(id) { host, now in host.stop(at: now) }
     }
 
-    /// A process that was asked to end has done so.
+    /// Ends a process that has completed its graceful stop.
     mutating func finishStop(_ id: HostID) {
         counters.stops += 1
         setState(.dead, of: id, "has stopped as asked")
@@ -127,7 +129,7 @@ extension SimulatedNetwork {
         addTrace("\(id) is no longer slow")
     }
 
-    /// A slow host gets the processor, or loses it: for some ten milliseconds it runs, for longer it waits.
+    /// Starts or ends a slow host's stall, and schedules the next toggle. It runs for 5 to 40 ms between stalls.
     mutating func toggleStall(_ id: HostID) {
         let startsStall = !machines[id.index].isStalled
         if machines[id.index].nextStallToggle != nil {

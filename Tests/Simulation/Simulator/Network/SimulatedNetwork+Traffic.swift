@@ -1,7 +1,7 @@
 import Wire
 
 extension SimulatedNetwork {
-    /// Does what a host asked for.
+    /// Performs the actions that a host's logic returned.
     mutating func perform(_ actions: [HostAction], on id: HostID) {
         for action in actions {
             switch action {
@@ -24,23 +24,23 @@ extension SimulatedNetwork {
         }
     }
 
-    /// Takes an address off a host, which then no longer finds it on itself.
+    /// Removes an address from a host, and the host's own neighbour entry for it.
     mutating func removeAddress(_ address: IPAddress, from id: HostID) {
         hasChanged = true
         machines[id.index].leases[address] = nil
         if machines[id.index].neighbours[address] == id { machines[id.index].neighbours[address] = nil }
     }
 
-    /// A datagram from someone without the key reaches `target`, as if it came from `source`.
+    /// Injects a datagram from a sender without the cluster key, with a spoofed `source`.
     mutating func forge(_ bytes: [UInt8], from source: SocketAddress, to target: HostID) {
         let content = Frame.Content.datagram(bytes, from: source, forged: true)
         queue.schedule(Frame(content: content, from: target, to: target), at: now)
     }
 
-    /// A datagram has come to the end of its way.
+    /// Hands a due frame to the receiver's kernel or process, or drops it.
     mutating func handleArrival(_ frame: Frame) {
         if case .unclogged = frame.content { return unclog(frame.from, frame.to) }
-        // Where the way of a transfer is cut, the receiver hears of that: the connection broke.
+        // A transfer completes even on a cut link: the receiver is told that it failed.
         let isTransfer = if case .fetchCompleted = frame.content { true } else { false }
         guard isTransfer || frame.from == frame.to || leaveLink(frame) else { return }
         switch machines[frame.to.index].state {
@@ -51,7 +51,7 @@ extension SimulatedNetwork {
         }
     }
 
-    /// Gives a datagram to the process.
+    /// Passes a frame to the running process.
     mutating func deliver(_ frame: Frame) {
         if case .lifelineClosed = frame.content { return handleLifelineClosed(frame) }
         if case .connectionRefused = frame.content {
@@ -113,7 +113,7 @@ extension SimulatedNetwork {
         machines[id.index].leases[address] = now.advanced(by: lease)
     }
 
-    /// Puts a frame on its way; here the network is unkind to it.
+    /// Sends a frame over its link, and applies cuts, loss, reordering, duplication and replay.
     private mutating func transmit(_ frame: Frame) {
         let link = topology.linkIndex(frame.from, frame.to)
         let conditions = topology[frame.from, frame.to]
@@ -133,8 +133,8 @@ extension SimulatedNetwork {
             frame.isDuplicate = true
             schedule(frame, conditions, extraDelay: .zero)
         }
-        // An eavesdropper repeats datagrams. No switch repeats an announcement seconds later, and whoever can forge them
-        // needs no old ones.
+        // Only datagrams are replayed. A switch doesn't repeat an announcement seconds later, and an attacker who can
+        // forge announcements needs no recorded ones.
         if case .datagram = frame.content, drawChance(conditions.replay) {
             frame.isReplay = true
             schedule(frame, conditions, extraDelay: randomDuration(upTo: conditions.replayDelay))
@@ -143,7 +143,7 @@ extension SimulatedNetwork {
 
     private mutating func schedule(_ frame: Frame, _ conditions: LinkConditions, extraDelay: Duration) {
         let link = topology.linkIndex(frame.from, frame.to)
-        // What somebody keeps to repeat it later takes no room meanwhile.
+        // A frame that an attacker holds for replay doesn't count against the link's capacity.
         guard frame.isReplay || links[link].inFlight < conditions.capacity else {
             counters.overflowed += 1
             return
@@ -159,6 +159,7 @@ extension SimulatedNetwork {
         queue.schedule(frame, at: arrival)
     }
 
+    /// Counts a frame that was dropped on a cut link, by the kind of cut.
     private mutating func recordCutFrame(_ frame: Frame) {
         counters.cut += 1
         guard !topology.isOpen(frame.to, frame.from) else { return counters.cutOneWay += 1 }
@@ -171,7 +172,7 @@ extension SimulatedNetwork {
 
     // MARK: - Arriving
 
-    /// Whether it gets out of the way that it was put on; counts what happened to it there.
+    /// Takes an arriving frame off its link and updates the counters. Returns false if the link was cut meanwhile.
     private mutating func leaveLink(_ frame: Frame) -> Bool {
         let link = topology.linkIndex(frame.from, frame.to)
         if !frame.isReplay { links[link].inFlight -= 1 }
@@ -190,7 +191,7 @@ extension SimulatedNetwork {
         return true
     }
 
-    /// An announcement is for the kernel, whatever the process does. False for a datagram.
+    /// Updates the neighbour cache, whatever the process's state. Returns false if the frame isn't an announcement.
     private mutating func handleAnnouncement(_ frame: Frame) -> Bool {
         guard case .announcement(let address) = frame.content else { return false }
         setNeighbour(frame.to, to: frame.from, for: address)
@@ -204,7 +205,7 @@ extension SimulatedNetwork {
     }
 
     private mutating func bufferInSocket(_ frame: Frame) {
-        // Only datagrams get lost where a socket is full: that a file has come, or a connection has broken, is no datagram.
+        // A full socket drops only datagrams, not TCP events.
         let isDatagram = if case .datagram = frame.content { true } else { false }
         guard !isDatagram || machines[frame.to.index].socket.count < socketCapacity else {
             counters.socketOverflows += 1
@@ -213,10 +214,11 @@ extension SimulatedNetwork {
         machines[frame.to.index].socket.append(frame)
     }
 
-    // MARK: - Chance
+    // MARK: - Random draws
 
+    /// Returns true with this probability.
     mutating func drawChance(_ probability: Double) -> Bool {
-        // No draw for what can't happen: a scenario keeps its numbers when an unused fault is added.
+        // Don't draw for a probability of zero, so that adding an unused fault doesn't change existing seeds.
         probability > 0 && Double.random(in: 0..<1, using: &random) < probability
     }
 

@@ -1,20 +1,20 @@
 import Wire
 
-/// Connections over which hosts fetch what others have on their disks. TCP repeats what is lost; what breaks them is the end of a
-/// process, or of the way.
+/// File transfers between hosts over TCP. Packet loss doesn't affect them; they fail if the source stops running or the
+/// link is cut.
 extension SimulatedNetwork {
-    /// Begins at the first of these hosts that is there.
+    /// Starts a transfer from the first reachable host.
     mutating func fetch(_ name: String, from addresses: [SocketAddress], on id: HostID) {
         let source = addresses.compactMap { host(at: $0) }.first { canTransfer(from: $0, to: id) }
         // Most releases are small changes; some take a second.
         let maxMilliseconds = Int.random(in: 0..<4, using: &random) == 0 ? 1500 : 60
         let time = Duration.milliseconds(Int.random(in: 2...maxMilliseconds, using: &random))
-        // A connection to nobody fails at this host itself.
+        // Without a source, the host itself reports the failure.
         let frame = Frame(content: .fetchCompleted(name), from: source ?? id, to: id)
         queue.schedule(frame, at: now.advanced(by: time))
     }
 
-    /// The time that a transfer takes is over.
+    /// Copies the file if the source is still reachable, and reports the result to the process.
     mutating func completeFetch(_ name: String, from source: HostID, on id: HostID) {
         let content = source != id && canTransfer(from: source, to: id) ? machines[source.index].disk[name] : nil
         if let content {

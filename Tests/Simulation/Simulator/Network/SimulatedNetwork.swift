@@ -1,11 +1,11 @@
 import Balancing
 import Wire
 
-/// Whole hosts on a simulated network and a virtual clock. All that happens follows from the seed and the calls.
+/// A deterministic simulation of hosts on a network, in virtual time. A run depends only on the seed and the calls.
 ///
-/// A scenario starts hosts, lets time pass, applies a fault, lets time pass, and asks:
+/// A scenario starts hosts, advances time, injects a fault, advances time, and checks the result:
 ///
-///     var network = SimulatedNetwork(seed: seed, hosts: 3, floatingAddresses: [address]) { NodeHost($0) }
+///     var network = SimulatedNetwork(seed: seed, hosts: 3, floatingAddresses: [address]) { RouterHost($0) }
 ///     network.checkers = [OneActivePerPartition(bound: .milliseconds(1200))]
 ///     network.startAll()
 ///     network.run(for: .seconds(2))
@@ -13,54 +13,55 @@ import Wire
 ///     network.run(for: .seconds(5))
 ///     #expect(network.violations.isEmpty, network.report)
 ///
-/// What a host's kernel does is part of the network: a floating address is leased and falls off when no one renews it,
-/// also while the process hangs; announcements are heard by kernels, not by processes; a hung process finds in its
-/// socket, when it goes on, what came meanwhile.
+/// The network also models each host's kernel. A floating address has a lease, and is removed unless the process renews
+/// it. Gratuitous ARP updates the neighbour cache even if the process hangs. A hung process's socket buffers datagrams
+/// until it resumes.
 ///
-/// SIMULATION_SEED=7 runs one seed, SIMULATION_SEEDS=200 the first 200, SIMULATION_TRACE=1 prints the trace at once.
+/// SIMULATION_SEED=7 runs one seed, SIMULATION_SEEDS=200 the first 200, and SIMULATION_TRACE=1 prints the trace live.
 struct SimulatedNetwork<Host: SimulatedHost> {
     let seed: UInt64
-    /// How a person runs this again.
+    /// The shell command that reproduces this run.
     var replayCommand: String
     let hosts: [HostID]
     let floatingAddresses: [IPAddress]
-    /// How long an address stays after it was last claimed.
+    /// How long a floating address stays on a host after its last claim.
     let lease: Duration
     /// How many datagrams the socket of a hung process holds.
     let socketCapacity = 128
-    /// Whether broadcast and multicast pass, as they do not everywhere.
+    /// Whether broadcast and multicast are delivered. Some real networks filter them.
     var carriesBroadcasts = true
-    /// Whether each host's clock has a beginning of its own.
+    /// Whether each machine's monotonic clock gets a random offset at power-on.
     let randomClockOffsets: Bool
     let makeHost: (HostBoot) -> Host
 
     private(set) var now = Instant(nanoseconds: 1_000_000_000)
     var random: SeededGenerator
     var machines: MachineTable
-    /// What runs on each host; apart from the slots, so that looking at those copies no logic.
+    /// The logic of each host's process; nil if there is no process. Separate from `machines`, so that reading a
+    /// machine doesn't copy the logic.
     var programs: [Host?]
     var topology: Topology { didSet { invalidateComponents() } }
-    /// The parts of the network; nil when they have to be found anew.
+    /// Nil after a change of the topology or of a process state.
     private var cachedComponents: [Component]?
     var queue = EventQueue<Frame>()
+    /// Indexed by `Topology.linkIndex`.
     var links: [LinkState]
     var counters = FaultCounters()
     var trace = Trace()
     var forgeries: [Forgery] = [] { didSet { hasChanged = true } }
-    /// The last datagrams that were sent, as an eavesdropper has them: to be sent again by `forge`, to the same host or
-    /// to another.
+    /// The most recent datagrams, as an eavesdropper would record them. Input for forgeries and replays.
     var capturedDatagrams: [(bytes: [UInt8], from: HostID, to: HostID)] = []
-    /// They are asked when something has changed that they can see, and when a bound of theirs has passed.
+    /// The invariants. They are checked after each observable change, and at their deadlines.
     var checkers: [any Checker] = [] { didSet { hasChanged = true } }
-    /// Whether something has changed that a checker can see.
+    /// Whether observable state has changed since the checkers last ran.
     var hasChanged = true
     private var nextCheck: Instant?
     /// The first violation of each checker.
     private(set) var violations: [Violation] = []
-    /// How the first one came to pass.
+    /// The trace at the time of the first violation.
     private var traceAtViolation: [String]?
 
-    /// Hosts without power, on a network in these conditions.
+    /// Creates a network whose hosts are all powered off. `makeHost` is called at each start of a process.
     init(
         seed: UInt64, hosts count: Int, floatingAddresses: [IPAddress] = [], conditions: LinkConditions = .lan,
         lease: Duration = .seconds(1), randomClockOffsets: Bool = false, makeHost: @escaping (HostBoot) -> Host
@@ -80,7 +81,7 @@ struct SimulatedNetwork<Host: SimulatedHost> {
         for index in machines.indices { machines[index].clockOffset = randomClockOffset() }
     }
 
-    // MARK: - Where hosts are, and what time it is there
+    // MARK: - Addresses and clocks
 
     func address(of id: HostID) -> SocketAddress { id.address(afterChanges: machines[id.index].addressChanges) }
 
@@ -89,20 +90,19 @@ struct SimulatedNetwork<Host: SimulatedHost> {
         HostID(at: address, among: hosts.count).flatMap { self.address(of: $0) == address ? $0 : nil }
     }
 
-    /// What the monotonic clock of the host says.
+    /// The time on the host's own monotonic clock.
     func time(on id: HostID) -> Instant { now.advanced(by: machines[id.index].clockOffset) }
 
-    /// For how long a machine that starts now has been up: nobody's clock tells another anything.
+    /// Draws a machine's clock offset. Offsets expose code that compares the instants of different hosts.
     mutating func randomClockOffset() -> Duration {
         randomClockOffsets ? .milliseconds(Int.random(in: 0...1_000_000_000, using: &random)) : .zero
     }
 
-    // MARK: - Time passes
+    // MARK: - Running
 
-    /// Lets `duration` pass.
     mutating func run(for duration: Duration) { run(until: now.advanced(by: duration)) }
 
-    /// Lets time pass until `end`.
+    /// Processes all events that are due until `end`, and advances the virtual clock to it.
     mutating func run(until end: Instant) {
         var windowStart = now
         var events = 0
@@ -122,9 +122,10 @@ struct SimulatedNetwork<Host: SimulatedHost> {
         now = max(now, end)
     }
 
-    /// Lets something happen to a running host from outside, such as a command or a change of its health.
+    /// Calls `body` with the host's logic and local time, and performs the returned actions. Does nothing unless the
+    /// process is running.
     mutating func withHost(_ id: HostID, _ body: (inout Host, Instant) -> [HostAction]) {
-        // Taken out meanwhile, for a host in two places would be copied.
+        // Move the host out of the array, to avoid a copy-on-write of its state.
         guard machines[id.index].state == .running, var host = programs[id.index].take() else { return }
         let actions = body(&host, time(on: id))
         updateObservation(of: host, id: id)
@@ -144,26 +145,26 @@ struct SimulatedNetwork<Host: SimulatedHost> {
         hasChanged = true
     }
 
-    /// The ways, or what runs, have changed.
+    /// Call it when the topology or a process state has changed.
     mutating func invalidateComponents() {
         cachedComponents = nil
         hasChanged = true
     }
 
-    /// Writes a line into the trace.
+    /// Adds a line to the trace, with the virtual time.
     mutating func addTrace(_ text: String) { trace.add("\(now) \(text)") }
 
-    /// What to print when a run went wrong: what, the command that replays it, and how it came to pass.
+    /// The violations, the command that reproduces them, and the last lines of the trace before the first one.
     var failureReport: String {
         let messages = violations.map(\.description).joined(separator: "\n")
         let lastLines = (traceAtViolation ?? trace.lines).suffix(60).joined(separator: "\n")
         return "\(messages)\nreplay: \(replayCommand)\n\(lastLines)"
     }
 
-    // MARK: - Turns
+    // MARK: - Events
 
-    /// More events than any sound protocol makes: hosts answer each other, or call themselves, without end. Time then
-    /// goes on, but nothing happens any more: a run must end.
+    /// More events within 100 ms indicate a livelock, such as an endless exchange of replies. From then on no events
+    /// are processed, so that the run terminates.
     private var maxEventsPerWindow: Int { 20_000 + 4 * hosts.count * hosts.count }
     private static var stormCheckerName: String { "NoStorm" }
     private var hasEventStorm: Bool { violations.contains { $0.checker == Self.stormCheckerName } }
@@ -178,7 +179,7 @@ struct SimulatedNetwork<Host: SimulatedHost> {
         return earliest
     }
 
-    /// One thing happens: the kernel first, then the network, then the hosts in their order.
+    /// Processes one due event: kernel events first, then frames, then the hosts' deadlines in host order.
     private mutating func processNextEvent() {
         let isDue = machines.nextWakeTime.map { $0 <= now } ?? false
         if isDue, expireLease() || toggleDueStall() { return }
@@ -193,6 +194,7 @@ struct SimulatedNetwork<Host: SimulatedHost> {
         }
     }
 
+    /// Starts or ends one slow host's stall. Returns false if none is due.
     private mutating func toggleDueStall() -> Bool {
         guard
             let id = hosts.first(where: {
@@ -203,6 +205,7 @@ struct SimulatedNetwork<Host: SimulatedHost> {
         return true
     }
 
+    /// Removes one address whose lease has expired. Returns false if there is none.
     private mutating func expireLease() -> Bool {
         for id in hosts where machines.isDue(id.index, at: now) {
             guard let next = machines[id.index].nextLeaseExpiry, next <= now else { continue }
@@ -220,6 +223,7 @@ struct SimulatedNetwork<Host: SimulatedHost> {
 
     // MARK: - Checkers
 
+    /// Runs the checkers that haven't failed yet, if something has changed or one of their deadlines is due.
     mutating func runCheckers() {
         guard hasChanged || nextCheck.map({ $0 <= now }) == true else { return }
         hasChanged = false

@@ -1,13 +1,13 @@
 import Wire
 
-/// Which ways between hosts are open, and in what condition.
+/// Which links between hosts are open, and their conditions. Each direction is a separate link.
 struct Topology: Sendable {
     private let count: Int
-    /// How many faults close each way.
+    /// For each link, the number of active faults that cut it. Faults can overlap.
     private var cutCounts: [UInt16]
-    /// The ways that nothing gets through for long, though what is on them is not lost.
+    /// The links with a long clog. They lose nothing, but don't count as connected.
     private var clogged: Set<Int> = []
-    /// The weather everywhere, but at hosts that have their own.
+    /// Applies unless one end of a link has its own `hostConditions`.
     private var defaultConditions: LinkConditions
     private var hostConditions: [LinkConditions?]
 
@@ -18,12 +18,12 @@ struct Topology: Sendable {
         hostConditions = Array(repeating: nil, count: count)
     }
 
-    /// A number for each way.
+    /// The link's position in arrays with one element per link.
     func linkIndex(_ from: HostID, _ to: HostID) -> Int { from.index * count + to.index }
 
     func isOpen(_ from: HostID, _ to: HostID) -> Bool { cutCounts[linkIndex(from, to)] == 0 }
 
-    /// One fault more closes this way, or one less.
+    /// Adds a cut to the link. It is open again when `reopen` has undone each one.
     mutating func close(_ from: HostID, _ to: HostID) { cutCounts[linkIndex(from, to)] += 1 }
     mutating func reopen(_ from: HostID, _ to: HostID) {
         cutCounts[linkIndex(from, to)] -= cutCounts[linkIndex(from, to)] > 0 ? 1 : 0
@@ -41,10 +41,10 @@ struct Topology: Sendable {
 
     mutating func setDefaultConditions(_ value: LinkConditions) { defaultConditions = value }
 
-    /// The ways from and to this host are in this condition; nil: as everywhere.
+    /// Overrides the conditions of the links to and from this host; nil restores the default.
     mutating func set(_ value: LinkConditions?, at host: HostID) { hostConditions[host.index] = value }
 
-    /// The parts of the network, for processes in these states.
+    /// Returns the connected components of the running hosts. `states` is indexed by host.
     func components(_ states: [ProcessState]) -> [Component] {
         let running = states.indices.filter { states[$0] == .running }.map { HostID($0) }
         let stopped = states.indices.filter { states[$0] == .hung || states[$0] == .dead }.map { HostID($0) }
@@ -73,7 +73,7 @@ struct Topology: Sendable {
         return Component(members: members, stoppedHosts: stoppedHosts, isCleanPartition: isFullMesh && isIsolated)
     }
 
-    /// A way that is stuck connects no more than one that is cut.
+    /// Whether both directions are open, and neither has a long clog.
     private func areConnected(_ left: HostID, _ right: HostID) -> Bool {
         isOpen(left, right) && isOpen(right, left)
             && (clogged.isEmpty

@@ -2,10 +2,10 @@ import Balancing
 import Publishing
 import Wire
 
-/// What has become of a host's process.
+/// The state of a host's process.
 enum ProcessState: Hashable, Sendable {
     case running
-    /// Stopped as by SIGSTOP: the kernel still answers, nothing is renewed.
+    /// Suspended as by SIGSTOP: the kernel still answers, but no lease is renewed.
     case hung
     /// No process. The kernel runs on.
     case dead
@@ -13,46 +13,45 @@ enum ProcessState: Hashable, Sendable {
     case off
 }
 
-/// Hosts whose processes can talk to each other, directly or through others.
+/// A connected component of the network: running hosts that reach each other, directly or through others.
 struct Component: Hashable, Sendable {
     /// Running hosts.
     let members: [HostID]
-    /// Hosts with power that do not run, and can be reached by one of the members: what they hold, they answer for.
+    /// Reachable hosts whose process is hung or dead. Their kernels still answer for the addresses that they hold.
     let stoppedHosts: [HostID]
-    /// Whether all members hear each other, and neither hear nor are heard by any running host outside. In a
-    /// partition that is not clear no protocol can tell who is right, and nothing is promised.
+    /// Whether the members form a full mesh, with no link in either direction to a running host outside. With partial
+    /// or one-way connectivity no protocol can agree on a leader, so most invariants don't apply.
     let isCleanPartition: Bool
 }
 
-/// A datagram that was made without the key, and what came of it.
+/// A delivered datagram from a sender without the cluster key, and its effect.
 struct Forgery: Hashable, Sendable {
     let to: HostID
     let at: Instant
-    /// Whether the host's state is another than before, or it wanted more done than to send an answer.
+    /// Whether it changed the host's state, or caused any action other than a reply.
     let changedState: Bool
 }
 
-/// What an observer sees of a host's logic.
+/// The part of a host's state that checkers can see. See `SimulatedHost` for the fields.
 struct HostObservation: Hashable, Sendable {
     var isHealthy = false
     var clusterView: [String] = []
     var lights = ""
     var site = SiteObservation()
-    /// By which its kernel leads packets to the floating addresses, whatever has become of its process since.
     var sharePlan: SharePlan?
 }
 
-/// What visitors get from a host.
+/// The release that a host serves.
 struct SiteObservation: Hashable, Sendable {
-    /// The release, with its number; nil while nobody has published.
+    /// The release and its sequence number; nil until something is published.
     var edition: Edition?
-    /// Whether it answers with that; one that knows of a later release answers with nothing.
+    /// Whether it answers requests. A host that knows of a later release doesn't.
     var isServing = false
-    /// The name under which the release is on the disk.
+    /// The release's file on the simulated disk; empty for the packaged page.
     var fileName = ""
 }
 
-/// The world as an observer sees it who stands outside of all hosts.
+/// A read-only view of all hosts and the network, for checkers.
 protocol WorldView {
     var hosts: [HostID] { get }
     var floatingAddresses: [IPAddress] { get }
@@ -61,22 +60,21 @@ protocol WorldView {
     func processState(of host: HostID) -> ProcessState
     func isHealthy(_ host: HostID) -> Bool
     func holds(_ host: HostID, _ address: IPAddress) -> Bool
-    /// Where `host` sends what is for `address`; nil if it has heard no announcement.
+    /// The entry for `address` in the host's neighbour cache; nil if it has received no announcement.
     func neighbour(of host: HostID, for address: IPAddress) -> HostID?
     func clusterView(of host: HostID) -> [String]
     func lights(of host: HostID) -> String
     func site(of host: HostID) -> SiteObservation
     func sharePlan(of host: HostID) -> SharePlan?
-    /// Which run of its process this is.
+    /// How often the host's process has started.
     func bootCount(of host: HostID) -> Int
-    /// Whether something of this name is on the disk.
     func hasFile(_ name: String, on host: HostID) -> Bool
-    /// A number that changes when the host gets another disk.
+    /// Changes when the host's disk is wiped, replaced or corrupted.
     func diskGeneration(of host: HostID) -> Int
 }
 
 extension WorldView {
-    /// The hosts that answer for `address` in this part of the network.
+    /// The hosts in this component that have `address`, whether or not their process runs.
     func holders(of address: IPAddress, in component: Component) -> [HostID] {
         (component.members + component.stoppedHosts).filter { holds($0, address) }.sorted()
     }

@@ -1,34 +1,37 @@
-/// A rule that a node on the network breaks, to show that a checker notices.
+/// A deliberate bug in a simulated node. Mutation tests use it to show that a checker detects the bug.
 enum Flaw: Hashable, Sendable, CaseIterable {
+    /// Never adds the floating address.
     case neverClaims
+    /// Never renews the floating address's lease.
     case neverRenews
     case neverReleasesAddress
+    /// Sends no gratuitous ARP.
     case neverAnnounces
-    /// Its lights stay as they are, once it is a member.
+    /// Its status LEDs stop changing once they show "member".
     case frozenLights
-    /// Does what a datagram says that no key has sealed.
+    /// Drains when it receives an unauthenticated one-byte datagram.
     case obeysUnsealedDatagrams
-    /// Hears nothing any more once it has heard junk, as a receiver does that ends with the first error.
+    /// Ignores all datagrams after a malformed one, like a receive loop that exits on its first error.
     case stopsReceivingAfterJunk
-    /// Seals with a key of its own.
+    /// Uses a cluster key that no other node has.
     case wrongKey
-    /// Seals with a new key at once, whoever has it.
+    /// Encrypts with a new key before its peers have it.
     case sealsTooSoon
-    /// Says that it has a new key on its disk, and has not.
+    /// Reports new keys as stored without writing them.
     case losesKeyWrites
-    /// Says that it has all of a release, and has nothing of it.
+    /// Reports a release as fetched without fetching it.
     case fakesFetches
-    /// Keeps nothing of what it shares with the others on its disk.
+    /// Writes neither the replicated site state nor the active release to its disk.
     case losesSiteWrites
-    /// Never changes over to what the others serve.
+    /// Never activates a new release.
     case neverSwitchesRelease
-    /// What it sends from an address that another host holds gets nowhere.
+    /// The network drops what it sends from a floating address that another host holds.
     case dropsSharedAddressPackets
-    /// Has the shared records on its disk before its own note that it is out of service, which is lost.
+    /// Stores the replicated records, but not its own drain state.
     case losesDrainState
 }
 
-/// Breaks one rule, or none, in what a node wants done.
+/// Applies the flaws that concern floating addresses to a host's actions.
 struct FlawInjector: Sendable {
     let flaw: Flaw?
     private var lastClaim: HostAction?

@@ -1,19 +1,19 @@
 import NodeCore
 import Wire
 
-/// What people and the surroundings do to a node while the network has its own faults.
+/// An operator's command or a local failure on one node. The case names appear in traces.
 enum Intervention: Hashable, Sendable {
     case drain, resume
-    /// `bramble drain NODE`, or `resume`, for another host, whether it is on or not.
+    /// `bramble drain NODE` or `bramble resume NODE` for another host, which may be off.
     case drainOther(HostID), resumeOther(HostID)
-    /// The node can no longer serve, or can again.
+    /// The node's health check starts failing, or passes again.
     case sicken, cure
-    /// `bramble key rotate`, to the key that follows from this number.
+    /// `bramble key rotate`, to `sampleKey` of this number.
     case rotateKey(UInt64)
-    /// `bramble publish`, of the release that follows from this number.
+    /// `bramble publish`, of `sampleRelease` of this number.
     case publish(UInt64)
     case rollBack
-    /// There is no room on the disk any more, or there is again.
+    /// The disk becomes full, or has free space again.
     case fillDisk, emptyDisk
 }
 

@@ -3,7 +3,7 @@ import NodeCore
 import Releases
 import Wire
 
-/// What is the same on each node of a cluster.
+/// The settings that all nodes of a simulated cluster share.
 struct ClusterSettings: Sendable {
     var sealingKeys: SealingKeys
     var floating: [FloatingAddress]
@@ -11,13 +11,13 @@ struct ClusterSettings: Sendable {
     var priority: UInt8 = 100
     /// Centiseconds between advertisements.
     var interval: UInt16 = 2
-    /// Whether no file names a key, so that the nodes pair.
+    /// Whether no cluster key is configured, so that the nodes agree on one by pairing.
     var isKeyless = false
-    /// How long the node does not hear yet that its keys are on the disk, though they are.
+    /// The delay between writing keys to the disk and telling the node so.
     var keyStoreDelay = Duration.zero
     /// `[http] drain_timeout`. Nil for hosts without clients, which report no counts and stop without a drain.
     var drainTimeout: Duration?
-    /// The versions of the membership protocol that the program of this start speaks.
+    /// Returns the membership protocol versions that a starting process supports.
     var versions: @Sendable (HostBoot) -> ClosedRange<UInt8> = { _ in SWIM.Configuration.lan.versions }
 }
 

@@ -3,7 +3,7 @@ import Publishing
 import Releases
 import Wire
 
-/// What people do with the site, and what becomes of it.
+/// Publishing, rolling back and fetching releases.
 extension NodeHost {
     var site: SiteObservation {
         SiteObservation(
@@ -11,15 +11,15 @@ extension NodeHost {
             fileName: store.active == SiteStore.packaged ? "" : SiteStore.fileName(of: store.active))
     }
 
-    /// How long the disk takes for something.
+    /// Draws the duration of a disk operation.
     mutating func randomDiskLatency() -> Duration { .milliseconds(Int.random(in: 1...30, using: &random)) }
 
-    /// The node tells what it serves by itself, as long as nobody has published.
+    /// Tells the node which release is active, which ones are on the disk, and which one was lost.
     mutating func reportLocalSite(at now: Instant) -> [HostAction] {
         let localSite = LocalSite(
             PublishedRelease(Edition(number: 0, publisher: NodeID(high: 0, low: 0), release: store.active)),
             isPackaged: store.active == SiteStore.packaged)
-        // It may have come again since.
+        // The lost release may have been fetched again since.
         let lost = store.lost.flatMap { store.releases.contains($0) ? nil : $0 }
         let stored = Array(store.releases)
         return execute(
@@ -29,16 +29,16 @@ extension NodeHost {
             }, at: now)
     }
 
-    /// `bramble publish`, of new files.
+    /// Simulates `bramble publish` with new files.
     mutating func publish(_ release: ReleaseID, at now: Instant) -> [HostAction] {
-        // The command says that there is no room.
+        // The real command fails on a full disk.
         guard !store.isFull else { return [] }
         let added = store.add(release)
         let new = PublishedRelease(Edition(number: 0, publisher: node.session.node, release: release))
         return added + execute(node.updateSite(at: now) { $0.publish(new, at: now).actions }, at: now)
     }
 
-    /// `bramble rollback`, to the release before the current one, if there is one and this node has it.
+    /// Simulates `bramble rollback`. Does nothing if this host has no other listed release.
     mutating func rollBack(at now: Instant) -> [HostAction] {
         let current = node.site.served?.release
         let earlier = node.site.releaseList.releases.first { release in
@@ -48,6 +48,7 @@ extension NodeHost {
         return execute(node.updateSite(at: now) { $0.publish(earlier, at: now).actions }, at: now)
     }
 
+    /// Fetches the release that is to be served next.
     mutating func fetch(_ release: ReleaseID, from sources: [SitePeer], at now: Instant) -> [HostAction] {
         if flawInjector.flaw == .fakesFetches {
             return execute(node.updateSite(at: now) { $0.fetchCompleted(release, at: now) }, at: now)
@@ -59,7 +60,7 @@ extension NodeHost {
         return execute(node.updateSite(at: now) { $0.fetchCompleted(release, at: now) }, at: now)
     }
 
-    /// Another release than that which is to be served next.
+    /// Fetches a release in the background that isn't to be served next.
     mutating func prefetch(_ release: ReleaseID, from sources: [SitePeer], at now: Instant) -> [HostAction] {
         if store.isFull {
             return execute(node.updateSite(at: now) { $0.prefetchFailed(release, .noSpace, at: now) }, at: now)
@@ -87,7 +88,7 @@ extension NodeHost {
             }, at: now)
     }
 
-    /// What is on the disk stays readable.
+    /// A full disk fails writes, but stays readable.
     mutating func setDisk(isFull: Bool) -> [HostAction] {
         store.isFull = isFull
         return []

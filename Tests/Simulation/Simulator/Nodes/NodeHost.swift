@@ -14,18 +14,17 @@ struct NodeHost: SimulatedHost {
     var random: SeededGenerator
     private(set) var flawInjector: FlawInjector
     private(set) var health = Health.healthy
-    /// What was on the disk of its service when it started, beside the shared records.
+    /// The drain state that was on the disk at the start. It is stored apart from the replicated records.
     private var wasDraining: Bool
     private var hasStoppedReceiving = false
     private var lifelines: [LifelinePeer] = []
-    /// Whom it has knocked at.
     private var pendingTCPProbes: [SocketAddress: LifelinePeer] = [:]
     var store: SiteStore
     /// Nil unless the cluster has a drain timeout.
     var drain: DrainReporter?
-    /// The keys that are on the disk without the node's knowing, and when it is told.
+    /// Keys that were written, and when the node is told so. See `ClusterSettings.keyStoreDelay`.
     private var pendingKeys: (ring: KeyRing, notifyAt: Instant)?
-    /// Taken from the node whenever it tells of a member.
+    /// Updated whenever the node logs a member change.
     private(set) var clusterView: [String] = []
     private(set) var lights = ""
     private(set) var sharePlan: SharePlan?
@@ -41,7 +40,7 @@ struct NodeHost: SimulatedHost {
         node = factory.makeNode(session, from: boot, active: store.active, using: &random)
     }
 
-    // MARK: - What happens to it
+    // MARK: - Events
 
     mutating func start(at now: Instant) -> [HostAction] {
         factory.storeIdentity(node.session) + execute(node.restoreDraining(wasDraining, at: now), at: now)
@@ -49,13 +48,14 @@ struct NodeHost: SimulatedHost {
             + execute(node.setShareCapability(shareCapability, at: now), at: now)
     }
 
-    /// Its address leads to the host wherever it moves.
+    /// Always has the host's initial address, which identifies it even after an address change.
     private var shareCapability: ShareCapability {
         var capability = ShareCapability(address: ShareAddress(ipv4: factory.id.address.ip, ipv6: nil), weight: 1)
         capability.isBusy = drain != nil && node.isBusy
         return capability
     }
 
+    /// Reports the numbers of open connections and requests to the node, if the host has clients.
     private mutating func reportCounts(at now: Instant) -> [HostAction] {
         guard drain != nil else { return [] }
         let capability = shareCapability
@@ -114,7 +114,7 @@ struct NodeHost: SimulatedHost {
         execute(drain?.stop(&node, at: now) ?? node.stop(at: now), at: now)
     }
 
-    /// The shell finds that the node can, or cannot, serve.
+    /// Reports the result of the daemon's health check to the node.
     mutating func setHealth(_ health: Health, at now: Instant) -> [HostAction] {
         self.health = health
         return execute(node.update(health: health, release: 1, at: now), at: now)
@@ -124,15 +124,15 @@ struct NodeHost: SimulatedHost {
         execute(node.setDraining(draining, at: now), at: now)
     }
 
-    /// Does that to another host, as far as this one knows it.
+    /// Drains or resumes another host. Does nothing if that isn't a known member.
     mutating func setDraining(_ draining: Bool, of other: HostID, at now: Instant) -> [HostAction] {
-        // One with a new card has taken the place of the one before.
+        // A host with a new card has a second entry of the same name. Prefer the one that is present.
         let members = node.snapshot.members.filter { $0.info.name == other.description }
         guard let member = members.first(where: \.state.isPresent) ?? members.last else { return [] }
         return execute(node.setDraining(draining, of: member.id, at: now).actions, at: now)
     }
 
-    /// `bramble forget`, of a node that is gone.
+    /// Simulates `bramble forget` for a node that is gone.
     mutating func forget(_ node: NodeID, at now: Instant) -> [HostAction] {
         execute(self.node.forget(node, at: now) ?? [], at: now)
     }
@@ -141,7 +141,7 @@ struct NodeHost: SimulatedHost {
         execute(node.rotate(to: sealingKeys, at: now), at: now)
     }
 
-    /// What a person does about pairing; the refusal is a line in the trace.
+    /// Runs an operator's pairing command. An error goes to the trace.
     mutating func pair(
         at now: Instant, _ change: (inout Node) throws(PairingError) -> [Action]
     ) -> [HostAction] {
@@ -152,7 +152,7 @@ struct NodeHost: SimulatedHost {
         }
     }
 
-    /// What a person does about keys; the refusal is a line in the trace.
+    /// Runs an operator's key command. An error goes to the trace.
     mutating func changeKeys(
         at now: Instant, _ change: (inout Node) throws(KeyRotationError) -> [Action]
     ) -> [HostAction] {
@@ -163,7 +163,7 @@ struct NodeHost: SimulatedHost {
         }
     }
 
-    // MARK: - What is seen of it
+    // MARK: - Observable state
 
     var snapshot: NodeSnapshot { node.snapshot }
 
@@ -184,8 +184,9 @@ struct NodeHost: SimulatedHost {
         return (members + floating + ["\(snapshot.signal)", "\(snapshot.isDraining)"]).joined(separator: "\n")
     }
 
-    // MARK: - What it wants
+    // MARK: - Actions
 
+    /// Translates the node's actions into host actions, and applies the host's flaw to them.
     mutating func execute(_ actions: [Action], at now: Instant) -> [HostAction] {
         flawInjector.apply(to: actions.flatMap { execute($0, at: now) })
     }
@@ -238,9 +239,9 @@ struct NodeHost: SimulatedHost {
             let host = HostID(ip: destination.ip)
             let address = node.snapshot.members.compactMap(\.address).first { HostID(ip: $0.ip) == host }
             return address.map { [.send(bytes, to: $0)] } ?? []
-        // Disks are large in a simulation.
+        // Garbage collection, drafts and virtual hosts aren't simulated.
         case .removeReleases, .serveDrafts, .serveHosts: return []
-        // Nobody has apps there.
+        // Apps aren't simulated.
         case .setUpstreams, .removeUpstreams, .recordTraffic, .recordPrograms: return []
         case .setSiteAccess(let access):
             store.isWithheld = access != .open
@@ -265,7 +266,7 @@ struct NodeHost: SimulatedHost {
     }
 
     private mutating func storeKeys(_ ring: KeyRing, at now: Instant) -> [HostAction] {
-        // Says that it has the keys, and forgets them when the power fails.
+        // With this flaw, the node is told that the keys are stored, but nothing is written.
         let writes = flawInjector.flaw == .losesKeyWrites ? [] : [HostAction.store("keys", Array(ring.text.utf8))]
         if flawInjector.flaw == .sealsTooSoon, ring.entries.count > 1,
             let newest = KeyRing([ring.newest], dropGeneration: 0)

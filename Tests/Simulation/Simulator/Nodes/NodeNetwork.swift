@@ -3,36 +3,39 @@ import NodeCore
 import VRRP
 import Wire
 
-/// The address that floats among the simulated hosts.
+/// The default floating address, 10.0.0.250.
 let sampleAddress = IPAddress.v4(0x0A00_00FA)
 
-/// Networks of whole nodes, and what scenarios ask of them.
+/// A network of hosts that run the complete `Node` state machine.
 typealias NodeNetwork = SimulatedNetwork<NodeHost>
 
-/// A key that follows from a number.
+/// Returns a deterministic cluster key for this number.
 func sampleKey(_ number: UInt64 = 42) -> ClusterKey {
     var random = SeededGenerator(seed: number)
     return ClusterKey(using: &random)
 }
 
-/// How long things may take on nodes with an interval of 20 ms.
+/// The checkers' time bounds for nodes with an advertisement interval of 20 ms.
 enum NodeBounds {
-    /// A node that starts listens for half a second, and one that hung keeps the address for its lease of a second.
+    /// Until an address has one holder. A starting node listens for 0.5 s, and a hung one keeps its lease for 1 s.
     static let election = Duration.milliseconds(2500)
-    /// The lease of one that can't let go, and a little for the last renewal.
+    /// Until a hung or dead host loses its address: the lease, plus a margin for the last renewal.
     static let addressRelease = Duration.milliseconds(1300)
-    /// Beyond the longest wait between two calls to a lost peer.
+    /// Until all hosts agree on the members and the release. Exceeds the maximum interval for contacting a dead peer.
     static let convergence = Duration.seconds(60)
-    /// Beyond the time in which nodes find each other, and the longest fetch after some that broke.
+    /// Until a host stops serving an old release: `rediscovery`, plus the longest fetch after failed attempts.
     static let siteCatchUp = Duration.seconds(15)
-    /// Beyond the longest wait between two calls to everybody, where everybody is reached.
+    /// Until separated hosts find each other where broadcasts work. Exceeds the maximum interval of discovery
+    /// broadcasts.
     static let rediscovery = Duration.milliseconds(12_500)
-    /// One that comes from a split announces when it meets the others; three more announcements may be lost.
+    /// Until the neighbour caches point to the holder. It announces when a partition heals, and three more
+    /// announcements may be lost.
     static let neighbourUpdate = Duration.seconds(6)
 }
 
 extension SimulatedNetwork where Host == NodeHost {
-    /// Nodes with one key and one floating address, watched by every checker, that ran for three seconds.
+    /// Returns a cluster with one key, one floating address and the standard checkers. If `started`, it has run for
+    /// three seconds.
     static func ofNodes(
         _ count: Int, seed: UInt64 = 7, interval: UInt16 = 2, lease: Duration = .seconds(1), started: Bool = true,
         keyStoreDelay: Duration = .zero, isKeyless: Bool = false, randomClockOffsets: Bool = false,
@@ -73,7 +76,7 @@ extension SimulatedNetwork where Host == NodeHost {
         hosts.filter { processState(of: $0) == .running && snapshot(of: $0)?.floatingAddresses.first?.state == .active }
     }
 
-    /// In what state `id` holds the host of that name.
+    /// The states of `other` in the member list of `id`: one for each node ID that has had this host's name.
     func state(of other: HostID, seenBy id: HostID) -> [Member.State] {
         snapshot(of: id)?.members.filter { $0.info.name == other.description }.map(\.state) ?? []
     }
@@ -83,8 +86,7 @@ extension SimulatedNetwork where Host == NodeHost {
         hosts.reduce(0) { $0 + (snapshot(of: $1)?.drops[reason] ?? 0) }
     }
 
-    /// Runs until there is one holder and one cluster, at most for the time that a cluster may take to heal; then for
-    /// some time more, in which nothing may happen to either.
+    /// Runs until there is one holder and all hosts see each other, but at most for `bound`. Then runs for `extraTime`.
     mutating func runUntilSettled(
         within bound: Duration = NodeBounds.convergence, for extraTime: Duration = .seconds(5)
     ) {

@@ -3,17 +3,16 @@ import Publishing
 import Releases
 import Wire
 
-/// The releases that simulated people publish: any number makes one.
+/// Returns a deterministic release ID for this number.
 func sampleRelease(_ number: UInt64) -> ReleaseID {
     var writer = ByteWriter()
     for _ in 0..<4 { writer.writeInteger(number) }
     return ReleaseID(bytes: writer.bytes) ?? sampleRelease(0)
 }
 
-/// What the daemon does around a node for its site: the disk takes its time, and what it has not finished when the power fails is
-/// not there.
+/// Simulates the daemon's release store and site state file. Writes take time, and unfinished ones are lost in a crash.
 struct SiteStore: Sendable {
-    /// The page that every card comes with.
+    /// The default page that is shipped on every SD card.
     static let packaged = sampleRelease(0)
 
     private enum DiskOperation: Sendable {
@@ -21,20 +20,20 @@ struct SiteStore: Sendable {
         case activate(PublishedRelease)
     }
 
-    /// What is on the disk, whole.
+    /// The releases that are completely on the disk.
     private(set) var releases: Set<ReleaseID>
-    /// What visitors get.
+    /// The release that is served.
     private(set) var active: ReleaseID
-    /// Whether they get nothing for now. So it begins.
+    /// Whether requests are refused for now, as they are after a start.
     var isWithheld = true
-    /// A release that was served, and whose files are damaged.
+    /// The previously active release, if it was missing from the disk at the start.
     private(set) var lost: ReleaseID?
-    /// Whether the node is out of service, as long as the disk has not taken that in.
+    /// The write of the drain state that a full disk has deferred, or empty.
     private var unwrittenDrainState: [HostAction] = []
-    /// Whether nothing more fits on the disk.
     var isFull = false
+    /// The release that the node last asked for in order to serve it.
     private var fetching: ReleaseID?
-    /// What comes beside it.
+    /// The release that is being fetched in the background.
     var prefetching: ReleaseID?
     private var pending: [(operation: DiskOperation, at: Instant)] = []
 
@@ -53,22 +52,24 @@ struct SiteStore: Sendable {
 
     var nextDeadline: Instant? { pending.map(\.at).min() }
 
-    /// Somebody puts a release onto this node's disk.
+    /// Adds a release, and returns its disk write.
     mutating func add(_ release: ReleaseID) -> [HostAction] {
         releases.insert(release)
         return [.store(Self.fileName(of: release), [1])]
     }
 
-    /// Keeps whether the node is out of service; always before the shared records that say the same.
+    /// Returns the write of the drain state, or defers it if the disk is full. It always precedes the write of the
+    /// replicated records that contain the same drain.
     mutating func storeDrainState(isDraining: Bool) -> [HostAction] {
         let writes = [HostAction.store("draining", [isDraining ? 1 : 0])]
         unwrittenDrainState = isFull ? writes : []
         return isFull ? [] : writes
     }
 
+    /// Queues a write of the replicated site state. `number` increases with each version.
     mutating func scheduleStateWrite(_ bytes: [UInt8], number: UInt32, after latency: Duration, at now: Instant) {
-        // What waits to be written is replaced by what is newer. A release that is there already is told of at once, in the middle of the
-        // node's other wishes: then the older one comes last.
+        // A newer version replaces a pending one. Versions can arrive out of order, because fetching a stored release
+        // completes synchronously, in the middle of the node's other actions.
         let isSuperseded = pending.contains {
             if case .writeState(_, let other) = $0.operation { other > number } else { false }
         }
@@ -81,20 +82,20 @@ struct SiteStore: Sendable {
         pending.append((.activate(release), now.advanced(by: latency)))
     }
 
-    /// What is to be fetched from there; nil if it is on the disk already.
+    /// Starts a fetch, and cancels any prefetch. Returns nil if the release is already on the disk.
     mutating func fetch(_ release: ReleaseID, from sources: [SitePeer]) -> HostAction? {
         (fetching, prefetching) = (release, nil)
         return releases.contains(release) ? nil : .fetch(Self.fileName(of: release), from: sources.map(\.address))
     }
 
-    /// Which release has come, or has not; nil if it is not wanted any more.
+    /// Records a transfer's result. Returns its release, or nil if the node no longer waits for it.
     mutating func fetchCompleted(_ name: String, _ succeeded: Bool) -> ReleaseID? {
         guard let release = Self.release(in: name) else { return nil }
         if succeeded { releases.insert(release) }
         return release == fetching ? release : nil
     }
 
-    /// The disk has finished something: what to write, and what to tell the node.
+    /// Completes one due operation, and returns its writes and a closure that notifies the node. Nil if none is due.
     mutating func completeNextOperation(
         at now: Instant
     ) -> (writes: [HostAction], notify: (inout SiteReplication) -> [SiteReplication.Action])? {

@@ -2,24 +2,24 @@ import NodeCore
 import Synchronization
 import Wire
 
-/// What a simulated node keeps on its disk of pairing.
+/// The pairing state on a simulated node's disk. Pairing is how nodes without a cluster key agree on one.
 struct StoredPairing: Sendable {
-    /// Shorter than in the daemon: nodes that lead for minutes take long to simulate.
+    /// The pairing window. Shorter than in the daemon, because minutes of virtual time are slow to simulate.
     static let window = Duration.seconds(20)
 
     private var secret: [UInt8]
     var record: PairingRecord
 
-    /// What a first start makes.
+    /// Generates the state for a first start.
     init(using random: inout SeededGenerator) {
         secret = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &random) }
         record = PairingRecord(using: &random)
     }
 
-    /// What a node with a new identity makes: it may be on a copied card.
+    /// Generates a new secret for a node that takes a new ID, because its card may be a clone.
     mutating func renewSecret(using random: inout SeededGenerator) { secret = StoredPairing(using: &random).secret }
 
-    /// Reads `bytes`; nil for an empty disk.
+    /// Parses the format of `bytes`; nil if the file is empty or malformed.
     init?(_ bytes: [UInt8]) {
         let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
         guard lines.count == 6, let group = UInt64(lines[1]), let key = try? ClusterKey(String(lines[2])),
@@ -47,7 +47,7 @@ struct StoredPairing: Sendable {
     }
 }
 
-/// Nonces that follow from a seed.
+/// A deterministic source of nonces.
 private final class NonceSource: Sendable {
     private let random: Mutex<SeededGenerator>
 
