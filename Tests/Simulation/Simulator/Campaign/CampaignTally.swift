@@ -6,9 +6,10 @@ package struct CampaignTally: Sendable {
     package private(set) var failed: [CampaignRun] = []
     /// The sum of each run's virtual time multiplied by its number of nodes.
     package private(set) var nodeTime = Duration.zero
+    /// How many datagrams were sent.
+    package private(set) var datagrams = 0
     private var settlingTimes: [Duration] = []
     private var faultCounts: [FaultKind: Int] = [:]
-    private var sent = 0
 
     /// Creates an empty tally.
     package init() {}
@@ -17,7 +18,7 @@ package struct CampaignTally: Sendable {
     package mutating func add(_ run: CampaignRun) {
         runs += 1
         nodeTime += run.virtualTime * run.nodes
-        sent += run.counters.sent
+        datagrams += run.counters.sent
         settlingTimes.append(run.settlingTime)
         for kind in FaultKind.allCases { faultCounts[kind, default: 0] += run.counters[keyPath: kind.counterKeyPath] }
         guard run.failure != nil || run.noFaultOccurred else { return }
@@ -33,7 +34,4 @@ package struct CampaignTally: Sendable {
         let sorted = settlingTimes.sorted()
         return sorted.isEmpty ? (.zero, .zero) : (sorted[sorted.count / 2], sorted[sorted.count - 1])
     }
-
-    /// How many datagrams were sent.
-    package var datagrams: Int { sent }
 }

@@ -129,17 +129,22 @@ extension SimulatedNetwork where Host == SWIMHost {
     @discardableResult
     mutating func runUntilConverged() -> Duration { measureTime { $0.isConverged } }
 
-    /// Crashes `victims`. Returns the times until the first suspicion, and until all survivors consider them all dead.
-    mutating func measureCrashDetection(_ victims: [HostID]) -> (suspicion: Duration, death: Duration) {
-        let begin = now
-        let survivors = hosts.filter { !victims.contains($0) }
-        for id in survivors {
+    /// Clears these hosts' `changes`, and makes them record new ones.
+    mutating func startRecording(on ids: [HostID]) {
+        for id in ids {
             withHost(id) { host, _ in
                 host.clearChanges()
                 host.isRecording = true
                 return []
             }
         }
+    }
+
+    /// Crashes `victims`. Returns the times until the first suspicion, and until all survivors consider them all dead.
+    mutating func measureCrashDetection(_ victims: [HostID]) -> (suspicion: Duration, death: Duration) {
+        let begin = now
+        let survivors = hosts.filter { !victims.contains($0) }
+        startRecording(on: survivors)
         for id in victims { apply(.crash(id)) }
         let nodes = victims.map { SWIMHost.node($0) }
         let death = measureTime { network in

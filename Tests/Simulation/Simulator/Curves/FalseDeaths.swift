@@ -57,7 +57,7 @@ package struct FalseDeaths: Sendable {
                 nodes, seed: seed, isPreformed: false, configuration: configuration(variant))
             network.run(for: .seconds(5))
             inject(impairment, in: &network)
-            network.startRecording()
+            network.startRecording(on: network.hosts)
             network.run(for: length)
             for id in network.hosts where impairment != .slowNode || id != Self.impairedHost {
                 counts.nodeTime += length
@@ -104,16 +104,6 @@ package struct FalseDeaths: Sendable {
 }
 
 extension SimulatedNetwork where Host == SWIMHost {
-    fileprivate mutating func startRecording() {
-        for id in hosts {
-            withHost(id) { host, _ in
-                host.clearChanges()
-                host.isRecording = true
-                return []
-            }
-        }
-    }
-
     /// Counts the periods during which at least one observer had the host in one of these states.
     fileprivate func episodeCount(of id: HostID, in states: [Member.State]) -> Int {
         let node = SWIMHost.node(id)

@@ -70,9 +70,6 @@ struct FaultCounters: Hashable, Sendable {
     var lifelinesBroken = 0
     var livenessReplies = 0
     var tcpProbes = 0
-    /// Completed file transfers.
-    var transfers = 0
-    var transfersBroken = 0
     var publications = 0
     var rollbacks = 0
     var fullDisks = 0
@@ -92,7 +89,6 @@ struct FaultCounters: Hashable, Sendable {
     var drains = 0
     var healthFailures = 0
     var rotations = 0
-    var partitions = 0
     /// Addresses taken away by the kernel because no one renewed them.
     var leasesExpired = 0
 

@@ -64,14 +64,12 @@ extension SimulatedNetwork {
         case .jumpClock(let id, let offset): jumpClock(id, offset)
         case .changeAddress(let id, let isNotified): changeAddress(id, isNotified: isNotified)
         case .cutOneWay(let from, let to):
-            counters.partitions += 1
             addTrace("cut: \(from) is not heard by \(to)")
             topology.close(from, to)
         case .restoreOneWay(let from, let to):
             addTrace("mended: \(from) is heard by \(to)")
             topology.reopen(from, to)
         case .partition(let groups):
-            counters.partitions += 1
             addTrace("partition: \(describe(groups))")
             updateLinks(between: groups) { $0.close($1, $2) }
         case .rejoin(let groups):

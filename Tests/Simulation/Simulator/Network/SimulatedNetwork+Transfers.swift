@@ -17,12 +17,7 @@ extension SimulatedNetwork {
     /// Copies the file if the source is still reachable, and reports the result to the process.
     mutating func completeFetch(_ name: String, from source: HostID, on id: HostID) {
         let content = source != id && canTransfer(from: source, to: id) ? machines[source.index].disk[name] : nil
-        if let content {
-            machines[id.index].disk[name] = content
-            counters.transfers += 1
-        } else {
-            counters.transfersBroken += 1
-        }
+        if let content { machines[id.index].disk[name] = content }
         withHost(id) { host, now in host.fetchCompleted(name, content != nil, at: now) }
     }
 

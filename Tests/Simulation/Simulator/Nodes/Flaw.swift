@@ -1,5 +1,5 @@
 /// A deliberate bug in a simulated node. Mutation tests use it to show that a checker detects the bug.
-enum Flaw: Hashable, Sendable, CaseIterable {
+enum Flaw: Hashable, Sendable {
     /// Never adds the floating address.
     case neverClaims
     /// Never renews the floating address's lease.
